@@ -79,7 +79,7 @@ test.each(["maps.bin", "maps.journal"])(
   },
 );
 
-test("an old map journal that is copied over a running peer's journal is renamed and kept, and no key is lost", async () => {
+test("a running peer loses no map key when an old journal is copied over its own, and sets the old journal aside under another name", async () => {
   const { set, restart, read, write, asides } = await saved();
   const backup = read("maps.journal");
   await set("later");
@@ -89,7 +89,7 @@ test("an old map journal that is copied over a running peer's journal is renamed
   expect(asides()).toEqual([backup]);
 });
 
-test("if maps.bin is missing, a peer still loads its map journal and counts a file fault, and another member supplies the remaining keys even after a second restart", async () => {
+test("a peer whose maps.bin is missing loads its map journal, counts a file fault, and later gets the remaining keys from another member", async () => {
   const { sim, peer, map, restart, stop, faults } = await saved(2);
   for (const each of sim.peers) sim.crash(each);
   peer.files.files.delete("maps.bin");
@@ -120,7 +120,7 @@ test("a map journal with a corrupt length field is renamed and kept for inspecti
   expect([await restart(), asides()]).toEqual([["folded", "late"], [journal]]);
 });
 
-test("renaming a corrupt maps.bin for inspection does not overwrite an earlier renamed file, even if both starts have the same wall-clock time", async () => {
+test("a peer sets each corrupt maps.bin aside under a unique name, even if two starts have the same wall-clock time", async () => {
   const { sim, peer, stop, restart, write, asides } = await saved();
   for (const text of ["first", "second"]) {
     await stop();
@@ -132,7 +132,7 @@ test("renaming a corrupt maps.bin for inspection does not overwrite an earlier r
 });
 
 test.each([500, 150_000])(
-  "a member whose clock is two hours ahead for the first %i ms after a cluster restart gets its prematurely expired map keys back, and saves them",
+  "a member recovers and saves the map keys that it expired too early because its clock was two hours ahead for %i ms after a restart",
   async (wrongMs) => {
     const { sim, peer, map, set, restart } = await saved(2, EXPIRING);
     sim.fillDisk(peer);
@@ -150,7 +150,7 @@ test.each([500, 150_000])(
   },
 );
 
-test("a lone peer that starts with its clock ahead restores and saves its prematurely expired map keys when the clock is corrected", async () => {
+test("a lone peer restores and saves map keys that expired too early, once its fast clock is corrected", async () => {
   const { sim, peer, stop, restart } = await saved(1, EXPIRING);
   sim.jumpClock(peer, 2 * HOUR_MS);
   await restart();

@@ -15,7 +15,7 @@ function settled(peers: number, options = {}): Simulator {
 }
 
 test.each(["its opener", "the other end"])(
-  "an idle link between two members that are not neighbours stays open as long as %s has marked the link as needed",
+  "an idle link between two non-neighbours stays open while %s marks the link as needed, and closes afterwards",
   (who) => {
     const sim = settled(16);
     const [opener, ...others] = sim.peers;
@@ -35,8 +35,8 @@ test.each(["its opener", "the other end"])(
 );
 
 /**
- * Makes the first `count` members each write a registry entry, and wait until all members have acknowledged it. Returns
- * the number of frames sent and the time taken.
+ * Makes each of the first `count` members write a registry entry and request acknowledgements from all members. Runs
+ * until every write is acknowledged, and returns the number of frames sent and the time taken.
  */
 function confirmAt(sim: Simulator, count: number): { frames: number; tookMs: number } {
   const before = sum(sim, "messagesSent");
@@ -52,7 +52,7 @@ function confirmAt(sim: Simulator, count: number): { frames: number; tookMs: num
   return { frames: sum(sim, "messagesSent") - before, tookMs };
 }
 
-test("when many members wait for acknowledgement of their registry writes at once, the acknowledgements share frames, and a single write is still acknowledged within 20 ms", () => {
+test("concurrent registry writes share their acknowledgement frames, and a single write is still acknowledged within 20 ms", () => {
   // Use 34 members, because in a smaller cluster each writer would request acknowledgements from all members directly.
   const sim = settled(34);
   const [many, single] = [confirmAt(sim, 24), confirmAt(sim, 1)];
@@ -62,7 +62,7 @@ test("when many members wait for acknowledgement of their registry writes at onc
 
 const seesCongestion = ({ peer }): boolean => /congestion/.test(`${peer.health().warnings}`);
 
-test("an overloaded cluster makes almost no dials a minute after one machine stalled, and its health warnings about congestion have cleared by then", () => {
+test("an overloaded cluster has almost stopped dialling, and has cleared its congestion warnings, one minute after a machine stalled", () => {
   const sim = settled(60, { cpuOf: machineOf });
   const fullest = sim.peers.filter(({ index }) => machineOf(index) === 0);
   for (const peer of sim.peers) sim.slow(peer, 25);
@@ -132,7 +132,7 @@ test.each([
   ["crash", 1_000],
   ["killHost", 4_000],
 ])(
-  "a congestion warning caused by earlier paused members does not delay the detection of a member's failure (%s) beyond %i ms",
+  "a member's failure (%s) is detected within %i ms, even just after a congestion warning",
   (fault, withinMs) => {
     const sim = congested();
     sim.expectAgreement({ withinMs: 2_000 });
@@ -142,7 +142,7 @@ test.each([
   },
 );
 
-test("members with high latency do not prolong the congestion warnings after a pause, and the cluster still merges after a later network split", () => {
+test("congestion warnings clear after high-latency members resume from a pause, and the cluster still merges after a later network split", () => {
   const zoneOf = (index: number): string => (index % 4 < 2 ? "near" : "far");
   const network = { zoneLatency: { "far near": { oneWayMs: 280, jitterMs: 1 } } };
   const sim = settled(8, { zoneOf, network });
@@ -175,7 +175,7 @@ function removedBy(sim: Simulator, observers): Set<string> {
   return removed;
 }
 
-test("a minority of members that receives no packets from the majority cannot make majority members remove each other", () => {
+test("a minority that cannot receive packets from the majority does not get any majority member removed by the majority", () => {
   const sim = settled(24);
   const deaf = sim.peers.slice(5, 13);
   const healthy = sim.peers.filter((peer) => !deaf.includes(peer));
@@ -185,7 +185,7 @@ test("a minority of members that receives no packets from the majority cannot ma
   expect(removed).toEqual(new Set(deaf.map(({ address }) => address)));
 });
 
-test("a minority of members that intermittently receives no packets from the majority cannot make majority members remove each other", () => {
+test("a minority that intermittently cannot receive packets from the majority does not get any majority member removed by the majority", () => {
   const sim = new Simulator({ seed: 3, peers: 24, start: "converged" });
   sim.runFor(5_411);
   const deaf = sim.peers.slice(1, 9);
@@ -202,7 +202,7 @@ test("a minority of members that intermittently receives no packets from the maj
 
 const withDelay = (oneWayMs: number) => ({ latency: { oneWayMs, jitterMs: oneWayMs / 5 } });
 
-test("members that answer probes too late do not delay the removal of another member whose host has vanished", () => {
+test("a member whose host has vanished is removed within 5 s, even while other members answer probes too late", () => {
   const sim = settled(16, { network: withDelay(30) });
   const [slow, healthy, lost] = [sim.peers.slice(1, 4), sim.peers.slice(4, 15), sim.peer(15)];
   for (const peer of slow) sim.pause(peer);
@@ -217,7 +217,7 @@ test("members that answer probes too late do not delay the removal of another me
   expect(sim.runUntil(isRemoved, { withinMs: 5_000 })).toBeDefined();
 });
 
-test("after a split heals, members with high latency refute the other side's failure reports before anyone removes them, even while another member crashes", () => {
+test("majority members with high latency do not remove each other when a split heals and the minority's stale failure reports arrive", () => {
   const sim = settled(34, { network: withDelay(150) });
   const healthy = sim.peers.slice(4);
   sim.partition(sim.peers.slice(0, 3), sim.peers.slice(3));

@@ -65,7 +65,7 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
     [2, 16],
     [3, 40],
   ])(
-    "after the direct connection between two members breaks, their requests and topic messages arrive within 5 s, exactly once and in order (seed %i, %i peers)",
+    "requests and topic messages between two members arrive within 5 s, exactly once and in order, after their direct connection breaks (seed %i, %i peers)",
     async (seed, peers) => {
       const scene = await pair(seed, peers);
       const longestMs = await talk(scene, 100, (step) => step === 20 && FAULTS[fault](scene));
@@ -73,7 +73,7 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
     },
   );
 
-  test("after the direct connection between two members breaks, the answer to a request that was in flight arrives within 5 s", async () => {
+  test("an in-flight request is answered within 5 s after the direct connection between caller and target breaks", async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
     let runs = 0;
@@ -91,7 +91,7 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
     expect([await answer, runs]).toEqual([1, 1]);
   });
 
-  test("after the direct connection between two members breaks, a subscription's `ready` and a publisher's `flush` resolve within 5 s", async () => {
+  test("a subscription's `ready` and a publisher's `flush` resolve within 5 s after the direct connection between the two members breaks", async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
     const room = ({ peer }) => peer.topic("room", { retain: false });
@@ -111,7 +111,7 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
     expect(await confirmed).toHaveLength(3);
   });
 
-  test("after the direct connection between two members breaks, shards still move between them with their state", async () => {
+  test("shards still move with their state between two members whose direct connection has broken", async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
     const states = new Map();
@@ -134,7 +134,7 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
   });
 });
 
-test("no request or topic message between two members that cannot reach each other is lost when the member that relays them crashes or the partition heals", async () => {
+test("relayed requests and topic messages are not lost when the relaying member crashes or the direct path recovers", async () => {
   const scene = await pair(1, 4);
   const { sim, one, other } = scene;
   const longestMs = await talk(scene, 250, (step) => {
@@ -163,7 +163,7 @@ test("a request whose handler takes 20 s does not make the caller open a new lin
   expect(before).toEqual([expect.any(Number), 0]);
 });
 
-test("a peer does not replace a low-bandwidth link as stuck while its messages keep arriving", async () => {
+test("a peer does not mistake a low-bandwidth link for a stuck link while messages keep getting through", async () => {
   const { sim, one, other } = await pair(1, 16);
   other.peer.handle("last", {}, () => 1);
   const heard = other.peer.topic("room", { retain: false }).subscribe();
@@ -182,7 +182,7 @@ test("a peer does not replace a low-bandwidth link as stuck while its messages k
   ]);
 });
 
-test("after a request was relayed between two members that cannot reach each other, the idle relayed connection sends no message frames", async () => {
+test("a relayed connection between two members sends no message frames once it is idle", async () => {
   const { sim, one, other } = await pair(1, 4);
   other.peer.handle("ping", {}, () => 1);
   sim.partition([one], [other]);

@@ -54,7 +54,7 @@ test("a pub/sub message that is published before the publisher's peer has joined
   expect([await after(6_000, published), got]).toEqual([1, ["early"]]);
 });
 
-test("a pub/sub subscriber that was declared failed while paused gets gap events for the messages that it missed", async () => {
+test("a paused pub/sub subscriber that was declared failed gets gap events for the missed messages after it resumes", async () => {
   const { sim, a, b, got, after } = await cluster();
   const gaps = {};
   b.on("gap", ({ reason, isCertain }) => Object.assign(gaps, { [reason]: isCertain }));
@@ -95,7 +95,7 @@ test("`psubscribe` handles a pattern with 2,000 wildcards without hanging, and r
   await expect(a.psubscribe("?".repeat(4_097))).rejects.toHaveProperty("code", "INVALID_VALUE");
 });
 
-test("the pub/sub client rejects an unsupported Redis command with an error that names the gossip equivalent, and the client ends when its peer stops", async () => {
+test("the pub/sub client names the gossip equivalent when it rejects an unsupported Redis command, and ends when its peer stops", async () => {
   const { sim, a, after } = await cluster();
   await expect(a.get("key")).rejects.toThrow("peer.store(name).get");
   await after(50, sim.peer(0).peer.stop());
@@ -113,7 +113,7 @@ test("`peer.leave()` delivers the pub/sub messages that were published just befo
   expect(got).toEqual(["first", "last"]);
 });
 
-test("the pub/sub client's `publish` applies backpressure for a lagging member only on channels that the member subscribes to", async () => {
+test("a lagging member causes backpressure on the pub/sub client's `publish` only for the channels that this member subscribes to", async () => {
   const { sim, a, b, c, got, after } = await cluster();
   await after(50, Promise.all([b.subscribe("quiet"), c.subscribe("busy")]));
   await after(50, a.publish("quiet", "1"));
@@ -134,7 +134,7 @@ test("a peer that leaves right after joining still delivers the pub/sub message 
   expect(got).toEqual(["last"]);
 });
 
-test("a pub/sub `subscribe` that is waiting for members with high latency does not resolve before an `unsubscribe` that was called earlier", async () => {
+test("a pub/sub `subscribe` does not resolve before an earlier `unsubscribe` on the same client, even with high network latency", async () => {
   const { b, after } = await cluster({ network: { latency: { oneWayMs: 150, jitterMs: 0 } } });
   const first = Promise.race([b.unsubscribe("news"), b.subscribe("news")]);
   expect([await after(290, first), await after(500, first)]).toEqual(["pending", 0]);
@@ -142,7 +142,7 @@ test("a pub/sub `subscribe` that is waiting for members with high latency does n
 
 /**
  * Subscribes client `b` while the peer of client `a` is paused, so that the subscribe completes without that peer's
- * acknowledgement. Before the subscribe, `a` publishes a message, which `b` must neither receive nor report as a gap.
+ * acknowledgement. Beforehand, `a` publishes one message. `b` must not receive that message, or report it as a gap.
  */
 async function subscribePastPausedMember({
   peers = 3,
@@ -171,7 +171,7 @@ test.each([
   [{ pausedMs: 20_000 }, "job:1", 1],
   [{ pausedMs: 20_000 }, "other", 0],
 ])(
-  "if a pub/sub subscribe completed without a paused member's acknowledgement (%j), that member's next publish on the channel %s causes %i gap events at the subscriber",
+  "a pub/sub subscriber gets a gap only for a matching publish by a member that was paused during the subscribe (setup %j, channel %s, %i gaps)",
   async (options, channel, count) => {
     const { sim, a, gaps, got, publisher } = await subscribePastPausedMember(options);
     void a.publish(channel, "lost");
@@ -187,7 +187,7 @@ test("a pub/sub subscriber gets a gap event if a paused member never acknowledge
   expect(gaps).toEqual([publisher.address]);
 });
 
-test("a pub/sub subscriber does not send a newly started member a request to check for missed messages", async () => {
+test("a pub/sub subscriber does not ask a newly started member whether any of its messages were missed", async () => {
   const { sim, b, after } = await cluster();
   await after(1_000, [b.subscribe("news"), sim.peer(2).peer.leave()]);
   const before = sim.peer(1).peer.stats().requestsSent;
@@ -196,7 +196,7 @@ test("a pub/sub subscriber does not send a newly started member a request to che
   expect(sim.peer(1).peer.stats().requestsSent).toEqual(before);
 });
 
-test("`peer.leave()` cancels a pub/sub subscriber's pending request that asks a paused member about missed messages", async () => {
+test("`peer.leave()` cancels a pub/sub subscriber's pending check for messages missed from a paused member", async () => {
   const { sim, after, gaps } = await subscribePastPausedMember({});
   const { peer } = sim.peer(1);
   await after(10, peer.leave());
@@ -226,7 +226,7 @@ test("a pub/sub channel's messages reach only the subscribing members, and are c
   expect(stats.slice(3).flat()).toEqual([]);
 });
 
-test("if paused members cannot be asked what they have published, as with release 0.5.0, a new subscriber gets a gap event only for those that have a pub/sub client", async () => {
+test("a new pub/sub subscriber gets a gap for a paused member with a release 0.5.0 pub/sub client, but not for a paused member without a client", async () => {
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
   const client = pubSubClient(sim.peer(0).peer);
   const [old, plain] = [sim.peer(1), sim.peer(2)];

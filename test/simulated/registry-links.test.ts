@@ -33,7 +33,7 @@ test("a registry change in a cluster of 20 takes one frame per member, and promp
   expect(await write("relayed")).toMatchObject({ readers: 20 });
 });
 
-test("during frequent registry changes, each member announces a change to only two others, but the change still reaches members that are cut off from the writer within 250 ms", async () => {
+test("each member announces a frequent registry change to only two others, yet members cut off from the writer get the change within 250 ms", async () => {
   const sim = new Simulator({ seed: 1, peers: 16, start: "converged" });
   const registries = sim.peers.map(({ peer }) => peer.runtime.features.registry);
   const write = (key) => {
@@ -51,7 +51,7 @@ test("during frequent registry changes, each member announces a change to only t
   expect(registries.filter(({ core }) => core.ownersOf("t", "lost").size === 0)).toEqual([]);
 });
 
-test("a request to acknowledge a registry write that was lost in a connection reset is retried, and the write is confirmed within 400 ms", async () => {
+test("a registry write is confirmed within 400 ms even if a connection reset drops its request for an acknowledgement", async () => {
   const sim = new Simulator({ seed: 1, peers: 12 });
   const { registry } = sim.peer(0).peer.runtime.features;
   registry.set("t", "key", Uint8Array.of(1));
@@ -70,7 +70,7 @@ test.each([
   [12, false],
   [64, true],
 ])(
-  "with maxInboundConnections %i in a cluster of 20, whether a registry writer advertises and keeps a direct link to each member is %s",
+  "a registry writer in a cluster of 20 keeps direct links to all members only if maxInboundConnections allows it (limit %i, direct links: %s)",
   async (limit, isDirect) => {
     const options = { limits: { maxInboundConnections: limit } };
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged", options });

@@ -5,14 +5,15 @@ import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { ListWatch, namesListedBy } from "./support/removals.js";
 
-// The test's low limits reproduce a large cluster's problem with 40 members. By dialling unverified members one by one,
-// a peer would discover as small a fraction of the 40 as it would of 10,000 members with the default limits.
+// This test uses low limits to reproduce a large cluster's problem with only 40 members. A peer that discovers members
+// by dialling them one by one finds the same small fraction of these 40 as it would of 10,000 members with the default
+// limits.
 test.each([1, 2, 3])(
   "restarted peers get the full member list within 10 s, even if other members reach them before their seed peer does (random seed %i)",
   (seed) => {
     const limits = { maxMembers: 40, maxCandidates: 8, maxDialsPerSecond: 1 };
-    // Give the cluster a name. A restarted peer then accepts links from the members that are still dialling its
-    // previous process instance, even before it has reached its seed.
+    // Give the cluster a name. With a named cluster, a restarted peer accepts links before it has reached its seed,
+    // here from members that are still dialling its previous process instance.
     const options = { cluster: "shop", limits };
     const sim = new Simulator({ seed, peers: 40, start: "converged", options });
     sim.runFor(5_000);
@@ -41,7 +42,7 @@ function namesOf(sim: Simulator, { address }: SimPeer): Set<string | undefined> 
 
 describe("a cluster whose peers all crash and restart", () => {
   test.each(["at the same moment", "after a pause"])(
-    "a cluster whose peers all crash, and all restart %s, forms again without removing a member",
+    "a cluster forms again without removing a member when all its peers crash and then restart %s",
     (how) => {
       const sim = cluster(20);
       const generations = sim.peers.map((peer) => peer.native?.own.generation);
@@ -65,7 +66,7 @@ describe("a restart at the same address with another name", () => {
     ["before any peer has detected its crash", 0],
     ["after all peers have detected its crash", 10_000],
   ])(
-    "when a member restarts at the same address with another name %s, all peers list the new name",
+    "all peers list a member's new name when the member restarts at the same address %s",
     (_, downMs) => {
       const sim = cluster(12);
       const peer = sim.peer(3);
@@ -126,7 +127,7 @@ test("two peers with the same name are listed as two members, and the crash of o
   expect(lists.removals.length).toBe(11);
 });
 
-test("two peers that advertise the same address do not keep raising their record versions against each other through a legacy peer", () => {
+test("two peers that advertise the same address do not keep outbidding each other's record versions in a cluster with a legacy peer", () => {
   const [owner, claimant] = [2, 3];
   const sim = new Simulator({
     seed: 1,
@@ -224,7 +225,8 @@ test("a peer stops warning that another process advertises its address after tha
     sim.runFor(500);
   }
   const warningsOf = (index: number) => sim.peer(index).peer.health().warnings?.length ?? 0;
-  // Run for longer than a health warning lasts unless it is raised again, to check that the conflict warning persists.
+  // Run for longer than a health warning lasts on its own. The conflict warning must still be present, which shows that
+  // it keeps being raised.
   sim.runFor(1_800_000);
   expect([warningsOf(3), warningsOf(4)]).toEqual([1, 1]);
   sim.crash(sim.peer(4));

@@ -144,7 +144,7 @@ test("a leaving member hands over its half of 1,024 shards within 8 s without lo
   expect(errors).toEqual([]);
 });
 
-test("if a shard's `open` finishes after its timeout, `close` is called with the reason \"conflict\", and each open's abort signal fires when its shard closes", async () => {
+test('a shard whose `open` finishes after its timeout is closed with the reason "conflict", and closing a shard aborts the signal passed to its `open`', async () => {
   const [reasons, signals] = [[], []];
   const { sim } = await counters(1, (sim) => ({
     count: 1,
@@ -173,10 +173,7 @@ test("a member whose shard count differs from the other members' has a health wa
 });
 
 describe("a singleton at a faulty member", () => {
-  /**
-   * Starts the singleton at the first peer, which is the faulty one, and asserts that the second peer runs it after
-   * `withinMs`.
-   */
+  /** Starts the singleton at the faulty first peer, and asserts that the second peer is running it `withinMs` later. */
   async function runsElsewhereWithin(withinMs, work, optionsOf = (_index) => ({})) {
     const sim = new Simulator({ seed: 1, peers: 2 });
     await sim.runForAsync(3_000);
@@ -252,7 +249,7 @@ describe("the order of shard requests", () => {
     },
   );
 
-  test("with oneAtATime, a shard handler that awaits a request to its own key fails instead of deadlocking, and the key is usable afterwards", async () => {
+  test("with oneAtATime, a shard handler that awaits a request to its own key times out, and the key is usable afterwards", async () => {
     const { sim, sets, add } = await counters(1, () => ({ oneAtATime: "key" }));
     sets[0].handle("loop", {}, (_counts, _task, { key }) =>
       sets[0].request(key, "add", encode(1), { timeoutMs: 500 }),

@@ -10,7 +10,7 @@ const SEEDS = [1, 2, 3, 4, 5];
 const KEYS = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 
 test.each(SEEDS)(
-  "after each of three 4 s network splits, the member lists are complete within 3 s, and neither side removes its own members (seed %i)",
+  "member lists are complete within 3 s after each of three 4 s network splits, and neither side removes its own members (seed %i)",
   (seed) => {
     const sim = cluster(seed, 6);
     const lists = new ListWatch(sim);
@@ -18,7 +18,8 @@ test.each(SEEDS)(
       sim.partition(sim.peers.slice(0, 2), sim.peers.slice(2));
       sim.runFor(4_000);
       sim.heal();
-      // First let the failure declarations take effect that were still in flight when the network healed.
+      // Some failure declarations were still in flight when the network healed. Let them take effect before checking
+      // the member lists.
       sim.runFor(1_500);
       expectFullMemberLists(sim, 1_500);
       sim.runFor(6_000);
@@ -28,7 +29,7 @@ test.each(SEEDS)(
   },
 );
 
-test("a peer that was cut off repeatedly reports isJoined: false, and owns no key, until the other members list it again", () => {
+test("a repeatedly partitioned peer reports isJoined: false and owns no key until the other members list it again", () => {
   const sim = new Simulator({ seed: 1, peers: 6, start: "converged", seedsOf: () => [] });
   sim.runFor(10_000);
   const [other, troubled] = [sim.peer(0), sim.peer(3)];
@@ -79,7 +80,7 @@ test("`peer.ready()` stays pending while the peer is cut off from its cluster, e
 });
 
 test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
-  "when %i of 6 peers are repeatedly split off, the member lists are complete within 3 s of each repair, and neither side removes its own members (seed %i)",
+  "member lists are complete within 3 s after each of three splits that cut off %i of 6 peers, and neither side removes its own members (seed %i)",
   (side, seed) => {
     const sim = cluster(seed, 6);
     const lists = new ListWatch(sim);
@@ -96,7 +97,7 @@ test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
 );
 
 test.each(SEEDS)(
-  "the only two survivors of 42 peers find each other within 10 s after a split between them heals (seed %i)",
+  "the only two survivors of a 42-peer cluster find each other within 10 s after a network split between them heals (seed %i)",
   (seed) => {
     const sim = cluster(seed, 42);
     for (const peer of sim.peers.slice(2)) sim.crash(peer);
@@ -109,7 +110,10 @@ test.each(SEEDS)(
   },
 );
 
-/** Drops all packets to these peers from the other half of the cluster. The halves are the even and the odd indexes. */
+/**
+ * Drops the packets that each of `peers` would receive from the other half of the cluster. One half has the even
+ * indexes, and the other half has the odd indexes.
+ */
 function cutOff(sim: Simulator, peers: readonly SimPeer[]): void {
   for (const peer of peers) {
     const otherHalf = sim.peers.filter(({ index }) => index % 2 !== peer.index % 2);
@@ -148,7 +152,7 @@ function expectCleanHeal(sim: Simulator, lists: ListWatch, withinMs: number): vo
 }
 
 test.each([2, 3, 7, 12, 14, 15])(
-  "neither half removes its own members when a split heals one host at a time while all peers stall frequently (seed %i)",
+  "neither half of a split removes its own members while the split heals one host at a time and all peers stall frequently (seed %i)",
   (seed) => {
     const sim = cluster(seed, 8);
     const lists = new ListWatch(sim);
@@ -160,7 +164,7 @@ test.each([2, 3, 7, 12, 14, 15])(
 );
 
 test.each([5, 22, 23, 24, 25])(
-  "when a split heals right after the halves have declared each other failed, all members are listed again within 3 s, with no rejoin backoff (seed %i)",
+  "all members are listed again within 3 s, with no rejoin backoff, when a split heals just after the halves declared each other failed (seed %i)",
   (seed) => {
     const network = { latency: { oneWayMs: 40, jitterMs: 30 } };
     const sim = new Simulator({ seed, peers: 6, network, seedsOf: () => [0, 1] });
@@ -178,7 +182,7 @@ test.each([
   [6, 2, 4_000],
   [16, 7, 3_200],
 ])(
-  "repeated short network splits in a cluster of %i do not make peers reject later failure reports as coming from unreliable members",
+  "repeated short network splits in a cluster of %i do not make peers distrust each other's later failure reports",
   (peers, side, splitMs) => {
     const sim = new Simulator({ seed: 1, peers, start: "converged" });
     for (let split = 0; split < 5; split += 1) {

@@ -56,7 +56,7 @@ function namesOf(peers: readonly SimPeer[]): string[] {
 }
 
 test.each([6, 7])(
-  "a peer whose machine wakes from sleep does not remove a member because of probes that went unanswered before the sleep (seed %i)",
+  "a peer that wakes from a machine sleep does not remove a member for probes that went unanswered before the sleep (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 6, start: "converged" });
     sim.runFor(2_000);
@@ -162,7 +162,7 @@ test.each(SEEDS)(
 );
 
 test.each(SEEDS)(
-  "five peers list each other within 5 s after two of them stalled repeatedly (seed %i)",
+  "all five peers of a cluster list each other within 5 s after two of the peers stop stalling repeatedly (seed %i)",
   (seed) => {
     const sim = cluster(seed, 5);
     const busy = sim.peers.slice(3);
@@ -177,7 +177,7 @@ test.each(SEEDS)(
 );
 
 test.each(SEEDS)(
-  "a member that is removed for a stall shortly after a network outage rejoins within 2 s, with no rejoin backoff (seed %i)",
+  "a stalled member rejoins within 2 s of resuming, with no rejoin backoff, even if it was also removed in a recent network outage (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 5, start: "converged" });
     const member = sim.peer(4);

@@ -9,7 +9,7 @@ test.each([
   [undefined, "member-failed"],
   [true, "b"],
 ])(
-  'with idempotent: %s, a shard request that appends "b" has the outcome %s when the holder crashes while handling it',
+  'a shard request that appends "b" with idempotent: %s has the outcome %s when the holder crashes while handling it',
   async (idempotent, outcome) => {
     const scene = await startScene(3);
     await scene.hold([0, 1]);
@@ -49,7 +49,7 @@ describe("a paused holder", () => {
     return scene;
   }
 
-  test("another member takes over a paused holder's shard only after a grace period of about 6.5 s from when the holder is declared failed", async () => {
+  test("another member takes over a paused holder's shard about 6.5 s after the holder is declared failed", async () => {
     const scene = await pauseHolder();
     expect(await scene.timeUntil("1 opens")).toBeCloseTo(6_500, -3);
   });
@@ -71,7 +71,7 @@ describe("a paused holder", () => {
     ["pause", "resume"],
     ["sleep", "wake"],
   ])(
-    "after a %s during which it was replaced, a shard's former holder closes its copy as a conflict, and its next request runs at the new holder",
+    "a shard holder that was replaced during a %s closes its copy as a conflict, and sends its next request to the new holder",
     async (stop, go) => {
       const scene = await startScene(3);
       await scene.hold([0, 1]);
@@ -134,7 +134,7 @@ describe("when a shard was open on both sides of a split", () => {
     ["newer", 4, 1, 3, "old"],
     ["majority's", 5, 1, 3, "new"],
   ])(
-    "when a shard is open on both sides of a split, moving the %s copy to another member does not change which copy wins after the split heals",
+    "moving the %s copy of a shard during a split does not change which of the two copies wins after the split heals",
     async (_, peers, from, to, text) => {
       const scene = await twoCopies(peers, [0, 2]);
       await scene.hold([to]);
@@ -143,7 +143,7 @@ describe("when a shard was open on both sides of a split", () => {
     },
   );
 
-  test("when two copies of a shard are reconciled after a split, `merge` waits for running handlers, and new requests wait for `merge`", async () => {
+  test("a shard's `merge` after a split waits for running handlers, and new requests wait for `merge`", async () => {
     const scene = await twoCopies(4, [0, 2], {
       async merge(note, lost) {
         scene.happened.push("merge");
@@ -162,7 +162,7 @@ describe("when a shard was open on both sides of a split", () => {
   });
 
   test.each(["returns nothing", "crashes"])(
-    "when two copies of a shard are reconciled after a split, `merge` receives undefined as the losing state if the losing holder %s in `close`",
+    "a shard's `merge` after a split receives undefined as the losing state if the losing holder %s in `close`",
     async (how) => {
       const scene = await twoCopies(4, [0, 2], {
         close() {
@@ -175,7 +175,7 @@ describe("when a shard was open on both sides of a split", () => {
     },
   );
 
-  test("when two copies of a shard conflict after a split, the losing holder reopens the shard with its own state if the winning holder crashes", async () => {
+  test("the losing holder of a shard conflict reopens the shard with its own state if the winning holder crashes", async () => {
     const scene = await twoCopies(4, [0, 2], { merge() {} });
     void scene.send(1, "er", { takesMs: 8_000, timeoutMs: 30_000 });
     scene.after(6_000, () => scene.crash(scene.peer(0)));

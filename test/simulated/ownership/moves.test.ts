@@ -83,7 +83,7 @@ describe("oneAtATime", () => {
     ["key", "cab"],
     ["shard", "abc"],
   ])(
-    "with oneAtATime set to %s, three overlapping shard requests (slow a and b on one key, fast c on another) finish in the order %s",
+    "oneAtATime: %s makes three overlapping shard requests finish in the order %s (a and b are slow and share a key, c is fast and has another key)",
     async (oneAtATime, order) => {
       const scene = await startScene(1);
       await scene.hold([0], { oneAtATime });
@@ -140,7 +140,7 @@ describe("failures during a shard's move", () => {
     expect(scene.codes).toEqual(["SHARD_FAILED"]);
   });
 
-  test("a handler that exceeds timeoutMs while its shard is moving fails its request, and the shard moves without that handler's change", async () => {
+  test("a shard handler that exceeds timeoutMs during a move fails its request, and the shard moves without that handler's change", async () => {
     const scene = await startScene(2);
     await scene.hold([1], { timeoutMs: 500 });
     await scene.append(1, "a");
@@ -169,7 +169,7 @@ describe("failures during a shard's move", () => {
     expect([await scene.append(1, "b"), scene.errors]).toEqual(["ab", []]);
   });
 
-  test("a member that calls `peer.shards` later with the same name but a lower count holds no shard and receives no state", async () => {
+  test("a member holds no shard and receives no state if it opens existing shards with a lower `count` than the current holder's", async () => {
     const scene = await startScene(2);
     await scene.hold([1], { count: 2 });
     await scene.hold([0]);
@@ -181,7 +181,7 @@ describe("failures during a shard's move", () => {
 });
 
 describe("a member whose `open` keeps failing", () => {
-  test("a member whose shard `open` keeps failing passes the shard's state to another member after 3 s, and gets another attempt after 30 s", async () => {
+  test("a member whose `open` keeps failing passes the shard's state to another member after 3 s, and is offered the shard again 30 s later", async () => {
     const scene = await startScene(2);
     await scene.hold([1]);
     await scene.append(1, "a");
@@ -213,7 +213,7 @@ describe("a member whose `open` keeps failing", () => {
   });
 });
 
-test("at a member that never called `peer.shards`, `shardStats` shows the shards' holders and the latest 64 moves, and omits the shards of stores", async () => {
+test("`shardStats` shows the holders and the latest 64 moves even at a member that never called `peer.shards`, and omits the shards of stores", async () => {
   const scene = await startScene(3);
   for (const index of [1, 0]) {
     scene.peer(index).peer.store("cache");

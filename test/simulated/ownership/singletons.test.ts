@@ -5,7 +5,7 @@ import { memoryLease } from "../../support/memory-lease.js";
 import { settle } from "../support/settle.js";
 import { fail, never, startScene } from "./scene.js";
 
-test("a singleton whose function has returned neither moves nor runs again when a member with a higher placement weight joins", async () => {
+test("a singleton does not move or rerun its finished function when a member with a higher placement weight becomes a candidate", async () => {
   const scene = await startScene(2);
   await scene.runJob(1);
   await scene.runJob(0);
@@ -17,7 +17,7 @@ test.each([
   ["has returned", 2_000, 2_000],
   ["has ignored its abort signal for timeoutMs", 60_000, 5_000],
 ])(
-  "after `stop` on a singleton, the next member starts it only when the old member's function %s",
+  "a stopped singleton starts at the next member only after the old member's function %s",
   async (_, runsMs, waitMs) => {
     const scene = await startScene(2);
     const job = await scene.runJob(0, () => scene.delay(runsMs), { timeoutMs: 5_000 });
@@ -29,7 +29,7 @@ test.each([
   },
 );
 
-test("a singleton function that throws is restarted with increasing backoff, and `shardStats` shows the error until the function has run for 5 s without throwing", async () => {
+test("a singleton restarts a throwing function with increasing backoff, and `shardStats` shows the error until the function has run cleanly for 5 s", async () => {
   const scene = await startScene(2);
   let runs = 0;
   await scene.runJob(0, () => ++runs < 5 && fail());
@@ -58,8 +58,8 @@ test("a singleton's paused holder is replaced without a grace period, and its fu
 
 describe("a singleton with a lease of the default 15 s", () => {
   /**
-   * Starts a singleton with a lease that peer 0 runs, with peer 1 on standby. Before every access to the lease store,
-   * each peer calls the function at its index in `gates`, so that a test can delay or fail that access.
+   * Starts a leased singleton that runs at peer 0, with peer 1 on standby. Before every access to the lease store, each
+   * peer calls the function at its index in `gates`, so that a test can delay or fail that access.
    */
   async function leased(work = () => {}, options = {}) {
     const scene = await startScene(3);
@@ -78,7 +78,7 @@ describe("a singleton with a lease of the default 15 s", () => {
     expect([scene.openCounts, scene.happened]).toEqual([[1, 1, 0], ["0 starts with token 1"]]);
   });
 
-  test("after its holder crashes, a singleton with a 15 s lease restarts elsewhere only when the lease has expired, and with a higher fencing token", async () => {
+  test("a singleton whose holder crashes restarts elsewhere only after its 15 s lease has expired, and with a higher fencing token", async () => {
     const { scene } = await leased();
     scene.crash(scene.peer(0));
     const waitedMs = await scene.timeUntil("1 starts with token 2");
@@ -123,7 +123,7 @@ describe("a singleton with a lease of the default 15 s", () => {
     expect(await scene.timeUntil("0 is aborted")).toBeCloseTo(3_750 + 12_000, -3);
   });
 
-  test("a singleton aborts its function at the next renewal if another holder has taken the lease, and does not overwrite that holder's lease record", async () => {
+  test("a singleton aborts its function when a renewal finds that another holder has the lease, and leaves that holder's lease record intact", async () => {
     const { scene, records } = await leased();
     records.set("job", { holder: "other", token: 2, durationMs: 15_000, revision: "7" });
     expect(await scene.timeUntil("0 is aborted")).toBeLessThan(4_000);
@@ -146,7 +146,7 @@ describe("a singleton with a lease of the default 15 s", () => {
     expect(jobs.filter(({ isRunning }) => isRunning)).toHaveLength(1);
   });
 
-  test("a singleton moves to another member if its holder still cannot reach the lease store a quarter of the lease duration after aborting its function", async () => {
+  test("a singleton moves to another member about a quarter of the lease duration after an unreachable lease store made its holder abort the function", async () => {
     const { scene, gates } = await leased();
     gates[0] = fail;
     await scene.timeUntil("0 is aborted");

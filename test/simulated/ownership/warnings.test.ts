@@ -29,7 +29,7 @@ test.each([
 );
 
 test.each([2_000, 8_000, 40_000])(
-  "a singleton whose function always throws after %i ms causes a health warning on whichever member runs it, until the function stops failing",
+  "a singleton function that always throws after %i ms keeps a health warning raised in the cluster until the function stops failing",
   async (runMs) => {
     const scene = await startScene(3);
     let isBroken = true;

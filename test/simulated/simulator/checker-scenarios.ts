@@ -41,8 +41,8 @@ function legacy(native) {
 }
 
 /**
- * Defines a scenario that makes up to `runs` randomized simulations with application workloads, by default without
- * injected faults. It stops at the first violation that `isSought` matches.
+ * Defines a scenario that runs up to `runs` randomized simulations with application workloads, by default without
+ * injected faults. The scenario stops at the first violation that `isSought` matches.
  */
 function applications(mostPeers, runs, options) {
   return async (isSought) => {
@@ -161,14 +161,14 @@ const NATIVE = {
         sim.runFor(5_000);
       }
     },
-    // Begin at time 0, before the checkers enforce their time bounds. Otherwise they would report as late the updates
-    // that peers reject for exceeding the metadata limit.
+    // Begin at time 0, before the checkers enforce their time bounds. The peers reject updates that exceed the metadata
+    // limit, and the checkers would otherwise report those updates as late.
     { startMs: 0, options: { limits: { maxMetadataOfAllBytes: 20_000 } } },
   ),
   clockAhead: scenario((sim) => {
     sim.jumpClock(sim.peer(7), 14 * HOUR_MS);
-    // Reset the links, so that the handshakes of the new links report the wrong clock to all other peers before it is
-    // corrected.
+    // Reset the links, so that all other peers see the wrong clock in the handshakes of the new links before the clock
+    // is corrected.
     sim.resetConnections(sim.peer(7));
     sim.runFor(3_000);
   }),

@@ -106,7 +106,10 @@ const alter = (module, name, change) => () =>
     return instance;
   });
 
-/** Patches a protocol module so that it calls `more` after its own handler for internal events (`facts`) of `type`. */
+/**
+ * Patches a protocol module's handler for internal events (`facts`) of `type`, so that `more` is called after the
+ * original handler.
+ */
 function after({ facts }, type, more) {
   const handle = facts[type];
   facts[type] = (fact, now) => {

@@ -6,7 +6,7 @@ import { Simulator } from "../../../src/simulator/world/simulator.js";
 const PING_PERIOD_MS = 1_000;
 
 test.each(["crash", "killHost"] as const)(
-  "when one non-legacy peer detects a legacy peer's failure (%s), the other non-legacy peers remove it within three ping periods",
+  "all non-legacy peers remove a failed legacy peer (%s) within three ping periods of the first detection",
   (fault) => {
     const sim = new Simulator({
       seed: 7,
@@ -23,8 +23,9 @@ test.each(["crash", "killHost"] as const)(
     sim[fault](dead);
     const firstMs = sim.runUntil(() => listing() < sim.peers.length, { withinMs: 15_000 });
     expect(firstMs).toBeDefined();
-    // With round-robin exchanges alone, each peer would need up to twelve ping periods to detect the failure. The limit
-    // is three periods, because a notified peer first waits for its pending exchange.
+    // If the peers did not notify each other, each would need up to twelve ping periods to detect the failure through
+    // its round-robin exchanges. The limit is three periods, because a notified peer first waits for its pending
+    // exchange.
     expect(sim.runUntil(() => listing() === 0, { withinMs: 3 * PING_PERIOD_MS })).toBeDefined();
   },
 );

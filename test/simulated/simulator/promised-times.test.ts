@@ -4,7 +4,7 @@
 import { expect, test } from "vitest";
 import { CheckerSet, Simulator } from "../../../src/simulator/index.js";
 
-test("the simulator's checker of time bounds reports no violation for a join when a member's advertised address differs from its listening address", () => {
+test("the simulator's time-bound checker accepts a join even if a member's advertised address differs from its listening address", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 4,

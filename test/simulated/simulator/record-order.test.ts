@@ -51,7 +51,7 @@ describe("decoding a list of legacy records again", () => {
   const list = Array.from({ length: 100 }, (_, index) => record(index));
   const messages = list.map(encodeRecord);
 
-  test("when the same list of legacy records is decoded again, only the first record needs a hash lookup in the cache", () => {
+  test("decoding the same list of legacy records again needs a cache lookup for only the first record", () => {
     const codec = grownCodec(messages);
     const first = decode(codec, messages);
     const again = hashedBytes(codec, messages);
@@ -70,7 +70,7 @@ describe("decoding a list of legacy records again", () => {
     expect(again.bytes).toBe(lengthOf(backward[0]));
   });
 
-  test("the legacy record cache returns the new record when one record in a list has changed, and needs only one hash lookup the next time", () => {
+  test("the legacy record cache decodes a changed record in a known list correctly, and needs only one lookup when that list is repeated", () => {
     const codec = grownCodec(messages);
     decode(codec, messages);
     const changed = list.with(50, record(50, 1_001));
@@ -81,7 +81,7 @@ describe("decoding a list of legacy records again", () => {
     expect(decode(codec, messages)).toEqual(list);
   });
 
-  test("a malformed message in the middle of a list of legacy records does not cause hash lookups for the cached records after it", () => {
+  test("a malformed entry in a list of legacy records does not cause extra cache lookups for the records after it", () => {
     const codec = grownCodec(messages);
     const bad = encodeRecord({ ...record(1), address: "no address" });
     const spoilt = messages.toSpliced(50, 0, bad);

@@ -92,7 +92,7 @@ test.each([
   ["a data directory", { dataDir: "disk" }, MINUTE_MS],
   ["nothing", {}, 3_000],
 ])(
-  "a subscription that resumes from a cursor gets no gap and no duplicate if its peer restarts isolated, without seeds and with %s to restore members from",
+  "a subscription resumed from a cursor gets no gap or duplicate when its peer restarts isolated and without seeds (saved state: %s)",
   async (_, options, ms) => {
     const sim = new Simulator({ seed: 1, peers: 2, options: { ...options, cluster: "shop" } });
     await sim.runForAsync(3_000);
@@ -131,7 +131,7 @@ test("a restarted subscriber gets no gap event for an unretained message that wa
 });
 
 test.each([true, false])(
-  "a subscription that resumes from an old cursor gets a gap event with the exact count of missed messages, or with an unknown count once the publisher has discarded the topic's log (retain: %s)",
+  "a subscription resumed from an old cursor gets a gap with the exact missed count, or an unknown count once the topic's log is discarded (retain: %s)",
   async (isRetained) => {
     const { sim, publisher, reader } = cluster();
     const topic = publisher.peer.topic("orders", { retain: isRetained && { forMs: 1_000 } });
@@ -157,7 +157,7 @@ test.each([true, false])(
 );
 
 test.each([true, false])(
-  "topic messages published 14 minutes apart cause no gap and get distinct IDs, and the logs of idle topics are discarded (retain: %s)",
+  "discarding an idle topic's log causes no gap and no reused message ID when publishing resumes 14 minutes later (retain: %s)",
   async (retain) => {
     const { sim, publisher, reader } = cluster();
     const got = [

@@ -24,7 +24,10 @@ class History {
   readonly saves = [];
   readonly logouts = [];
   readonly reads = [];
-  /** True if all processes were killed while a save of this session was unfinished. A logout may then be undone. */
+  /**
+   * True if all processes were killed while a save of this session was unfinished. In that case the test tolerates
+   * stale reads and an undone logout.
+   */
   isInterrupted = false;
 
   get hasUnfinishedSave() {
@@ -146,6 +149,6 @@ async function play(seed) {
 }
 
 test.each(range(SEEDS))(
-  "with random requests and a failing backing database, the cluster and the database converge on each session, and reads are not stale (seed %i)",
+  "the cluster and a failing backing database converge on every session under random requests, with no stale reads (seed %i)",
   play,
 );

@@ -52,7 +52,7 @@ test.each([
   ["both", { cluster: "ada", found: "eve" }],
   ["cluster", { cluster: "ada", found: undefined }],
 ])(
-  'the `sessionStore` option readFrom: "%s" determines whether a session is saved to the cluster and whether it is read from the backing database',
+  '`sessionStore` with readFrom: "%s" follows that mode\'s rules for saving sessions to the cluster and for reading them from the backing database',
   async (readFrom, expected) => {
     const { database, here, run } = await withLogin([readFrom]);
     await run(
@@ -66,7 +66,7 @@ test.each([
   },
 );
 
-test("touching a session keeps it alive beyond its first cookie's expiry, and touchAfterMs throttles the touches that reach the backing database", async () => {
+test("touches keep a session alive beyond its original cookie expiry, and reach the backing database at most once per touchAfterMs", async () => {
   const world = await withLogin(["both"], { touchAfterMs: 5_000 });
   const { sim, database, adapters, run, loseCluster, userAt } = world;
   await run(adapters[0].set("id", sessionWith({ user: "ada" }, 20_000)));
@@ -77,7 +77,7 @@ test("touching a session keeps it alive beyond its first cookie's expiry, and to
   expect(await userAt(0)).toBe("ada");
 });
 
-test("saving a session with an old cookie does not shorten an expiry that touches have extended in the backing database", async () => {
+test("saving a session with a stale cookie does not shorten the session's extended expiry in the backing database", async () => {
   const world = await withLogin();
   const { sim, database, here, there, run } = world;
   const socketSession = await run(there.get("id"));
@@ -114,7 +114,7 @@ test("a Fastify request that only extends its session does not wait for the back
 });
 
 test.each([0, 1])(
-  "a slow touch that rewrites a session's row in the backing database does not undo a logout made at replica %i",
+  "a logout at replica %i is not undone by a slow touch that rewrites the session's row in the backing database",
   async (index) => {
     const { sim, database, adapters, here, run } = await withLogin();
     database.touch = (id, data, callback) => sim.after(500, () => database.set(id, data, callback));
@@ -125,7 +125,7 @@ test.each([0, 1])(
   },
 );
 
-test("a session that is loaded from the backing database with an expired cookie is saved with a full lifetime in both the cluster and the database", async () => {
+test("saving a session that was loaded from the backing database with an expired cookie gives it a full lifetime in both the cluster and the database", async () => {
   const { sim, database, here, run } = await withLogin();
   const text = JSON.stringify(sessionWith({ user: "eve" }, -1_000));
   database.rows.set("old", { text, expiresAt: Date.now() + 5_000 });
@@ -142,7 +142,7 @@ test("`sessionStore` removes the lastModified field that connect-mongo adds to a
   expect(await run(here.get("other"))).not.toHaveProperty("lastModified");
 });
 
-test("a logout while the backing database is down fails but removes the cluster's copy of the session, and another replica deletes the row afterwards", async () => {
+test("a logout fails while the backing database is down, but removes the cluster's copy of the session, and the row is deleted once the database is back", async () => {
   const { sim, database, here, run, userAt } = await withLogin();
   database.planOf = DOWN;
   await expect(run(here.destroy("id"))).rejects.toThrow("the database is down");
@@ -162,7 +162,7 @@ test("a session that is saved again after its logout exists in both the cluster 
   expect(await userAt()).toBe("bob");
 });
 
-test("a replica without a backing store does not list a logged-out session in `ids()`, although the cluster holds a marker of the logout", async () => {
+test("`ids()` at a replica without a backing store omits a logged-out session, although the cluster holds a logout marker for it", async () => {
   const { here, there, run } = await withLogin(["cluster", "no backing"]);
   await run(here.destroy("id"));
   expect(await run(there.ids())).toEqual([]);
@@ -175,7 +175,7 @@ test("parallel saves of a session in one process are coalesced into one write to
   expect(database.calls).toEqual(["set", "set"]);
 });
 
-test("a slow Fastify save does not overwrite the backing database's row of a session that was regenerated during the save", async () => {
+test("a slow Fastify save does not overwrite the database row of a session that has been regenerated in the meantime", async () => {
   const { sim, database, here, there, run } = await withLogin();
   const delaysMs = [500];
   database.planOf = () => ({ beforeMs: delaysMs.shift() });

@@ -30,8 +30,8 @@ test.each([3, 12])(
 test.each(["leave", "crash"])(
   "a store's shards stay open when the members that took them over from a paused but still listed holder %s",
   async (ending) => {
-    // The long ping period keeps the paused member listed, as it would stay if its failure detector ran in a worker
-    // thread.
+    // The long ping period keeps the paused member listed. This imitates a member whose event loop is blocked while its
+    // failure detector keeps running in a worker thread.
     const { sim, store, run } = await cluster(5, { peerOptions: { pingPeriodMs: 60_000 } });
     await run(countAll(store));
     await sim.runForAsync(3_000);
@@ -58,7 +58,7 @@ test("a store holder whose shards were taken over while its event loop was block
   expect(await run(reads)).toEqual(range(60).fill(2));
 });
 
-test("a leaving store holder keeps its shard copies while the only other possible backup is unresponsive but not yet declared failed", async () => {
+test("a leaving store holder keeps its shard copies while the only other possible backup is paused but still listed", async () => {
   const { sim, store, run } = await cluster(3);
   await sim.runForAsync(3_000);
   sim.pause(sim.peer(2));

@@ -64,8 +64,8 @@ test("the linearizability checker rejects a broken store whose backups accept wr
     load.excuses = { idle: holder };
     load.contend([increment]);
     await cluster.run(DEAF_MS);
-    // By this time another member has taken over from the blocked holder. Issue more increments, which the old holder
-    // sends to its former backup when it is unblocked.
+    // By this time another member has taken over from the blocked holder. Issue more increments. When the old holder is
+    // unblocked, it replicates them to its former backup.
     load.excuses = {};
     load.contend([increment]);
     await cluster.run(30);

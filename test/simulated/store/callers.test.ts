@@ -20,7 +20,7 @@ async function withCaller(options = {}) {
   return world;
 }
 
-test("a paused member that uses a store without holding shards delays a failover by less than a second, and can become a holder afterwards", async () => {
+test("a paused store caller that holds no shards delays a failover by less than a second, and can become a holder afterwards", async () => {
   const { sim, store, run, open, errors } = await withCaller();
   const startMs = sim.nowMs;
   sim.pause(sim.peer(4));
@@ -62,7 +62,7 @@ test.each([
   },
 );
 
-test("a member that holds no shards and reads a store key ten times per second is served from its near cache on each of 20 reads", async () => {
+test("a store caller that holds no shards is served from its near cache on every read when it reads a key ten times per second", async () => {
   const { sim, stores } = await withCaller();
   const hitsAfter = async (reads) => {
     for (const _ of range(reads)) await Promise.all([stores[4].get("k0"), sim.runForAsync(100)]);
@@ -80,7 +80,7 @@ test.each([
   ["one of a store's two holders", 2, 16],
   ["a store holder that currently has no shard", 2, 1],
 ])(
-  "%s reads no stale value after it was paused throughout a deploy that replaced the other holders",
+  "%s reads no stale value after being paused throughout a deploy that replaced all other holders",
   async (_, holderCount, shards) => {
     const sim = new Simulator({ seed: 1, peers: 2 * holderCount, start: "stopped" });
     const [caller, ...holders] = sim.peers;
@@ -115,7 +115,7 @@ test.each([
   },
 );
 
-test("a store holder that started alone, and was paused after a second member joined, serves no stale read when it resumes", async () => {
+test("a store's founding holder serves no stale read when it resumes from a pause during which a second member took over", async () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "stopped" });
   const [first, second] = sim.peers;
   sim.restart(first, { seeds: [] });

@@ -48,7 +48,7 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
     ]);
   });
 
-  test("a store starts a counter's TTL when the key is created, and `touch` extends a TTL but does not revive an expired key", async () => {
+  test("a store counter's TTL runs from the key's creation, and `touch` extends a TTL but does not revive an expired key", async () => {
     const { sim, store, run, sum } = await cluster(peers, { ttlMs: 1_000 });
     const first = await run(store.increment("n"));
     await run(
@@ -119,7 +119,7 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
     expect((await fill("b")).filter(({ value }) => value).length).toBeGreaterThan(150);
   });
 
-  test('a full store with whenFull: "evict" drops the least recently used keys, at the backups too', async () => {
+  test('a full store with whenFull: "evict" drops the least recently used keys from both holders and backups', async () => {
     const { store, run, sum } = await cluster(peers, { maxBytes: 20_000, whenFull: "evict" });
     await run(Promise.all([store.set("used", 1), store.set("unused", 1)]));
     for (const round of range(30)) {
@@ -204,7 +204,7 @@ test("a member that opens a store with `hold: false` can write to it, and keeps 
   ]);
 });
 
-test("clear rejects a misspelt prefix, and does not also warn that it ignores the option", async () => {
+test("a store's `clear` rejects a misspelt `prefix` option, and logs no additional warning that the option is ignored", async () => {
   const warnings = [];
   const logger = { ...SILENT_LOGGER, warn: (_, message) => warnings.push(message) };
   const { peer } = new Simulator({ seed: 1, peers: 1, options: { logger } }).peer(0);
@@ -235,7 +235,7 @@ test.each([
   expect((taken.length * 200) / 100_000).toBeCloseTo(times, 0.8);
 });
 
-test("holders of a store with conflicting whenFull options report the conflict, and the holder that is set to evict evicts nothing", async () => {
+test('store holders with conflicting whenFull options report the conflict, and the holder configured with "evict" then evicts nothing', async () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   const errors = [];
   const [store] = ["evict", "refuse"].map((whenFull, index) =>
@@ -363,7 +363,7 @@ describe("a store after a split of two members from three heals", () => {
     return await run(all((key) => stores[1].get(key)));
   }
 
-  test("after a split heals, the later write to each store key wins, and a `touch` on one side does not undo a delete on the other", async () => {
+  test("the later write to a store key wins after a split heals, and a `touch` on one side does not undo a delete on the other side", async () => {
     const values = await split(async (small, large, run) => {
       const sides = (index) => (index % 2 === 0 ? [small, large] : [large, small]);
       await run(all((key, index) => sides(index)[0].set(key, "earlier")));
@@ -396,7 +396,7 @@ test("when two of a store's three holders crash together, onError receives a STA
   expect(errors[0].message).toContain(`${sum("lostShards")} of its ${SHARDS} shards`);
 });
 
-test("when a store holder crashes after replacing its backup, the new backup takes over, not the stale former backup", async () => {
+test("a store loses no write when a holder crashes after it has replaced an unreachable backup", async () => {
   const { sim, stores, run } = await cluster(4);
   const keys = range(100).map(String);
   const [holder, replaced, successor] = sim.peers;

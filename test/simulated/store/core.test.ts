@@ -76,7 +76,7 @@ describe("a write to a store", () => {
     expect([write.result.outcome, valueAt(spare, "k")]).toEqual(["done", "2"]);
   });
 
-  test("a store write that times out while its holder has no backup, and is not allowed to write without one, is not applied later", () => {
+  test("a store write that timed out while waiting for a required backup is not applied when a backup appears later", () => {
     const { net, caller, holder, backup } = store(2, { timeoutMs: 1_000 });
     holder.mayWriteAlone = false;
     net.crash(backup);
@@ -87,7 +87,7 @@ describe("a write to a store", () => {
     expect(caller.run("get", "k")).toBe("1");
   });
 
-  test("a store write that reaches the holder twice, and is rolled back when the backup crashes, is still visible to the caller's next read", () => {
+  test("a caller's store read sees its preceding write, even if the write reached the holder twice and the backup then crashed", () => {
     const { net, caller, holder, backup } = store(2);
     backup.isStalled = true;
     const calls = [caller.call("set", "k", { value: 2 })];
@@ -122,7 +122,7 @@ describe("moving a store's shard", () => {
     return world;
   }
 
-  test("while a store shard's backup is being replaced, a write is acknowledged only after both the old and the new backup have it", () => {
+  test("a store write waits for the new backup's acknowledgement while a shard's backup is being replaced, even if the old backup already has the write", () => {
     const { net, holder, backup, spare } = copying();
     const write = holder.call("set", "k", { value: 2 });
     net.runFor(100, (_, { to }) => to !== spare);
@@ -135,7 +135,7 @@ describe("moving a store's shard", () => {
     ]);
   });
 
-  test("if the replacement of a store shard's backup is abandoned, the old backup's copy remains the current one", () => {
+  test("a store shard's old backup keeps the current copy if the transfer to a new backup is abandoned", () => {
     const { net, holder, backup, spare } = copying();
     const { round } = spare.core.copies.all.get(0);
     const write = holder.call("set", "k", { value: 2 });
@@ -169,7 +169,7 @@ describe("moving a store's shard", () => {
     expect(read.result).toBeUndefined();
   });
 
-  test("a store shard's move does not wait for an unresponsive backup, and a rolled-back write that only this backup has never becomes visible", () => {
+  test("a store shard moves without waiting for an unresponsive backup, and a rolled-back write left on that backup never becomes visible", () => {
     const { net, caller, backup, spare } = store(3, { timeoutMs: 300 });
     caller.call("set", "k", { value: 2 });
     net.runFor(400, without("ack"));
@@ -189,7 +189,7 @@ describe.each([
   ["the shard moves", ({ net, spare }) => net.moveTo(spare)],
 ])("store calls that are retried after %s", (_, incident) => {
   test.each(["answers", "ack"])(
-    "retried store calls return the results of their first attempt if the `%s` frames of that attempt were lost",
+    "retried store calls return their original results when the first attempt's `%s` frames were lost",
     (lost) => {
       const world = store(3, { maxBytes: 300 });
       const { net, caller } = world;
@@ -219,7 +219,7 @@ describe.each([
 });
 
 describe("receipts (stored results that deduplicate retries)", () => {
-  test("a store read between two writes keeps its result when the holder rolls the calls back and then recovers the writes from its backup", () => {
+  test("a store read between two writes returns the first write's value, even if the holder's link to the backup is replaced twice and frames are lost", () => {
     const { net, holder, backup } = store(2);
     const calls = [
       holder.call("set", "k", { value: 2 }),
@@ -234,7 +234,7 @@ describe("receipts (stored results that deduplicate retries)", () => {
     expect(resultsOf(calls)).toEqual(["done", "2", "done"]);
   });
 
-  test("a store deduplicates an increment that arrives over a hung link two minutes after its retry", () => {
+  test("a store applies an increment only once when the original request arrives two minutes after the retry", () => {
     const { net, caller } = store(2);
     caller.call("increment", "k", { value: 1 });
     const hung = [...net.ways];
@@ -245,7 +245,7 @@ describe("receipts (stored results that deduplicate retries)", () => {
     expect(caller.run("get", "k")).toBe("2");
   });
 
-  test("a store applies backpressure to callers when the results that it keeps for deduplicating retries exceed their memory limit, until those results are freed", () => {
+  test("a store applies backpressure to callers while its stored results for deduplicating retries exceed their memory limit", () => {
     const { net, caller, holder } = store(1);
     const value = "x".repeat(1_000_000);
     for (const key of range(80)) caller.run("set", `${key}`, { value });
@@ -274,7 +274,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     return { ...world, healed };
   }
 
-  test("a store frees expired keys, and the results kept for deduplicating their writes, within seconds, at the backup too", () => {
+  test("a store's holder and backup free expired keys, and the deduplication results of those keys' writes, within seconds", () => {
     const { net, caller, holder, backup } = store(2);
     for (const key of range(1_000)) caller.call("increment", `${key}`, { value: 1, ttlMs: 500 });
     net.runFor(3_000);
@@ -300,7 +300,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(healed("deleted", "kept", "b")).toEqual([undefined, "1", "1"]);
   });
 
-  test("while one holder is unreachable, a store keeps all tombstones for a day, and then drops some if there are thousands", () => {
+  test("a store with an unreachable holder keeps all 5,000 tombstones for a day, and only then starts to drop some", () => {
     const { net, holder } = split();
     for (const key of range(5_000)) holder.call("delete", `${key}`.padEnd(1_000));
     net.runFor(3_000);
@@ -310,7 +310,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(holder.copy.records.size).toBeLessThan(4_000);
   });
 
-  test("a store holder that started during a split also keeps tombstones until the split heals, so a deleted key does not return", () => {
+  test("a deleted store key stays deleted after a split heals, even if the shard moved to a holder that started during the split", () => {
     const { net, caller, backup, healed } = split();
     backup.run("set", "kept", { value: 1 });
     net.moveTo(net.start());
@@ -319,7 +319,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(healed("k", "kept")).toEqual([undefined, "1"]);
   });
 
-  test("if a key's tombstone was garbage-collected during a 31-day split, the store drops the other side's copy of the key and reports STATE_LOST, rather than resurrect it", () => {
+  test("a store reports STATE_LOST instead of resurrecting a deleted key whose tombstone was garbage-collected during a 31-day split", () => {
     const { net, caller, holder, backup, healed } = split();
     caller.run("delete", "k");
     backup.run("touch", "k");
@@ -329,7 +329,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(holder.reports).toEqual([expect.stringMatching(/^STATE_LOST: 1 keys/)]);
   });
 
-  test("garbage-collecting an expired key on one side of a split does not make the store lose keys that the other side wrote", () => {
+  test("a store keeps the keys written on one side of a split, even if the other side has garbage-collected an expired key", () => {
     const { net, caller, backup, healed } = split();
     backup.run("set", "kept", { value: 1 });
     caller.run("set", "k", { value: 2, ttlMs: 100 });
@@ -337,7 +337,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(healed("k", "kept")).toEqual([undefined, "1"]);
   });
 
-  test("a store holder that ran as a separate cluster, and garbage-collected tombstones there, does not erase the keys of the cluster that it joins", () => {
+  test("a store keeps its keys when it is joined by a holder that has garbage-collected tombstones in a separate cluster", () => {
     const { net, caller } = store(2);
     const stranger = net.start({ side: 1 });
     net.moveTo(stranger);
@@ -347,7 +347,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(caller.run("get", "k")).toBe("1");
   });
 
-  test("a shard's version vector stays bounded after many changes of holder, and the store still tells deleted keys from live keys in an old saved file", () => {
+  test("a store shard's version vector stays bounded after many holder changes, and loading an old file still resurrects no deleted key", () => {
     const { net, caller, holder } = store(1);
     caller.run("set", "kept", { value: 1 });
     const file = holder.save();
@@ -372,7 +372,7 @@ test("a store's `take` and `deleteIf` fail as unsupported while one of its holde
   expect(calls.map(({ result }) => result.outcome)).toEqual(["unsupported", "unsupported"]);
 });
 
-test("a store's last holder hands its copy to a member that is not a holder, and does not fetch the copy back", () => {
+test("a store's last holder hands its copy over to a non-holder member, and does not fetch the copy back", () => {
   const { net, caller, holder } = store(1);
   holder.directory.copiesOf = () => new Map([[caller.address, { holderEpoch: 1 }]]);
   holder.core.handOffLastCopies([caller.address], () => {});
@@ -380,7 +380,7 @@ test("a store's last holder hands its copy to a member that is not a holder, and
   expect([holder.core.handoff.heirCount, valueAt(caller, "k")]).toEqual([1, "1"]);
 });
 
-test("a member that takes over the copy of a store's last holder does not treat the copy as complete if it refused part of the transfer", () => {
+test("a member does not treat a store copy inherited from the last holder as complete if it refused part of the transfer", () => {
   const { net, caller: heir, holder } = store(1);
   for (const key of range(3)) holder.run("set", `${key}`, { value: "x".repeat(FRAME_BYTES) });
   holder.core.handOffLastCopies([heir.address], () => {});
@@ -394,7 +394,7 @@ test("a member that takes over the copy of a store's last holder does not treat 
   expect([holder.core.handoff.heirCount, heir.copy.versions.isComplete]).toEqual([0, false]);
 });
 
-test("a member that keeps the copy of a store's departed last holder frees expired keys, and keeps the keys that have not expired", () => {
+test("a member that inherited a store copy from the last holder frees the expired keys in that copy, and keeps the rest", () => {
   const { net, caller: heir, holder } = store(1);
   heir.run("set", "brief", { value: "x".repeat(1_000), ttlMs: MINUTE_MS });
   holder.core.handOffLastCopies([heir.address], () => {});
@@ -406,7 +406,7 @@ test("a member that keeps the copy of a store's departed last holder frees expir
   expect(heir.core.usage.receiptBytes).toBe(0);
 });
 
-test("when a store holder's heap is nearly full, writes are queued while the backup is slow, and resume as soon as the backup acknowledges", () => {
+test("a store holder with a nearly full heap queues writes while the backup is slow, and resumes them as soon as the backup acknowledges", () => {
   const { net, caller, holder } = store(2);
   const { guard } = holder.core.usage;
   Object.assign(guard, { isHeapShort: true, onGrown: () => {} });
@@ -425,7 +425,7 @@ test("when a store holder's heap is nearly full, writes are queued while the bac
   expect(calls.filter(({ result }) => result?.outcome === "done")).toHaveLength(40);
 });
 
-test("a store does not serve a stale shard copy that returns from a split with a higher holder epoch while the members with newer copies are unresponsive", () => {
+test("a store read waits for the unresponsive members with newer copies, and is not served from a stale copy that has a higher holder epoch", () => {
   const leads = range(6).map((seed) => {
     const net = new StoreNet(4, {}, seed);
     const { caller, holder, backup: stale } = net;

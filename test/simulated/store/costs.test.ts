@@ -20,8 +20,8 @@ async function largeStore(options = {}) {
 }
 
 /**
- * Returns a set that collects, after each event that the peer's state machine processes, how many of the shards' tables
- * are empty.
+ * Returns a set of the observed numbers of empty shard tables. The empty tables are counted after each event that the
+ * peer's state machine processes.
  */
 function watchEmptied(tables) {
   const counts = new Set([0]);
@@ -34,7 +34,7 @@ function watchEmptied(tables) {
 }
 
 test.each([{}, { dataDir: "disk" }])(
-  "the results that a store keeps for deduplicating retries expire after about a minute, however often their shards move, with the peer options %o",
+  "a store's results for deduplicating retries expire after about a minute, however often their shards move (peer options: %o)",
   async (peerOptions) => {
     const { sim, store, run, open } = await cluster(3, { peerOptions });
     await run(Promise.all(range(50).map((key) => store.set(`${key}`, 1))));
@@ -56,7 +56,7 @@ test.each([
   [1, 1],
   [3, 4],
 ])(
-  "in a cluster of size %i, three idle stores share their member's timer, which fires %i times per second",
+  "three idle stores in a cluster of %i share one timer per member, which fires %i times per second",
   async (members, wakeUps) => {
     const { sim } = await cluster(members);
     for (const name of ["second", "third"]) {
@@ -70,7 +70,7 @@ test.each([
   },
 );
 
-test("a store's clear() empties its large shards one at a time, so that it does not block for long, and does not erase writes issued after it", async () => {
+test("a store's clear() empties large shards one at a time to avoid blocking, and does not erase writes issued after the call", async () => {
   const { run, store, core, tables } = await largeStore();
   const emptied = watchEmptied(tables);
   await run(store.clear());
