@@ -6,8 +6,8 @@ import type { PeerRegistry } from "../registry/peer-registry.js";
 const TABLE = "handlers";
 const NO_VALUE = new Uint8Array(0);
 /**
- * The prefix of the package's internal requests. Their handlers are not announced, because these requests are always
- * sent to a specific member.
+ * The name prefix of the package's internal requests. Their handlers are not announced, because these requests are
+ * always sent to a specific member.
  */
 export const RESERVED_PREFIX = "gossip/";
 

@@ -320,9 +320,9 @@ export class Handlers {
   }
 
   /**
-   * Validates a handler's result against the answer schema. Returns a payload without the fields that the schema
-   * strips, provided that the requester would get the same value when it validates that payload. Otherwise returns
-   * undefined, and the result is sent as it is.
+   * Validates a handler's result against the answer schema, and tries to remove the fields that the schema strips.
+   * Returns the reduced payload if the requester's validation of it would produce the same value. Otherwise returns
+   * undefined, and the caller sends the result unchanged.
    */
   async #strippedAnswer(
     result: unknown,
@@ -340,8 +340,8 @@ export class Handlers {
         const payload = payloadOf(replacement, maxPayloadBytes, codec);
         if (isSameOutput(await checkedValue(payload, schema, codec), checked.value)) return payload;
       } catch {
-        // This replacement for the result cannot be encoded, or is not a valid input of the schema. Try the next
-        // replacement.
+        // This stripped variant of the result cannot be encoded, or is not a valid input of the schema. Try the next
+        // variant.
       }
     }
     return undefined;
@@ -353,8 +353,8 @@ export class Handlers {
     const { mesh } = this.#context;
     mesh.run((now) => this.#core.incoming.onAnswered(serveId, outcome, now), this.#core);
     if (this.#onSettled.length === 0 || this.isWorking) return;
-    // Defer resolving until the protocol has finished handling this answer, because it may just have started a queued
-    // request.
+    // Resolve the `settled()` calls only after the protocol has finished handling this answer, because the protocol may
+    // just have started a queued request.
     for (const resolve of this.#onSettled.splice(0)) mesh.context.later(resolve);
   }
 }

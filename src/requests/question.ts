@@ -90,9 +90,9 @@ export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answ
   }
 
   /**
-   * Called when the request is abandoned. If the caller's signal aborted it, rejects the pending `next` call or, if
-   * none is pending, the following call. If the peer has stopped, the missing replies are yielded as failures instead,
-   * so that a reader in the background need not catch an error.
+   * Called when the request is abandoned. If the caller's signal aborted, the pending or next call of `next` rejects.
+   * If the peer has stopped, the missing replies are yielded as failures instead, so that a reader in the background
+   * need not catch an error.
    */
   #onGivenUp(reason: unknown): void {
     if (thrownCode(reason) === "STOPPED") {

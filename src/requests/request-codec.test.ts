@@ -132,7 +132,7 @@ describe("the codec for request messages", () => {
     );
   });
 
-  test("decoding arbitrary bytes as a request message never throws: they are either valid protobuf or rejected with a reason", () => {
+  test("the request decoder never throws on arbitrary bytes: it either accepts valid protobuf or reports a rejection reason", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const { message, reasons } = decode(bytes);
@@ -159,7 +159,7 @@ describe("the codec for request messages", () => {
     expect(taken({ ...requestTo(ADDRESS), payload })).toBe(undefined);
   });
 
-  test("the decoder caps a request's timeout at one hour, and rejects a relayed request with an odd id, which marks a request to a single member", () => {
+  test("the request decoder caps a timeout at one hour, and rejects a relayed request whose odd id marks it as single-recipient", () => {
     const request = { ...requestTo(ADDRESS), timeoutMs: 2 ** 32 - 1 };
     const taken = (message: RequestMessage) => decode(encodeMessage(message)).message;
     expect(taken(request)).toMatchObject({ timeoutMs: MAX_REQUEST_TIMEOUT_MS });

@@ -33,7 +33,7 @@ type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
 const NONE: readonly never[] = [];
 
 /**
- * An answer's size is divided by this factor when it is counted towards a link's buffer limit. Answers get this
+ * The divisor applied to an answer's size when the answer is counted towards a link's buffer limit. Answers get this
  * discount because their handler has already run, and closing the link for overflow would lose the result.
  */
 const ANSWER_ROOM_FACTOR = 8;

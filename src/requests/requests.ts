@@ -374,7 +374,8 @@ function invalidAnswer(from: string, error: unknown): QuestionReply {
 
 /** Validates a request's timeout, and applies the default. */
 export function checkTimeout(timeoutMs = REQUEST_TIMEOUT_MS): number {
-  // A numeric string passes these comparisons. Convert it, or adding it to a time would concatenate.
+  // A JavaScript caller may pass a numeric string, which passes these comparisons. Convert it to a number, because
+  // adding a string to a time would concatenate.
   if (timeoutMs >= 1 && timeoutMs <= MAX_REQUEST_TIMEOUT_MS) return Number(timeoutMs);
   const message = `timeoutMs is ${optionText(timeoutMs)}: give a number of milliseconds from 1 to ${MAX_REQUEST_TIMEOUT_MS}`;
   throw new GossipError("INVALID_OPTION", message);

@@ -51,7 +51,7 @@ export async function askOwner<Answer>(
     signal?.throwIfAborted();
     const leftMs = Math.ceil(endsAtMs - source.now());
     const owner = source.owner();
-    // If the key has no owner, report that instead of an earlier owner's refusal.
+    // If the key has no owner, discard an earlier owner's refusal, so that a timeout reports the missing owner instead.
     if (owner === undefined && fault?.code === "NOT_OWNER") fault = undefined;
     if (leftMs < 1) throw fault ?? new GossipError("NOT_OWNER", source.whyNoOwner());
     if (owner !== undefined) {

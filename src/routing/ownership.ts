@@ -41,8 +41,8 @@ export interface KeyMove {
 /** The ownership counters of {@link Peer.stats}. */
 export interface OwnershipFigures {
   /**
-   * The number of times that the set of key owners ({@link Peer.epoch}) had changed between one owner look-up and the
-   * next.
+   * The number of changes of the set of key owners ({@link Peer.epoch}). Several changes between two owner look-ups
+   * count as one.
    */
   epochChanges: number;
   /** The number of keys that {@link Peer.moves} reported as having moved away from their owner. */
@@ -155,8 +155,9 @@ export class Ownership {
   }
 
   /**
-   * Checks that this peer, whose address is `address`, owns the key of a request and, if the request demands it, has
-   * the same set of key owners as the sender. Returns the reason for refusing the request, or undefined if it may run.
+   * Checks whether this peer may run a request for a key. The peer, whose address is `address`, must own the key. If
+   * the request demands it, the peer must also have the same set of key owners as the sender. Returns the reason for
+   * refusing the request, or undefined if it may run.
    */
   refusalOf(address: string, claim: RequestOwnership): string | undefined {
     const isEpochRight = claim.isAnyEpoch === true || claim.epoch === this.epoch;
@@ -256,8 +257,8 @@ export function keyHashIn(key: string): number {
 }
 
 /**
- * Reorders the members so that the first member with each distinct value of the metadata key `key` comes before all
- * others.
+ * Reorders the members for diversity in the metadata key `key`. The first member with each distinct value moves to the
+ * front, and the remaining members follow in their original order.
  */
 function spreadBy(members: readonly Member[], key: string): readonly Member[] {
   const seen = new Set<unknown>();

@@ -5,8 +5,8 @@ import type { FeatureContext } from "../mesh/feature.js";
 import type { PortProbeOutcome } from "../transport/transport.js";
 
 /**
- * Member failures within this time count as one incident, when deciding whether this peer is on the larger side of a
- * split.
+ * The period over which member failures are counted together, when this peer decides whether it is on the larger side
+ * of a split.
  */
 const INCIDENT_MS = 60_000;
 /**
@@ -64,8 +64,8 @@ export class FailedMembers {
   }
 
   /**
-   * Probes the member's port. The connection is kept open, because a proxy in front of a dead process also accepts it
-   * at first, and only then closes it.
+   * Probes the failed member's port. The probe keeps its connection open for the grace period, because a proxy in front
+   * of a dead process accepts a connection first and closes it only later.
    */
   #probe(address: string, failure: Failure): void {
     const onEnd = (outcome: PortProbeOutcome): void => {

@@ -69,8 +69,8 @@ export function pieceOf(
 interface Source {
   readonly window: TransferWindow;
   /**
-   * The size to request for the first chunk of a shard's state. It follows the size of the last state fetched, so that
-   * many small shards move concurrently, while only a few large shards are paused at a time.
+   * The size to request for the first chunk of a shard's state. It is set to the size of the last state fetched, within
+   * bounds. As a result, many small shards move concurrently, while only a few large shards are paused at a time.
    */
   firstPieceBytes: number;
   fetchCount: number;

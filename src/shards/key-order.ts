@@ -1,5 +1,6 @@
-// Keeps one caller's requests to a key in order. A request is sent to a holder only after its predecessor has completed
-// or was sent to the same holder. It therefore cannot overtake an earlier request that the previous holder refused.
+// Keeps one caller's requests to a key in order. A request is sent to a holder only if the preceding request has
+// completed, or is in flight to the same holder. A request therefore cannot overtake an earlier one that has to be
+// retried because the shard has moved.
 
 import type { Clock } from "../base/time/clock.js";
 import { type WaitOptions, Waits } from "../base/time/waits.js";

@@ -4,7 +4,7 @@ import { memoryLease } from "../../test/support/memory-lease.js";
 import { Tenure } from "./lease.js";
 
 test.each([300, 5_000])(
-  "a member takes over an unrenewed lease after the %i ms that its holder recorded, regardless of the member's own lease duration",
+  "a member takes over an unrenewed lease after the duration that the previous holder recorded (%i ms), not after its own configured duration",
   async (durationMs) => {
     const clock = new ManualClock();
     const records = new Map([["job", { holder: "crashed", token: 1, durationMs, revision: "1" }]]);

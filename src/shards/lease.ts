@@ -51,8 +51,8 @@ export const DEFAULT_DURATION_MS = 15_000;
 const MIN_DURATION_MS = 100;
 const MAX_DURATION_MS = 3_600_000;
 /**
- * The holder treats its lease as lost after this fraction of the lease's duration without a renewal. The rest is a
- * margin for clock drift, and for the singleton's function to end.
+ * The fraction of the lease's duration after which a holder that could not renew treats the lease as lost. The
+ * remaining time is a margin for clock drift, and for the singleton's function to end.
  */
 const VALID_SHARE = 0.8;
 const RENEWAL_SHARE = 0.25;
@@ -83,8 +83,8 @@ export interface TenureContext {
   readonly lease: Lease;
   readonly name: string;
   /**
-   * The id that this member writes into the lease record as its holder. It is unique to the singleton's `Runner`, which
-   * holds the lease at most once at a time.
+   * The holder id that this member writes into the lease record. Each singleton `Runner` has its own id, and never has
+   * two acquisitions of the lease at the same time.
    */
   readonly holder: string;
   /**

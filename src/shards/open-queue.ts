@@ -38,8 +38,8 @@ export class OpenQueue {
   }
 
   /**
-   * Starts queued `open` calls. Shards that a request is waiting for may exceed the concurrency limit up to twofold,
-   * because a running `open` may itself be waiting for such a shard.
+   * Starts queued `open` calls. For shards that a request is waiting for, the concurrency limit is doubled, because a
+   * running `open` may itself be waiting for such a shard.
    */
   #startNext(): void {
     const pace = this.#pace;

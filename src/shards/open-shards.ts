@@ -103,8 +103,8 @@ export class OpenShards<State> {
           const state = await this.#lifecycle.open(shard, handedOver?.slice(), {
             signal: life.signal,
           });
-          // If `open` finished after its timeout, another copy may have served requests since. Close this one as a
-          // conflict, so that the application does not save it.
+          // If `open` finished after its timeout, discard the state that it returned, because another copy may have
+          // served requests since. The reason `conflict` tells the application not to save that state.
           if (inTime.aborted) void this.#discard(shard, state, "conflict");
           else
             this.#shards.set(shard, {

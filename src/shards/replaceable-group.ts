@@ -5,8 +5,8 @@
 import type { HostedGroup } from "./shard-host.js";
 
 /**
- * Sits between a `ShardHost` and the application's callbacks, which each hot reload registers again. It routes `open`
- * to the latest registration, and `close` and `merge` to the registration that opened the shard.
+ * An adapter between a `ShardHost` and the application's callbacks, which are registered again on each hot reload. It
+ * forwards `open` to the latest callbacks, and `close` and `merge` to the callbacks that opened the shard.
  */
 export class ReplaceableGroup<State = unknown> {
   /** The forwarding callbacks that the `ShardHost` is given instead of the application's own callbacks. */
@@ -56,9 +56,8 @@ export class ReplaceableGroup<State = unknown> {
   }
 
   /**
-   * Switches to newly registered callbacks. Returns false if the existing `ShardHost` cannot use them, because it is
-   * ending or their options differ, so that a new `ShardHost` is needed. The previous registration's `onReplaced` is
-   * called in either case.
+   * Switches to newly registered callbacks. Returns false if they need a new `ShardHost`, because the existing one is
+   * ending or was created with different options. The previous registration's `onReplaced` is called in either case.
    */
   replace(next: HostedGroup<State>): boolean {
     const latest = this.#latest;

@@ -26,8 +26,8 @@ export class ShardCaller {
   readonly #count: number;
   readonly #order: KeyOrder;
   /**
-   * For each shard that requests are waiting for: the claim whose member this caller last notified about them, and the
-   * earliest request deadline that it reported. This avoids duplicate notifications.
+   * The last notification that this caller sent about each shard that its requests are waiting for. It records the
+   * notified member's claim and the earliest deadline sent, and is used to avoid duplicate notifications.
    */
   readonly #needs = new Map<number, Deadline & { readonly claim: string }>();
 
@@ -125,8 +125,9 @@ export class ShardCaller {
   }
 
   /**
-   * Returns the member that is expected to open the shard. That is the only member that claims it or, if there is no
-   * claim, a possible holder that has just started and is still waiting for older members to find it.
+   * Returns the member that is expected to open the shard. If exactly one member claims the shard and has not opened it
+   * yet, that member is returned. If no member claims it, the result is a candidate that has just started and is still
+   * waiting for older members to find it.
    */
   #openerOf(shard: number): { address: string; claim: string } | undefined {
     const { directory } = this.#groups;
@@ -161,8 +162,8 @@ function isListening({ isAdmitted, reserveWeight }: Candidacy): boolean {
 }
 
 /**
- * Converts the error of a request that only waited and never ran into a NOT_OWNER refusal, so that it is retried.
- * Rethrows other errors.
+ * Throws a NOT_OWNER refusal, which makes the caller retry, if the error shows that the request only waited and never
+ * ran. Rethrows any other error.
  */
 function asRefusal(error: unknown): never {
   const code = thrownCode(error);

@@ -46,7 +46,8 @@ export class ShardFaults {
 
   add(code: GossipErrorCode, what: string, shard?: number, cause?: unknown): void {
     if (this.#faults.size === 0) {
-      // A stopped peer must leave no timer behind.
+      // After the peer has stopped, flush in a microtask instead of a timer, because a stopped peer must leave no timer
+      // behind.
       if (this.#isStopped) void Promise.resolve().then(() => this.#flush());
       else this.#cancel = this.#environment.setTimer(() => this.#flush(), GATHER_MS);
     }

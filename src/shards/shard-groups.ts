@@ -84,8 +84,8 @@ export interface ShardFigures {
 /** The shards and singletons of one peer. */
 export class ShardGroups implements Feature, Service {
   /**
-   * When this service's timer fires, the other protocol services need no update. All of its changes go through the
-   * registry, which triggers their update itself.
+   * Tells the message layer not to update the other protocol services when this service's timer fires. This service
+   * makes all its changes through the registry, and the registry triggers those updates itself.
    */
   readonly timesOutAlone = true;
   /**
@@ -102,8 +102,8 @@ export class ShardGroups implements Feature, Service {
   readonly #failed: FailedMembers;
   readonly #hosts = new Map<GroupId, ShardHost>();
   /**
-   * The `ShardHost` objects that a hot reload has created, and that wait for the group's previous `ShardHost` to end.
-   * Each then moves to `#hosts`.
+   * The `ShardHost` objects that a hot reload has created, but that are not active yet. Each moves to `#hosts` when the
+   * group's previous `ShardHost` has ended.
    */
   readonly #replacements = new Map<GroupId, ShardHost>();
   readonly #replaceables = new WeakMap<object, ReplaceableGroup>();

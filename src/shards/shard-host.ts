@@ -26,11 +26,14 @@ import { groupText, ShardFaults } from "./shard-faults.js";
 import { StallWatch } from "./stall-watch.js";
 
 const FETCH_RETRY_MS = 100;
-/** The part of a waiting request's timeout that is reserved for opening the shard and running the request. */
+/**
+ * The part of a waiting request's timeout that is reserved for opening the shard and running the request. Only the rest
+ * may be spent on delaying the shard's takeover.
+ */
 const OPENING_MS = 2_000;
 /**
- * A member whose shards were taken over while its event loop was blocked takes no shards for this long, and for longer
- * each time that this recurs.
+ * How long a member takes no shards after its shards were taken over because its event loop was blocked. The period
+ * grows each time that this recurs.
  */
 const QUIET_MS = 10_000;
 
@@ -218,8 +221,8 @@ export class ShardHost<State = unknown> {
   }
 
   /**
-   * Records that a singleton's function has failed. If it had been running for a long time (`wasLong`), its earlier
-   * failures do not count towards moving the singleton to another member.
+   * Records that a singleton's function has failed. `wasLong` means that the function had been running for a long time.
+   * Its earlier failures then stop counting towards moving the singleton to another member.
    */
   onRunFailed(cause: unknown, startedAtMs: number, wasLong: boolean): void {
     this.#runFailures.add(thrownText(cause), startedAtMs, this.#context.environment.now());
@@ -391,9 +394,9 @@ export class ShardHost<State = unknown> {
   }
 
   /**
-   * Returns the creation record of a copy that opens with empty state, which decides later conflicts. If the shard has
-   * another claim, that claim belongs to a member that was excluded as unresponsive. Its copy must lose, so
-   * `isMajority` is set in that case too.
+   * Returns the creation record for a copy of a shard that opens with empty state. The record decides later conflicts.
+   * `isMajority` is also set if another member still claims the shard: that member was excluded as unresponsive, and
+   * its copy must lose.
    */
   #originOf(shard: number, now: number): Origin {
     const { mesh, failed, directory } = this.#context;

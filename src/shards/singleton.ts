@@ -20,8 +20,7 @@ import type { ShardHost } from "./shard-host.js";
 
 const RESTART_BACKOFF = { baseMs: 100, maxMs: 30_000 };
 /**
- * After a singleton's function has failed and been restarted, the published error is cleared when the function has run
- * this long again.
+ * How long a singleton's function must run after a restart before the published error of its last failure is cleared.
  */
 const STEADY_MS = 5_000;
 
@@ -38,8 +37,8 @@ export interface SingletonContext {
 
 /**
  * The function that a singleton runs. If it throws, it is restarted with backoff, and if it keeps throwing, the
- * singleton moves to another member. If it returns, this member keeps the singleton, and the function is not run again
- * until after its signal has been aborted.
+ * singleton moves to another member. If it returns, this member keeps the singleton and does not restart the function.
+ * It runs again only after its signal has been aborted, for example when the singleton moves.
  */
 export type SingletonFunction = (context: SingletonContext) => unknown;
 

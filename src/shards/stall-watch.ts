@@ -23,8 +23,8 @@ export class StallWatch {
   }
 
   /**
-   * Whether `onStep` must be called to resume stall detection. Detection is off while this member is alone, and another
-   * member has since joined.
+   * Whether `onStep` must be called to resume stall detection. This is true if detection was turned off because this
+   * member was alone, and another member has since joined.
    */
   get needsStep(): boolean {
     return this.#steppedAt === undefined && !this.#isAlone;

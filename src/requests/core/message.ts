@@ -51,7 +51,7 @@ export interface Hop {
   readonly relaysOnly: boolean;
   /**
    * The generation that this member had when the request was first sent to it. If the member has restarted since, it
-   * refuses the request, which may already have run. 0 means any generation.
+   * refuses the request, because its previous process may already have run it. 0 means any generation.
    */
   readonly generation: number;
 }
@@ -75,7 +75,7 @@ export interface RequestOwnership {
 /** The maximum length of `where` and of `key`. */
 export const MAX_OWNERSHIP_TEXT_LENGTH = 4_096;
 
-/** The maximum length of `RequestOwnership.epoch`, the hash of the set of key owners. */
+/** The maximum length of `RequestOwnership.epoch`. An epoch is a hash of the set of key owners. */
 export const MAX_EPOCH_LENGTH = 64;
 
 /** Calls the handler with the given name at one or more members. Each member answers once. */
@@ -177,7 +177,7 @@ export function emptyRequest(question: QuestionId, name: string, route: readonly
 }
 
 /**
- * Maximum number of ids in a request's `ended` list. The receiver drops the answers of unlisted requests when they
- * expire.
+ * Maximum number of completed request ids that one request can acknowledge in its `ended` list. If an id does not fit,
+ * the receiver keeps that request's cached answer until it expires.
  */
 export const MAX_ENDED = 1_024;

@@ -84,7 +84,7 @@ test("a request whose deadline passed during a stall is not resent on a new link
   expect(replies(lone.wait(0))).toEqual({ [OTHER]: "timed-out" });
 });
 
-test("a request sent before a long suspension is not retried, because the receiver may have dropped its cached answer", () => {
+test("a request that was sent before a long suspension of the process is not resent, because the receiver may have forgotten running it", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   lone.ask([OTHER]);
@@ -103,7 +103,7 @@ describe("a request to one member", () => {
     expect(requests(lone.link())).toHaveLength(1);
   });
 
-  test("a request is retried on a new link, and the retry carries the generation of the member that may already have received it", () => {
+  test("a request is retried on a new link, and the retry names the generation that the recipient had at the first attempt", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     expect(requests(lone.ask([OTHER]).effects).get(1)?.route[0]?.generation).toBe(0);
@@ -147,7 +147,7 @@ describe("a request to one member", () => {
     expect(failure(true, dead("failed"))).toBe("member-failed");
   });
 
-  test("a request fails immediately if its recipient is unknown, has failed, does not support requests, or is this peer and has no handler", () => {
+  test("a request fails immediately if the recipient is unknown, has failed or lacks request support, or if a request to self has no handler", () => {
     const lone = new LoneMessagesCore();
     lone.statuses.set(addressOf(3), "legacy");
     lone.statuses.set(addressOf(4), "failed");
@@ -197,7 +197,7 @@ describe("a request to one member", () => {
   });
 });
 
-test("the ids of successive requests to many members differ by random amounts, so that they cannot be predicted", () => {
+test("request ids are unpredictable: successive requests to many members get ids that differ by random amounts", () => {
   const lone = new LoneMessagesCore();
   const all = Array.from({ length: MAX_ASKED_BY_OWN_LINK + 1 }, (_, index) => addressOf(index));
   const ids = Array.from({ length: 100 }, () => lone.ask(all).id);
@@ -244,7 +244,7 @@ describe("a question to many members", () => {
     expect(lone.wait(1_000)).toEqual([]);
   });
 
-  test("a request opens direct links if at most MAX_ASKED_BY_OWN_LINK recipients have no link, and uses relays if more have none", () => {
+  test("a request opens direct links for up to MAX_ASKED_BY_OWN_LINK unlinked recipients, and uses relays for more", () => {
     const { lone, others } = overlay();
     const few = others.slice(0, MAX_ASKED_BY_OWN_LINK);
     expect(requests(lone.ask(few).effects)).toEqual(new Map());
@@ -262,14 +262,14 @@ describe("a question to many members", () => {
     expect(requests(lone.ask(far).effects)).toEqual(new Map());
   });
 
-  test("in the route of a request to many members, a relay that is not a recipient is marked relaysOnly", () => {
+  test("the route of a request to many members marks a relay as relaysOnly if that relay is not a recipient", () => {
     const { lone, others, first } = overlay();
     const route = requests(lone.ask(others).effects).get(1)?.route;
     const relays = route?.filter(({ relaysOnly }) => relaysOnly).map(({ address }) => address);
     expect(relays).toEqual([first]);
   });
 
-  test("when the link to a relay breaks, a request to many members is resent only for that relay and the members behind it", () => {
+  test("a request to many members is resent only to the affected recipients when the link to one relay breaks", () => {
     const { lone, all, first, others, half } = overlay();
     const { id, effects } = lone.ask(all);
     expect(requests(effects)).toHaveLength(2);
@@ -280,7 +280,7 @@ describe("a question to many members", () => {
     );
     expect(asked.map(({ address }) => address).sort()).toEqual(others.slice(0, half).sort());
     expect(asked.every(({ generation }) => generation !== 0)).toBe(true);
-    // The relay itself may have crashed, so it is asked over a direct link.
+    // The relay itself may have crashed, so the requester retries it over a new direct link.
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: first, isAwaited: true }]);
   });
 
@@ -292,7 +292,7 @@ describe("a question to many members", () => {
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: lost, isAwaited: true }]);
   });
 
-  test("the requester accepts a relayed answer only from the relay through which it asked that member", () => {
+  test("a requester accepts a member's answer only from the relay through which it sent that member the request", () => {
     const { lone, all, others, half } = overlay();
     const { id } = lone.ask(all);
     const forged = answers(id, { address: others[half] ?? "", outcome: ANSWERED });
@@ -313,7 +313,7 @@ describe("a question to many members", () => {
 });
 
 describe("a burst of requests", () => {
-  test("a requester queues its requests to a member of an older release when OLDER_RELEASE_WINDOW requests are unanswered", () => {
+  test("a requester queues further requests when a member of an older release has OLDER_RELEASE_WINDOW unanswered requests", () => {
     const lone = new LoneMessagesCore();
     lone.link(1, OTHER, 3);
     const asked = Array.from({ length: OLDER_RELEASE_WINDOW + 1 }, () => lone.ask([OTHER]));
@@ -361,7 +361,7 @@ describe("a request to an unreachable member that runs 0.2.0", () => {
     return { lone, id, trialId: trial?.id ?? 0 };
   }
 
-  test("a request to an unreachable member of release 0.2.0 is relayed through a third member, after a test request on that route has been answered", () => {
+  test("a request to an unreachable member of release 0.2.0 is relayed through a third member once a test of that route succeeds", () => {
     const { lone, id, trialId } = searching();
     const outcome: Outcome = { type: "no-handler", code: "", reason: "" };
     const sent = requests(lone.hear(answers(trialId, { address: OTHER, outcome }), 3)).get(3);
@@ -371,7 +371,7 @@ describe("a request to an unreachable member that runs 0.2.0", () => {
     expect(requests(lone.ask([OTHER]).effects).has(3)).toBe(true);
   });
 
-  test("a request to an unreachable member of release 0.2.0 fails with not-sent if no relay reaches that member and it is then declared failed", () => {
+  test("a request fails with not-sent if no relay reaches its recipient (of release 0.2.0) before the recipient is declared failed", () => {
     const { lone, trialId } = searching();
     lone.hear(answers(trialId, { address: OTHER, outcome: LOST }), 3);
     const effects = lone.tell("onFact", { type: "member-dead", address: OTHER, status: "failed" });

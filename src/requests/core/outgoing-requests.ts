@@ -40,8 +40,8 @@ export interface OutgoingContext extends ServiceContext {
 }
 
 /**
- * If at most this many recipients have no link, a link is opened to each. If there are more, the question is relayed
- * through other members.
+ * The maximum number of new links that one request opens to recipients. If more recipients lack a link, the request is
+ * relayed through other members instead.
  */
 export const MAX_ASKED_BY_OWN_LINK = 8;
 /** The maximum total size of the payloads of all pending questions, including queued ones. */
@@ -60,8 +60,8 @@ export class OutgoingRequests {
   readonly #detours: Detours;
   readonly #acks = new AnswerAcks();
   /**
-   * Recipients that are not in the member list yet. They wait here, because this peer may still discover them while it
-   * joins.
+   * The recipients that are not in the member list yet. Their requests are held, because this peer is still joining and
+   * may yet discover them.
    */
   readonly #unknown = new Set<Target>();
   #checkedMembers: unknown;
@@ -141,8 +141,8 @@ export class OutgoingRequests {
 
   /**
    * Sends the waiting requests on a new link. It also resends the unanswered requests, because the old link may be dead
-   * without our knowledge. It does not resend to older releases: they do not remember that they refused a request, and
-   * might run the second copy after refusing the first.
+   * without our knowledge. Nothing is resent to a member of an older release: such a member does not remember refusals,
+   * and might run the second copy of a request after refusing the first.
    */
   onLinkReady({ address }: ReadyLink, now: number): void {
     for (const id of this.#acks.abandonedAt(address, now)) this.#cancelAt(id, [address]);
@@ -225,14 +225,16 @@ export class OutgoingRequests {
   }
 
   /**
-   * Returns the earliest request deadline. That request may already have completed, because one needless wake-up is
-   * cheaper than resetting the timer for each request.
+   * Returns the earliest request deadline. The deadline may belong to a request that has already completed, because one
+   * needless wake-up is cheaper than resetting the timer for each request.
    */
   nextAtMs(): number {
     return this.#dueAtMs;
   }
 
-  /** Whether a member's release supports headers, which also means that it remembers the requests that it refused. */
+  /**
+   * Whether a member's release supports request headers. Such a release also remembers which requests it has refused.
+   */
   #supportsHeaders(address: string): boolean {
     const { membership, links } = this.#context;
     if (address === membership.address) return true;
@@ -275,9 +277,9 @@ export class OutgoingRequests {
   }
 
   /**
-   * Sends the request along trees of relays, and returns the path to each reachable member. The request has then been
-   * sent to all recipients that appear in the result. Returns undefined, and sends nothing, if so few recipients lack a
-   * link that links can be opened to them.
+   * Sends the request along trees of relays. Returns the path to each member that is reachable through relays; every
+   * recipient in that map has been sent the request. If only a few recipients lack a link, it sends nothing and returns
+   * undefined, so that the caller opens direct links instead.
    */
   #askAsTree(
     asked: Asked,
@@ -392,8 +394,8 @@ export class OutgoingRequests {
   }
 
   /**
-   * Resends a request to the recipients that `isConcerned` selects, on routes that avoid the members in `lost`, which
-   * failed to pass it on.
+   * Resends a request to the recipients that `isConcerned` selects. `lost` lists the members that failed to pass the
+   * request on; the new routes avoid them.
    */
   #askAgain(
     asked: Asked,

@@ -17,8 +17,8 @@ export interface Question {
   /** The recipients' addresses, without duplicates. */
   readonly targets: readonly string[];
   /**
-   * If true, a recipient that is not in the member list is awaited instead of failing immediately. Set while this peer
-   * is still joining.
+   * If true, the request waits for an unknown recipient to appear in the member list, instead of failing immediately.
+   * Set while this peer is still joining.
    */
   readonly awaitsMembers?: boolean | undefined;
 }
@@ -52,7 +52,7 @@ export interface Asked {
    * deduplication even after we have its answer.
    */
   isRepeated: boolean;
-  /** The directly linked members to which this peer sent the request so that they relay it to other recipients. */
+  /** The directly linked members to which this peer sent the request for relaying to other recipients. */
   firstHops: readonly string[];
   /** Members that failed to forward the question or its answers. */
   avoided: readonly string[];
@@ -70,8 +70,8 @@ export interface Target {
    */
   way: readonly string[];
   /**
-   * Every directly linked relay through which the request has been sent to this recipient, including in earlier
-   * attempts. The recipient's answer is accepted from any of them.
+   * The directly linked relays through which any attempt of the request was sent to this recipient. The recipient's
+   * answer is accepted from any of these relays.
    */
   relayingFirstHops: readonly string[];
   /** The member's generation when the question was first sent to it. Undefined until then. */

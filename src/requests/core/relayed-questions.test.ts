@@ -68,7 +68,7 @@ describe("a question that this peer relays", () => {
     expect(sentOn(5, effects)).toMatchObject([{ asker: OTHER, route: [hop(SECOND)] }]);
   });
 
-  test("a relay returns its own answer and those of the members below it in one frame, when the last answer arrives", () => {
+  test("a relay combines its own answer and those of its subtree into one frame, sent when the last answer arrives", () => {
     lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
@@ -93,7 +93,7 @@ describe("a question that this peer relays", () => {
     expect(lone.core.requests.relayed.size).toBe(1);
   });
 
-  test("a relay sends its buffered answers early when the next answer would exceed MAX_WAITING_ANSWER_BYTES", () => {
+  test("a relay flushes its buffered answers early if one more answer would take the buffer above MAX_WAITING_ANSWER_BYTES", () => {
     lone.hear(requestOf(1, { route: ROUTE }));
     lone.hear(answersOf(answered("", MAX_WAITING_ANSWER_BYTES)), 5);
     expect(told(lone.hear(answersOf(answered(BELOW)), 3))).toEqual([[`${SECOND} answered`]]);
@@ -134,7 +134,7 @@ describe("a question that this peer relays", () => {
     expect(lone.core.requests.relayed.size).toBe(0);
   });
 
-  test("a relay that is already relaying maxRequests requests reports its children in the routing tree as lost for a further request", () => {
+  test("a relay does not forward a request beyond maxRequests, and reports that request's next hops as lost", () => {
     lone = new LoneMessagesCore({ maxRequests: 1 });
     for (const [linkId, address] of [OTHER, "", CHILD, "", SECOND].entries()) {
       if (address !== "") lone.link(linkId + 1, address);
@@ -175,7 +175,7 @@ describe("a question that this peer relays", () => {
     expect(isHandedOn(7, 250)).toBe(true);
   });
 
-  test("a relay sends its own answer without waiting for other members' answers, if the requester retries the request directly at the relay", () => {
+  test("a relay sends its own answer immediately if the requester has also sent it the same request directly", () => {
     lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
@@ -213,7 +213,7 @@ test("a relay returns two answers in one frame if together they have exactly MAX
   expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} answered`, `${BELOW} answered`]]);
 });
 
-test("when a relayed request completes, only that request stops counting towards its sender's maxRequestsPerMember", () => {
+test("a relayed request that completes frees exactly one slot of its sender's maxRequestsPerMember", () => {
   const lone = relaying(new LoneMessagesCore({ maxRequestsPerMember: 2 }));
   lone.hear(requestOf(2, { route: ROUTE }));
   lone.hear(answersOf(answered(""), answered(BELOW)), 3);

@@ -21,13 +21,13 @@ interface Relayed extends QuestionId {
   readonly replyTo: string;
   readonly deadlineMs: number;
   /**
-   * The recipients that have not answered, grouped by the child in the routing tree through which we asked them. This
-   * peer's own address is a key while its own handler has not answered.
+   * The recipients that have not answered, grouped by the child in the routing tree through which we asked them. Until
+   * this peer's own handler has answered, the map also has an entry under this peer's address.
    */
   readonly waiting: Map<string, Set<string>>;
   /**
-   * How many requests this relayed request counts as towards `maxRequests` and `maxRequestsPerMember`. A longer route
-   * counts as more.
+   * The weight of this relayed request in the limits `maxRequests` and `maxRequestsPerMember`. A longer route gives a
+   * higher weight.
    */
   weight: number;
   answers: Answer[];
@@ -37,8 +37,8 @@ interface Relayed extends QuestionId {
 }
 
 /**
- * Towards `maxRequests` and `maxRequestsPerMember`, a relayed request counts once for every this many members in its
- * route, rounded up.
+ * The number of route entries that count as one request in the limits `maxRequests` and `maxRequestsPerMember`. A
+ * relayed request's weight is its route length divided by this, rounded up.
  */
 const HOPS_PER_REQUEST = 100;
 
@@ -53,7 +53,10 @@ export class RelayedQuestions {
    * whose route breaks retries on other routes, so one request may arrive from several members.
    */
   readonly #relayed = new Map<string, Map<string, Relayed>>();
-  /** For each member that sent us requests to relay, how much they count towards its `maxRequestsPerMember`. */
+  /**
+   * The total weight of the requests that we are relaying for each sending member. It is checked against
+   * `maxRequestsPerMember`.
+   */
   readonly #weights = new Map<string, number>();
   #weight = 0;
   /** The number of questions being relayed. */
@@ -184,8 +187,8 @@ export class RelayedQuestions {
   }
 
   /**
-   * Called for a request that is addressed only to this peer. If this peer is also relaying the same request, its own
-   * answer is excluded from the relayed batch, so that it is sent without waiting for the other members' answers.
+   * Handles a request that is addressed only to this peer. If this peer is also relaying the same request, it takes its
+   * own answer out of the relayed batch, so that this answer does not wait for those of other members.
    */
   #answerAlone(question: QuestionId): void {
     for (const relayed of this.#ofQuestion(question)) {

@@ -38,8 +38,8 @@ interface Window<Item> {
 }
 
 /**
- * The unanswered requests to all members together may use this fraction of `maxUnsentBytesOfAll`, so that our own
- * requests never cause a link to be closed for buffer overflow.
+ * The fraction of `maxUnsentBytesOfAll` that our unanswered requests to all members may use together. It ensures that
+ * our own requests never cause a link to be closed for buffer overflow.
  */
 const UNSENT_BYTES_SHARE = 1 / 4;
 

@@ -36,8 +36,8 @@ export interface RequestsListener {
 }
 
 /**
- * A leaving peer waits at most this fraction of the drain timeout for other members to acknowledge that it is leaving,
- * so that a stalled member cannot use up the whole timeout.
+ * The fraction of the drain timeout for which a leaving peer waits for other members to acknowledge its leave notice.
+ * The limit keeps a stalled member from using up the whole timeout.
  */
 const ACKNOWLEDGEMENT_SHARE = 1 / 5;
 
@@ -90,8 +90,8 @@ export class RequestsCore implements Service<RequestMessage> {
     this.relayed = new RelayedQuestions(context);
     this.outgoing = new OutgoingRequests({
       ...context,
-      // A leaving member keeps running while it waits for an answer from one of our handlers. Requests to it are still
-      // allowed during that time, because that handler may need to call it.
+      // Keep allowing requests to a leaving member while that member awaits an answer from one of our handlers. The
+      // member is still running during that time, and our handler may need to call it.
       isLeaving: ({ linkId, address }) =>
         this.#notices.isLeaving(linkId) && !this.incoming.isAwaited(address),
       sendToSelf: (message, now) => this.#onMessage(membership.address, message, now),

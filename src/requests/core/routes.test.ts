@@ -42,7 +42,7 @@ test("the routes of a relayed request neither lead to nor pass through a member 
   ]);
 });
 
-test("treesBelow stops at the end of a malformed route whose entries claim more descendants than the route contains", () => {
+test("treesBelow tolerates a malformed route whose entries claim more descendants than the route contains", () => {
   const hop = (address: string, below: number) => ({
     address,
     below,

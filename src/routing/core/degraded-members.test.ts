@@ -21,13 +21,13 @@ test.each([
   ["--+", true],
   ["--++", false],
 ])(
-  "with the callers' reports '%s' (+ is ok, - is failed), whether the member is degraded is %s",
+  "a member is degraded only if at least two callers report on it and most report failures (reports '%s', + for ok and - for failed: %s)",
   (signs, isDegraded) => {
     expect(reportedBy([...signs].entries()).has(SICK)).toBe(isDegraded);
   },
 );
 
-test("DegradedMembers counts each caller's report once, ignores a member's report on itself, and returns a member only when it becomes degraded or recovers", () => {
+test("DegradedMembers counts each caller once, ignores self-reports, and reports a member only when its degraded state changes", () => {
   const degraded = new DegradedMembers();
   const failed = { [SICK]: "failed" } as const;
   for (const caller of ["a:1", "a:1", SICK]) expect(degraded.set(caller, failed)).toEqual([]);
@@ -58,7 +58,7 @@ test.each([
   [950, true],
   [50, false],
 ])(
-  "when %i of a member's 1,000 callers see failures and report first, fewer than 100 published reports decide correctly whether it is degraded",
+  "fewer than 100 published reports decide correctly whether a member is degraded, when %i of its 1,000 callers see failures and report first",
   (failing, isDegraded) => {
     const degraded = new DegradedMembers();
     const spoken = new Map<string, CallOutcome>();

@@ -10,7 +10,10 @@ import type {
 } from "../../membership/core/table/availability.js";
 import { majorityOf } from "./call-outcomes.js";
 
-/** One caller alone cannot degrade a member, because the problem may be on the caller's side. */
+/**
+ * The minimum number of reporting callers for a member to become degraded. One caller is not enough, because the
+ * problem may be on the caller's side.
+ */
 const MIN_CALLERS = 2;
 /**
  * Whether a member is degraded is decided by a sample of this many of its callers, so that with a thousand callers most
@@ -71,8 +74,9 @@ export class DegradedMembers {
     const reports = this.#byMember.get(address) ?? [];
     const others = reports.filter((report) => report.caller !== caller);
     if (outcome === "ok" && others.every((report) => report.outcome === "ok")) return false;
-    // Keep an already published report, even if it is not among the `SAMPLE_SIZE` reports that count any more. If it
-    // were withdrawn, other callers would withdraw the `ok` reports that counter it, and the reports would oscillate.
+    // Keep an already published report, even after it has dropped out of the sample of `SAMPLE_SIZE` reports that
+    // count. If it were withdrawn, other callers would withdraw the `ok` reports that counter it, and the reports would
+    // oscillate.
     if (others.length < reports.length) return true;
     return rankOf(caller, address) < (others[SAMPLE_SIZE - 1]?.rank ?? Number.POSITIVE_INFINITY);
   }

@@ -13,8 +13,8 @@ export interface CandidateRules {
   /** No member owns a key while fewer than this many take work. */
   readonly minMembers: number;
   /**
-   * Whether some live member runs a release without `ownerId` and `ownsKeys`. Such a member refuses requests for keys
-   * unless we compute the key owners by that release's rules.
+   * Whether some live member runs a release that lacks `ownerId` and `ownsKeys`. If so, this peer must compute key
+   * owners by that release's rules, or the older member would refuse requests for keys.
    */
   readonly hasOlderMember: boolean;
 }
@@ -42,8 +42,8 @@ export function hasMinMembers(members: readonly Member[], minMembers: number): b
 }
 
 /**
- * Whether the member takes work, has a weight above 0, and is an ordinary application member, that is, announces no
- * `ownsKeys` restriction.
+ * Whether the member is an ordinary application member (one that announces no `ownsKeys` restriction), takes work, and
+ * has a weight above 0.
  */
 export function isWorker(member: Member): boolean {
   return member.ownsKeys === undefined && isTakingWork(member) && weightOf(member) > 0;

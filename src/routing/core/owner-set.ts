@@ -25,7 +25,10 @@ export function keyHashOf(key: string): number {
 /** An immutable set of members among which keys are distributed. */
 export class OwnerSet {
   readonly #members: readonly OwnerCandidate[];
-  /** Computed on demand, because most sets of a changing cluster are replaced before they are read. */
+  /**
+   * The hash of each member's id or address. It is computed on demand, because in a changing cluster most sets are
+   * replaced before they are read.
+   */
   #hashes: Uint32Array | undefined;
   #epoch: string | undefined;
   readonly #isWeighted: boolean;

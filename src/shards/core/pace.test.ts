@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { AdaptiveConcurrency } from "./pace.js";
 
-test("the adaptive concurrency limit for shard operations grows while they complete quickly enough, and shrinks to its minimum when they are slow", () => {
+test("the concurrency limit for shard operations grows while they complete in time, and shrinks to its minimum when they are slow", () => {
   const pace = new AdaptiveConcurrency(30_000);
   const sizes = [500, 500, 10_000, 10_000, 10_000].map((durationMs) => {
     pace.learn(durationMs);

@@ -1,5 +1,5 @@
-// Hooks with which a feature that is built on shards and does its own fencing, such as a store, controls which member
-// holds each of its shards.
+// Hooks that let a feature control which member holds each of its shards. They are for features that are built on
+// shards and do their own fencing, such as stores.
 
 import type { ShardDirectory } from "./shard-directory.js";
 
@@ -17,8 +17,8 @@ export interface Placement {
   /** Returns the member to which `holder` wants to hand the shard over, if it has named one. */
   successorOf(holder: string, shard: number): string | undefined;
   /**
-   * Whether rendezvous hashing should skip the member for this shard. It then gets the shard only if all other members
-   * decline too.
+   * Whether rendezvous hashing should skip the member for this shard. A member that declines gets the shard only if all
+   * other members decline too.
    */
   declines(address: string, shard: number): boolean;
   /** Whether the member could serve the shard without a transfer. */

@@ -2,8 +2,8 @@
 
 const WINDOW_MS = 120_000;
 /**
- * A failure of the singleton's function is counted only if the function ran at least this long. If it fails sooner, the
- * singleton's published status shows the error nearly all the time anyway.
+ * The minimum time that a singleton's function must have run for its failure to be counted. Quicker failures need no
+ * count, because the singleton's published status then shows the error nearly all the time.
  */
 const MIN_RUN_MS = 1_000;
 const MAX_CAUSE_LENGTH = 200;

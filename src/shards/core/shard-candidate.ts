@@ -1,5 +1,5 @@
-// Manages this member's candidacy for one group of shards, that is, its announcement that it can hold them. It checks
-// that all candidates use the same shard count, has the other members confirm this member's registry entries, and
+// Manages this member's candidacy for one group of shards, that is, its announcement that it can hold them. The code
+// checks that all candidates use the same shard count, requests confirmations of this member's registry entries, and
 // computes which member should hold each shard.
 
 import type { Registry } from "../../registry/core/registry.js";
@@ -27,8 +27,8 @@ export interface CandidateContext {
   /** Called when a confirmation has completed, to request a call of `update`. */
   wake(): void;
   /**
-   * Called when the member at `address` uses a different shard count that takes precedence. This member holds no shards
-   * while that lasts.
+   * Called when the member at `address` uses a different shard count, and that count takes precedence. This member
+   * holds no shards until the mismatch is resolved.
    */
   onCountMismatch(address: string, count: number): void;
 }
@@ -38,8 +38,8 @@ export interface Standing {
   /** Whether the member has joined, so that its member list is complete. */
   readonly isJoined: boolean;
   /**
-   * True if the member's join is complete except for a final wait, in which members of a previously running cluster may
-   * still find it.
+   * True while this member is in the last phase of its join. In this phase it only waits, to give the members of an
+   * already running cluster time to find it.
    */
   readonly isListening?: boolean;
   /** Whether the member may open a shard with empty state, when no other member hands that shard over. */
@@ -61,8 +61,9 @@ export interface Standing {
 export class ShardCandidate {
   readonly #context: CandidateContext;
   /**
-   * Counters of registry confirmations, in which all members acknowledge this member's claims. Confirmations run one at
-   * a time and are numbered, so that a single confirmation (a round) serves all shards that are waiting.
+   * The numbers of the latest registry confirmations (rounds) that were requested, started and completed. In a
+   * confirmation, all members acknowledge this member's claims. Confirmations run one at a time, and each serves all
+   * shards that are waiting for one.
    */
   readonly #rounds = { needed: 0, started: 0, confirmed: 0 };
   #cancelRound = (): void => {};
@@ -134,10 +135,10 @@ export class ShardCandidate {
   update(standing: Standing, hasClaims: boolean, now: number): void {
     const { count, isMerging, directory, group } = this.#context;
     const { isJoined, isListening = false, id, isBroken = false } = standing;
-    // A member that has just started may still be waiting for older members to find it (`isListening`). It then
-    // announces only a fallback weight (`reserveWeight`), so that callers and a leaving holder know that it exists. It
-    // stops waiting as soon as another member has opened a shard of the group, because waiting can then prevent no
-    // conflict.
+    // A member that has just started (`isListening`) waits for older members to find it before it claims shards. During
+    // the wait it announces only a fallback weight (`reserveWeight`), so that callers and a leaving holder know that it
+    // exists. The wait ends early when another member has opened a shard of the group, because it cannot prevent a
+    // conflict after that.
     const isWaiting = isListening && !directory.hasOpened(group);
     const isUncontested = this.#checkCounts();
     if (!hasClaims && (!(isJoined || isListening) || this.#isOutvoted)) {
@@ -182,8 +183,8 @@ export class ShardCandidate {
       const holder = this.#ownerSet(addresses, ({ weight }) => weight).ownerOf(this.#hashOf(shard));
       if (holder !== undefined) return holder;
     } else {
-      // A member whose application keeps failing still keeps the shards that it has opened, because they may fail to
-      // open anywhere else.
+      // Leave an open shard at its holder even if that holder's application keeps failing, because the shard may fail
+      // to open anywhere else.
       const holder = directory.holderOf(group, shard) ?? "";
       if ((this.#candidates.get(holder)?.reserveWeight ?? 0) > 0) return holder;
     }
@@ -200,7 +201,7 @@ export class ShardCandidate {
   }
 
   /**
-   * Whether this member must close the shard because `rival`, which also holds it, wins the conflict. If
+   * Whether this member loses the conflict with `rival`, which holds the same shard, and must close its copy. If
    * `compareCopies` reports a tie, the rule of release 0.2.0 applies: a stalled holder loses, and otherwise rendezvous
    * hashing decides.
    */
@@ -262,9 +263,9 @@ export class ShardCandidate {
   }
 
   /**
-   * Compares this member's shard count with those of the other members that can hold the group's shards. It updates
-   * `isOutvoted`, and returns true if all counts are equal. When counts differ, a member that is already allowed to
-   * claim shards (`isAdmitted`) takes precedence, and otherwise the lower count does.
+   * Compares this member's shard count with those of the group's other candidates, and updates `isOutvoted`. Returns
+   * true if all counts are equal. When two counts differ, the count of a member that may already claim shards
+   * (`isAdmitted`) wins. If both or neither may, the lower count wins.
    */
   #checkCounts(): boolean {
     const { count } = this.#context;

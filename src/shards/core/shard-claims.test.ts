@@ -102,7 +102,7 @@ test.each(["wanted", "opening", "open", "failed", "moving"])(
   },
 );
 
-test("after a stall, a member does not open a shard on a confirmation of its claim that started before the stall, but does on the next confirmation", () => {
+test("a member that has stalled opens a shard only on a claim confirmation that started after the stall", () => {
   const { claims, open, confirm } = claimant();
   claims.onStall();
   confirm();
@@ -119,7 +119,7 @@ test("a shard that opens with empty state gets a later creation timestamp than i
   expect(own().origin.atMs).toBeGreaterThan(500);
 });
 
-test("a holder refuses to hand over a shard to a member that should not hold it, or under a claim id that is out of date", () => {
+test("a holder refuses to hand over a shard to a member that is not its next holder, or that presents a stale claim id", () => {
   const { claims, other } = holder();
   other("next", 0, { state: "wanted" });
   expect(claims.offer(0, NEXT, 0)).toBe("refused");
@@ -136,7 +136,7 @@ test("after a stall, a holder neither serves nor hands over its shard until its 
   expect([claims.isPaused(0), claims.offer(0, NEXT, 0)]).toEqual([false, "pending"]);
 });
 
-test("a holder pauses a shard when another member has a conflicting copy that wins, and closes it only after a registry confirmation", () => {
+test("a holder pauses its shard as soon as it sees a winning rival copy, and closes the shard only after a registry confirmation", () => {
   const { claims, other, close, confirm } = holder();
   other("next", 1e6, { state: "wanted" });
   other("rival", 1, { state: "open", origin: { atMs: 1, isMajority: false } });
@@ -156,7 +156,7 @@ test("a member that has handed over a shard's state keeps its claim until the ne
   expect([own(), onStateLost.mock.calls]).toEqual([undefined, []]);
 });
 
-test("a shard's state that was handed to one member is refused to another member, and is reported as lost if the recipient's claim disappears", () => {
+test("a holder gives a shard's state to only one member, and reports the state as lost if that member's claim disappears", () => {
   const { claims, other, onStateLost } = giver();
   other("third", 1e12, { state: "wanted" });
   expect(claims.offer(0, { address: "third", id: 1 }, 0)).toBe("refused");
@@ -170,7 +170,7 @@ const naming = (successor) => ({
   hasData: () => true,
 });
 
-test("a member that a shard's holder has named as its successor fetches the shard without waiting for a confirmation, unless a third member also claims it", () => {
+test("a holder's named successor fetches the shard without a confirmation, unless a third member also claims the shard", () => {
   const member = claimant(naming("own"));
   member.other("third", 1, { state: "wanted" });
   member.other("holder", 1, { state: "open" });
@@ -179,7 +179,7 @@ test("a member that a shard's holder has named as its successor fetches the shar
   expect(member.fetch).toHaveBeenCalledOnce();
 });
 
-test("if the designated next holder requests a shard's state before its claim has arrived, the request stays pending and the shard stays open", () => {
+test("a holder keeps its shard open and delays its answer if the named successor's fetch arrives before the successor's claim", () => {
   const { claims, confirm } = claimant(naming("next"));
   confirm();
   claims.onOpened(0, 0);
@@ -187,7 +187,7 @@ test("if the designated next holder requests a shard's state before its claim ha
   expect([claims.offer(0, NEXT, 0), claims.isOpen(0)]).toEqual(["pending", true]);
 });
 
-test("the previous holder's stale claim to a shard that it has handed over is not a conflict, but an identical claim after its restart is a conflict", () => {
+test("a new holder ignores the previous holder's stale claim, but treats the same claim as a conflict once it has been deleted and rewritten", () => {
   const { claims, other, confirm, close } = claimant();
   const claim = { state: "open", origin: { atMs: 50, isMajority: false } };
   other("giver", 0, claim);

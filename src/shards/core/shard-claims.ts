@@ -21,7 +21,8 @@ import { ShardSlots } from "./shard-slots.js";
 const MAX_MOVING_BYTES = 64 * 1_024 * 1_024;
 /**
  * The maximum number of shards in transit to this member, for a feature that transfers the shards' data itself, such as
- * a store. Only calls to the shards in transit wait, while the other shards are still served by their current holders.
+ * a store. Calls have to wait only for the shards in transit; all other shards are still served by their current
+ * holders.
  */
 const MAX_ARRIVING = 3;
 const MAX_FETCH_RETRY_MS = 1_000;
@@ -42,8 +43,8 @@ export class ShardClaims {
   #isAllDirty = true;
   #seenRound = 0;
   /**
-   * The number of the registry confirmation that this member requested when it began to give up its shards. After that
-   * confirmation has completed, it knows every member that could take them over.
+   * The number of the registry confirmation that `end` requested. After that confirmation has completed, this member
+   * knows every member that could take over its shards.
    */
   #endRound: number | undefined;
   #isAbandoning = false;
@@ -130,8 +131,8 @@ export class ShardClaims {
   }
 
   /**
-   * Cancels all fetches and confirmations. Returns the shards whose state this member has and has not handed to another
-   * member.
+   * Cancels all fetches and confirmations. Returns the shards whose state is still at this member, because it was not
+   * handed to another member.
    */
   stop(): Slot[] {
     this.#candidate.stop();
@@ -151,8 +152,8 @@ export class ShardClaims {
   }
 
   /**
-   * Called when a request is waiting for the shard. This member normally delays a takeover in case the failed holder is
-   * only paused; that delay then ends at `atMs` at the latest.
+   * Called when a request is waiting for the shard. Caps the takeover delay at `atMs`. Normally this member delays a
+   * takeover in case the failed holder is only paused.
    */
   onNeeded(shard: number, atMs: number): void {
     const slot = this.#slots.all.get(shard);
@@ -296,7 +297,8 @@ export class ShardClaims {
 
   #reconcile(shard: number, now: number): void {
     const slot = this.#slots.all.get(shard);
-    // Forget the previous holder when its claim is gone, because after a restart it may reuse the same claim id.
+    // Forget the previous holder once its claim is gone, because that member may reuse the same claim id after a
+    // restart.
     if (slot?.giver && this.#slots.claimOf(shard, slot.giver) === undefined) slot.giver = undefined;
     if (slot === undefined) {
       if (this.#isTarget(shard)) this.#slots.claim(shard, now);
@@ -343,7 +345,7 @@ export class ShardClaims {
   }
 
   /**
-   * Opens a shard that no other member claims, with empty state. If its last holder may only be paused, it first waits
+   * Opens an unclaimed shard with empty state. If the shard's last holder may only be paused, this member first waits
    * for a grace period.
    */
   #takeOver(slot: Slot, now: number): void {
@@ -359,8 +361,8 @@ export class ShardClaims {
       return;
     }
     if (slot.isInGrace === true) {
-      // Have the claim confirmed once more after waiting for the failed holder. That holder may be back in the member
-      // list, while its claims have not arrived here yet.
+      // After the grace period, request another confirmation of our claim. The failed holder may be back in the member
+      // list although its claims have not arrived here yet.
       slot.isInGrace = false;
       slot.round = this.#candidate.nextRound();
       this.#slots.retryAtMs.delete(shard);
@@ -439,8 +441,8 @@ export class ShardClaims {
   }
 
   /**
-   * Whether a request for a shard's state comes from the member that this holder has named as its successor, but whose
-   * claim has not arrived yet. The request can overtake the claim.
+   * Whether a request for a shard's state has overtaken its sender's claim. This is true if the sender is the successor
+   * that this holder has named, the shard is open, and the sender's claim has not arrived yet.
    */
   #isExpected({ shard, stage }: Slot, to: ClaimRef): boolean {
     const { address, placement } = this.#context;

@@ -73,8 +73,8 @@ export class ShardConflicts {
   }
 
   /**
-   * Whether the winner of a conflict, which has fetched the state of our losing copy, has yet to acknowledge that it
-   * has merged that state.
+   * Whether we are still waiting for the winner of a conflict to acknowledge the merge of our losing copy's state.
+   * `taker` is the winner's claim, which has fetched that state.
    */
   isUnacknowledged({ shard, id }: Slot, taker: ClaimRef): boolean {
     const claim = this.#slots.claimOf(shard, taker);
@@ -109,7 +109,8 @@ export class ShardConflicts {
 
   /**
    * Starts merging the state of the next member that lost a conflict over this shard. If that member disappears without
-   * handing over its state, `merge` is still called, without bytes, because the member may have written to a database.
+   * handing over its state, the application's `merge` is still called, with no bytes. The application may need to
+   * reload data that the loser wrote to a database.
    */
   #mergeNext(slot: Slot): void {
     const { shard, merging } = slot;
@@ -144,8 +145,8 @@ export class ShardConflicts {
   }
 
   /**
-   * Whether another member really holds the same shard. Until a registry confirmation has completed, its claim may be
-   * just a stale entry of an earlier holder.
+   * Whether a conflict over the shard is confirmed to be real. Until a registry confirmation has completed, a rival's
+   * claim may be just a stale entry of an earlier holder.
    */
   #isCertain(slot: Slot, rivals: readonly ClaimRef[], wasStalled: boolean): boolean {
     if (rivals.length === 0) slot.rivalRound = undefined;

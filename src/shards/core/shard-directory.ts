@@ -48,8 +48,8 @@ export interface GroupView {
 }
 
 /**
- * Called after a member's claim to `shard` has changed. `shard` is undefined if a member's announcement that it can
- * hold the group's shards has changed.
+ * Called after a member's claim to `shard` has changed. `shard` is undefined if the change was instead to a member's
+ * candidacy (its announcement that it can hold the group's shards).
  */
 type OnChange = (group: GroupId, shard: number | undefined) => void;
 
@@ -98,8 +98,8 @@ export class ShardDirectory {
   }
 
   /**
-   * Returns the member at which the shard is open. If there are two, it returns the one that will win the conflict or,
-   * on a tie, the one whose claim changed last.
+   * Returns the member at which the shard is open. If it is open at two members, returns the member that will win the
+   * conflict or, on a tie, the member whose claim changed last.
    */
   holderOf(group: GroupId, shard: number): string | undefined {
     let best: string | undefined;

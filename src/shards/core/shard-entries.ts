@@ -33,15 +33,16 @@ export interface Candidacy {
   /** The member's relative weight in the distribution of shards; 0 while it takes no shards. */
   readonly weight: number;
   /**
-   * Whether the member may claim shards. It may after it has confirmed that all other possible holders use the same
-   * shard count.
+   * Whether the member may claim shards. A member is admitted after it has confirmed that all other possible holders
+   * use the same shard count.
    */
   readonly isAdmitted: boolean;
   /** Whether the member has resumed after a stall and has not yet revalidated its claims. */
   readonly isStalled: boolean;
   /**
-   * A fallback weight, which is used only if no member has a `weight` above 0. It is set instead of `weight` while the
-   * member's application keeps failing, or while the member has just started and waits for older members to find it.
+   * A fallback weight, which is used only if no member has a `weight` above 0. A member announces it instead of
+   * `weight` in two cases: its application keeps failing, or it has just started and is waiting for older members to
+   * find it.
    */
   readonly reserveWeight: number;
   /** Whether the member merges the losing copy's state after it wins a conflict over a shard. */
@@ -62,8 +63,8 @@ export type ClaimState = (typeof CLAIM_STATES)[number];
 /** When and under which conditions a copy of a shard was first opened, with empty state. */
 export interface Origin {
   /**
-   * The wall-clock time at which the shard was opened with empty state. It is raised if necessary, so that it is later
-   * than that of the shard's previous copy.
+   * The wall-clock time at which the shard was opened with empty state. If the clock is behind, the value is raised to
+   * just after the previous copy's time.
    */
   readonly atMs: number;
   /**

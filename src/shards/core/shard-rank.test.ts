@@ -6,7 +6,11 @@ function copy(atMs: number, { isMajority = false, isStalled = false, state = "op
 }
 
 test.each([
-  ["an older copy wins over a newer copy that was not created by a majority", copy(1), copy(2)],
+  [
+    "an older copy wins over a newer copy that was not created on the larger side of a split",
+    copy(1),
+    copy(2),
+  ],
   [
     "a newer copy wins over an older copy whose holder has stalled",
     copy(2),

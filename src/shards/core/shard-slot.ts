@@ -30,8 +30,8 @@ export interface Slot {
   /** The number of the registry confirmation that must complete before this claim is valid. */
   round?: number;
   /**
-   * The number of the registry confirmation that must complete before another member's claim to hold this shard counts
-   * as a real conflict. Until then that claim may be a stale entry of an earlier holder.
+   * The number of the registry confirmation after which a rival's claim on this shard counts as a real conflict. Until
+   * that confirmation completes, the rival's claim may be a stale entry of an earlier holder.
    */
   rivalRound?: number | undefined;
   parcel?: Parcel | undefined;
@@ -39,8 +39,9 @@ export interface Slot {
   /** The holder from which we are fetching the state. It stays set if that holder disappears during the fetch. */
   source?: (ClaimRef & { cancel(): void }) | undefined;
   /**
-   * The claim of the previous holder, which handed the shard to us. It is kept for as long as the registry lists that
-   * claim. Even if the claim still shows as open, it is no conflict, because the shard never reopens under it.
+   * The claim of the previous holder, which handed the shard to us. It is remembered for as long as the registry lists
+   * it. That claim is not a conflict even if it still shows as open, because the previous holder never reopens the
+   * shard under it.
    */
   giver?: ClaimRef | undefined;
   /**
@@ -72,8 +73,8 @@ export interface Slot {
   /** Whether this member is delaying its takeover of the shard, because the failed holder may only be paused. */
   isInGrace?: boolean;
   /**
-   * The latest time until which the takeover of the shard may be delayed for a possibly paused holder. Any later, and a
-   * request that waits for the shard would time out.
+   * The deadline for delaying the takeover of the shard while its failed holder may only be paused. A longer delay
+   * would make a waiting request time out.
    */
   neededAtMs?: number;
   fetchedAtMs?: number;

@@ -44,7 +44,10 @@ export interface CheckerSetOptions {
   readonly clusterOf?: (peer: SimPeer) => number;
 }
 
-/** Whether the peers agree on the member list is checked after each change to a list, and at least this often. */
+/**
+ * The longest interval between two checks of whether the peers agree on the member list. The check also runs after each
+ * change to a list.
+ */
 const AGREE_STEP_MS = 100;
 /** Only this many violations are recorded, because further ones add no information. */
 const MOST_VIOLATIONS = 100;
@@ -91,8 +94,8 @@ export class CheckerSet implements StepObserver {
     const basis = { pingPeriodMs, probeTimeoutMs, roundTripMs: 2 * sim.network.longestOneWayMs };
     const context = { sim, calm: this.#calm, words: this.#words, pingPeriodMs, violate };
     this.#observers = [
-      // `LeaveChecker` must run before `#state`. That checker records a leave as a fault of the leaving peer, and
-      // `LeaveChecker` needs to know whether the peer was healthy before it.
+      // `LeaveChecker` must run before `#state`, because `#state` records a leave as a fault of the leaving peer.
+      // `LeaveChecker` needs to know whether the peer was healthy before that fault.
       ...(isNative ? [new LeaveChecker(sim, reach, violate)] : []),
       this.#state,
       ...(this.#recovery === undefined ? [] : [this.#recovery]),
@@ -118,8 +121,8 @@ export class CheckerSet implements StepObserver {
   }
 
   /**
-   * The number of times that a running member was removed while some, but at most half, of the other peers could reach
-   * it. Such a removal is not a violation. Removals by the legacy protocol are not counted.
+   * The number of times that a running member was removed although a minority of the other peers (at least one, at most
+   * half) could still reach it. Such a removal is not a violation. Removals by the legacy protocol are not counted.
    */
   get doubtfulRemovals(): number {
     return this.#state.doubtfulRemovals;
@@ -158,8 +161,8 @@ export class CheckerSet implements StepObserver {
 
   /**
    * Advances time until all peers agree on the member list, and returns how long that took. If they do not agree within
-   * `withinMs`, it records a violation and returns undefined. The limit is extended by the back-off that a repeatedly
-   * failing member waits before it rejoins.
+   * `withinMs`, it records a violation and returns undefined. If a member has failed repeatedly, the limit is extended
+   * by that member's rejoin back-off.
    */
   checkAgreement(withinMs: number): number | undefined {
     const tookMs = this.#state.checkAgreement(withinMs, () => this.#agree());
@@ -173,7 +176,8 @@ export class CheckerSet implements StepObserver {
    * low. Call it when all faults have ended and the peers agree.
    */
   checkAtRest(): void {
-    // By this point, no failure report from a hostile member is still pending.
+    // Stop excusing violations as the work of a hostile member, because none of its false failure reports is pending by
+    // this point.
     this.#isDeceived = false;
     this.#words.checkAll(this.groups);
     const rest = this.watchRest();
@@ -247,8 +251,8 @@ export class CheckerSet implements StepObserver {
   }
 
   /**
-   * Passes a fault to all checkers. `#calm`, which tracks the time since the last fault, is updated last, so that the
-   * checkers still see its state from before this fault.
+   * Passes a fault to all checkers. `#calm` tracks the time since the last fault, and is updated last, so that the
+   * checkers still see how long the cluster was free of faults before this one.
    */
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
     for (const checker of this.#observers) checker.onFault?.(kind, processes);

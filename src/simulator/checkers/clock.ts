@@ -1,6 +1,7 @@
-// Checks the wall-clock time that a peer uses. That time must come from the peer's own clock or, if its clock is far
-// off, match the time of at least one other peer. A peer must never adopt the single clock that is furthest ahead or
-// behind. Its time may jump forward as far as its machine's clock did, because the machine may have been suspended.
+// Checks the wall-clock time that a peer uses. That time must come from the peer's own clock or, if that clock is far
+// off, be no further off than the times of at least two other peers. A peer must therefore never adopt the one clock
+// that is furthest ahead or behind. A peer's time may jump forward as far as its machine's clock did, because the
+// machine may have been suspended.
 
 import type { StepObserver } from "../world/observers.js";
 import type { SimPeer } from "../world/sim-peer.js";
@@ -15,8 +16,8 @@ const SAME_MS = 60_000;
 /** How long a peer may keep following another peer's reported clock after that clock was corrected. */
 const REMEMBERED_MS = 60_000;
 /**
- * The clock check is skipped in a cluster with fewer peers than this, because a peer there may have only one linked
- * peer to compare its clock with.
+ * The minimum number of running peers for the clock check to apply. In a smaller cluster, a peer may have only one
+ * linked peer to compare its clock with.
  */
 const FEW_PEERS = 4;
 
@@ -37,8 +38,8 @@ export class ClockChecker implements StepObserver {
    */
   readonly #alone = new Set<SimPeer>();
   /**
-   * For each peer, the wall-clock times that it used before its recent jumps: how far each was ahead of the
-   * simulation's true time, and until when it was used.
+   * For each peer, the wall-clock settings that it used before its recent time jumps. Each entry gives the lead over
+   * the simulation's true time, and the moment at which the peer stopped using that setting.
    */
   readonly #former = new Map<SimPeer, { readonly leadMs: number; readonly untilMs: number }[]>();
 

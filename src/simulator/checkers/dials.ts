@@ -9,9 +9,9 @@ import type { Violate } from "./violation.js";
 
 const SECOND_MS = 1_000;
 /**
- * The dials allowed to one address in a second. The backoffs of the dial queue, of seeds and of neighbours
- * (`DEAD_BACKOFF`, `SEED_BACKOFF`, `LINK_BACKOFF`) start at 250 ms, half of which is jitter, and double, so at most
- * four dials fit.
+ * The maximum number of dials per second to one address. The backoffs of the dial queue, of seeds and of neighbours
+ * (`DEAD_BACKOFF`, `SEED_BACKOFF`, `LINK_BACKOFF`) each start at 250 ms and double, and jitter can halve them. At most
+ * four dials therefore fit into a second.
  */
 const DIALS_TO_EACH = 4;
 /**

@@ -22,7 +22,7 @@ function doubtfulRemovals(happens: (sim: Simulator) => void): number {
   return checkers.doubtfulRemovals;
 }
 
-test("the simulator counts the removal of a member that one peer can still reach in doubtfulRemovals, and reports no violation", () => {
+test("the simulator counts a removal as doubtful, and not as a violation, if one peer could still reach the removed member", () => {
   const removals = doubtfulRemovals((sim) => sim.partition([sim.peer(0)], sim.peers.slice(2)));
   expect(removals).toBeGreaterThan(0);
 });

@@ -23,8 +23,8 @@ interface ReplayedList {
 }
 
 /**
- * To save time, a member list with more members than this is compared with the peer's events only after one in every
- * `SAMPLE` changes.
+ * The list size above which, to save time, a peer's member list is compared with its events only on every `SAMPLE`th
+ * change.
  */
 const SAMPLED_SIZE = 32;
 const SAMPLE = 16;
@@ -64,7 +64,8 @@ export class EventStreamChecker implements StepObserver {
   }
 
   /**
-   * Compare the events with the member list after a record change too, to catch changes for which no event was emitted.
+   * Schedules a comparison of the peer's events with its member list after a record has changed. This catches changes
+   * for which no event was emitted.
    */
   onRecordChange(peer: SimPeer): void {
     this.#markDirty(peer);

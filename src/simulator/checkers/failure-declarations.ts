@@ -1,5 +1,5 @@
-// Checks failure declarations. An immediate declaration must be confirmed by most of the member's watchers. Every dead
-// member's record must expire at a time that is the same for all peers.
+// Checks failure declarations. A peer may declare a member failed immediately only if most of the member's watchers
+// have confirmed the failure. Every dead member's record must expire at a time that is the same for all peers.
 
 import type { HistoryStep } from "../../membership/core/table/history.js";
 import type { MemberRecord } from "../../membership/core/table/member-record.js";
@@ -64,7 +64,7 @@ export class DeclarationChecker implements StepObserver {
     this.#checkExpiry(observer, after);
     const { declared } = this.#of(observer);
     if (declared?.address !== after.address || before?.status !== "live") return;
-    // Ignore a failure that this peer's own declaration did not cause. Another member's failure report about the same
+    // Check the failure only if this peer's own declaration caused it. Another member's failure report about the same
     // member may take effect at the same moment.
     if (declared.atMs !== observer.host.monotonicMs() || declared.reason !== reason) return;
     if (after.status !== "failed" || declared.confirmed >= declared.needed) return;
@@ -88,8 +88,9 @@ export class DeclarationChecker implements StepObserver {
   }
 
   /**
-   * Records that a peer has declared a member failed. A declaration for answering too rarely is not checked, because it
-   * rests on link-quality probes whose results do not appear in the history that `explain` returns.
+   * Records that a peer has declared a member failed. Declarations with the reason that the member answers too rarely
+   * are not checked: they rest on link-quality probes, whose results do not appear in the history that `explain`
+   * returns.
    */
   #onDeclared(observer: SimPeer, results: ProbeResults, address: string, reason: string): void {
     const others = (observer.native?.watchersOf(address) ?? []).filter(

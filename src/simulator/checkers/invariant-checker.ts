@@ -8,7 +8,7 @@ import type { Simulator } from "../world/simulator.js";
 import { harmDone } from "./original-check.js";
 import type { Concerned, Invariant, Violate, Violation } from "./violation.js";
 
-/** The expensive checks of whole member lists run only once in this many simulated events (steps). */
+/** The number of simulated events (steps) between two of the expensive checks of whole member lists. */
 const SAMPLE_STEPS = 64;
 /**
  * The number of recent records of each address that are merged in different orders, to check that the order does not
@@ -50,16 +50,16 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
 
   /**
    * Checks a simulated peer of the legacy Go program (an "original") after it has handled an event. This library's
-   * peers must never cause it to adopt another peer's record as its own, or to list an address at which no process ever
-   * ran.
+   * peers must never cause the legacy peer to adopt another peer's record as its own, or to list an address at which no
+   * process ever ran.
    */
   onOriginalStep(original: SimOriginal): void {
     for (const harm of harmDone(this.sim, original)) this.violate("original-unharmed", harm);
   }
 
   /**
-   * Checks the last invariant of a simulation: advances time until all live peers agree on the member list. Returns how
-   * long that took, or records a violation and returns undefined.
+   * Advances time until all live peers agree on the member list, as the final check of a simulation. Returns how long
+   * that took. If they do not agree in time, records a violation and returns undefined.
    */
   checkAgreement(withinMs: number, agree = () => this.sim.agrees): number | undefined {
     const { sim } = this;

@@ -1,4 +1,5 @@
-// Checks that a peer whose leave announcement could reach the other peers is reported as left, and never as failed.
+// Checks that a leaving peer is reported as left and never as failed, provided that its leave announcement could reach
+// the other peers.
 
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { FaultKind, StepObserver } from "../world/observers.js";
@@ -11,7 +12,10 @@ import type { Violate } from "./violation.js";
 /** The peers that could receive a leave announcement. `life` identifies the run of each peer's process at that time. */
 type HeardBy = readonly { readonly peer: SimPeer; readonly life: number }[];
 
-/** All peers must learn of a leave only if the network and the peers were healthy for at least this long before it. */
+/**
+ * How long the network and the peers must have been healthy for the leave check to apply. After a more recent fault, a
+ * peer may miss a leave announcement.
+ */
 const WELL_MS = 5_000;
 /** Faults that may halt a peer during its hand-over, before it has announced its leave. */
 const HALTS: ReadonlySet<FaultKind> = new Set(["crash", "kill-host", "pause", "sleep", "block"]);
@@ -43,8 +47,9 @@ export class LeaveChecker implements StepObserver {
   }
 
   /**
-   * Stops tracking a leave of this peer, because the leave does not apply to a new process. The entries for both its
-   * listen address and its advertised address are cleared, since it may advertise another process's address.
+   * Stops tracking this peer's leave, because the leave does not apply to a new process. The entries for both the
+   * peer's listen address and its advertised address are cleared, since the peer may advertise another process's
+   * address.
    */
   #forget({ address, advertised }: SimPeer): void {
     this.#leaves.delete(address);

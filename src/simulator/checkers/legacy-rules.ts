@@ -19,7 +19,7 @@ interface OwnVersions {
   current: number;
   /** Identifies the run of the process that wrote `current`. */
   life: number;
-  /** Whether a restarted process began at a version that an earlier process had already reached. */
+  /** Whether the peer has restarted with a version no higher than one that its earlier process had reached. */
   fell: boolean;
 }
 
@@ -107,8 +107,9 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
   }
 
   /**
-   * Checks that only a member itself raises the version of its record. No peer may see the version fall, unless that
-   * member restarted with a lower version, because its clock was set back or it restarted within a second.
+   * Checks that only a member itself raises the version of its record, and that no peer sees the version fall. A fall
+   * is allowed if the member restarted with a lower version, which happens if its clock was set back or it restarted
+   * within a second.
    */
   #checkVersion(
     observer: SimPeer,

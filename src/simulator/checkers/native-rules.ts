@@ -29,26 +29,32 @@ import { fallenBetween, OwnerRecords, ownInfoText } from "./owner-records.js";
 import { Reach } from "./reach.js";
 
 /**
- * The ping period that most simulations use. `SUSPECTED_PERIODS` is how many periods a suspicion can take, from the
- * first missed probe.
+ * The ping period that most simulations use. Below it, `SUSPECTED_PERIODS` is the longest duration of a suspicion in
+ * ping periods, counted from the first missed probe.
  */
 const FAST_PERIOD_MS = 200;
 const SUSPECTED_PERIODS = 12;
-/** In a cluster N times this size, the expensive checks run N times less often. */
+/**
+ * The cluster size up to which the expensive checks run at their full rate. In a cluster N times this size, they run N
+ * times less often.
+ */
 const SMALL_CLUSTER = 8;
 /** For this long after a fault or stall, the removal of the affected member does not count as a false removal. */
 const TROUBLE_MS = 5_000;
 /**
- * Replaces `TROUBLE_MS` for a member that was removed for answering too rarely. Such a removal takes two consecutive
- * link-quality checks, so the fault that justifies it may lie further back.
+ * How long after a fault a member's removal for answering too rarely is excused. It is longer than `TROUBLE_MS`,
+ * because such a removal takes two consecutive link-quality checks.
  */
 const QUALITY_CHECKS_MS = 2 * QUALITY_CHECK_PROBES * QUALITY_CHECK_STEP_MS + TROUBLE_MS;
-/** A peer that has received nothing for this long may remove the other members from its own list. */
+/**
+ * If a peer has received no request (a call or a link frame) for this long, and was recently disturbed, it may remove
+ * the other members from its own list without causing a violation.
+ */
 const SILENCE_MS = 500;
 /**
- * A peer that suspects its own connectivity may remove members from its list without declaring them failed. For this
- * long after a fault, such a removal is not a violation. The period is long because links that were cut stay in TCP's
- * backoff for a while.
+ * How long after a fault a peer may remove members from its own list because it suspects its own connectivity. Such a
+ * removal does not declare the members failed. The period is long because links that were cut stay in TCP's backoff for
+ * a while.
  */
 const OWN_DOUBT_MS = 15_000;
 /**
@@ -72,7 +78,9 @@ export interface NativeInvariantOptions extends InvariantOptions {
 export class NativeRules extends InvariantChecker<MemberRecord> {
   protected readonly merge = mergeRecords;
   protected readonly isSame = sameInAll;
-  /** If the ping period is longer than `FAST_PERIOD_MS`, a fault justifies a member's removal for this much longer. */
+  /**
+   * The extra time for which a fault justifies a member's removal, if the ping period is longer than `FAST_PERIOD_MS`.
+   */
   readonly #slowerMs: number;
   readonly #reach: Reach;
   readonly #words = new OwnerRecords();
@@ -85,7 +93,10 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   readonly #declarations = new Map<string, Set<string>>();
   readonly #clockSetAtMs = new Map<SimProcess, number>();
   #otherFaultAtMs = Number.NEGATIVE_INFINITY;
-  /** When each peer last received a message. */
+  /**
+   * When each peer last received a link frame or an incoming call (a step of the kind "request"). Answers to its own
+   * calls are not counted.
+   */
   readonly #heardAtMs = new Map<SimPeer, number>();
   #wasDeceived = false;
 
@@ -132,8 +143,8 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     this.checkMerge(after);
     if (change.wasListed && !change.isListed) this.#checkRemoval(observer, subject, after);
     if (after.status === "failed") this.#noteDeclaration(after);
-    // Count this as a failure declaration. An operator can call `forget` at a peer for any member that this peer does
-    // not list, and that removes the member from all lists.
+    // Count the `forgotten` record as a failure declaration if the peer did not list the member. An operator may call
+    // `forget` for any member that the peer does not list, and that call removes the member from all peers' lists.
     if (after.status === "forgotten" && !change.wasListed) this.#noteDeclaration(after);
     if (after.status === "forgotten") this.#checkForgetting(observer, after);
   }
@@ -214,7 +225,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
 
   // The following methods check that no healthy member is removed.
 
-  /** Returns how long ago a fault may have occurred and still justify this removal of a member. */
+  /** Returns the maximum age of a fault that still justifies this removal of a member. */
   #explainedMs(observer: SimPeer, address: string, after: MemberRecord): number {
     if (after.status === "live") return OWN_DOUBT_MS + this.#slowerMs;
     return (
@@ -222,7 +233,10 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     );
   }
 
-  /** A well-connected peer must not remove a running member that most peers could reach and that did not stall. */
+  /**
+   * Checks that a removal was justified. A well-connected peer must not remove a member that was running, did not
+   * stall, and was reachable for most peers.
+   */
   #checkRemoval(observer: SimPeer, subject: SimPeer, after: MemberRecord): void {
     if (observer.hasYielded || subject.hasYielded) return;
     if (after.status !== "live" && this.#isKnown(after)) return;
@@ -252,8 +266,8 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   }
 
   /**
-   * Whether the observer may believe that its machine was suspended. It cannot distinguish that from a clock jump that
-   * coincides with broken or silent links.
+   * Whether the observing peer may believe that its machine was suspended. A peer cannot distinguish a suspension from
+   * a clock jump that coincides with broken or silent links.
    */
   #mayHaveSlept(observer: SimPeer, withinMs: number): boolean {
     const sinceMs = this.sim.nowMs - withinMs;
@@ -357,8 +371,8 @@ function failedQualityCheck(observer: SimPeer, address: string): boolean {
 }
 
 /**
- * True if the record's generation is so far ahead of the time that the cluster agrees on that no peer would accept it.
- * The member that wrote the record then starts a new generation.
+ * True if no peer would accept the record, because its generation is too far ahead of the cluster's agreed time. The
+ * member that wrote the record then starts a new generation.
  */
 function isGenerationTooFarAhead(peer: SimPeer, { generation }: MemberRecord): boolean {
   const commonMs = peer.native?.commonMs(peer.host.monotonicMs()) ?? generation;

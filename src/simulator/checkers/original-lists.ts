@@ -11,14 +11,14 @@ import type { Violate } from "./violation.js";
 import type { WrittenInfoChecker } from "./written-info.js";
 
 /**
- * A wrong entry in a legacy Go peer's member list is a violation if it lasts this many ping periods, while no fault
- * occurs and this library's peers agree.
+ * The number of ping periods after which a wrong entry in a legacy Go peer's member list becomes a violation. Time
+ * counts only while no fault occurs and this library's peers agree.
  */
 const SETTLED_PERIODS = 10;
 /**
- * Extra time for a dead member to disappear from the legacy peers' lists. A peer that has no native member to ask, or
- * that uses the legacy protocol, dials a member once more before it reports that member's death to legacy peers. For a
- * vanished host that takes several seconds.
+ * Extra time for a dead member to disappear from the legacy peers' lists. Before it reports a death to legacy peers,
+ * one of this library's peers dials the dead member once more if it has no native member to ask, or if it uses the
+ * legacy protocol. For a vanished host that dial takes several seconds.
  */
 const SECOND_DIAL_MS = 10_000;
 /**
@@ -91,12 +91,13 @@ export class OriginalListsChecker implements StepObserver {
       const name = listed.get(peer.advertised);
       const said = peer.isRunning ? words.of(peer)?.name : undefined;
       const key = `${original.address} ${peer.address}`;
-      // If all our peers have restarted and none remembers this dead peer, none can report it as dead.
+      // Tolerate a dead peer's entry if none of this library's running peers remembers that peer, for example because
+      // all have restarted. None of them can then report it as dead.
       const isKnown =
         said !== undefined || sim.running.some((one) => one.remembers(peer.advertised));
-      // Tolerate an entry without a name for a dead peer. It arises if the legacy Go peer got an answer only to a ping,
-      // for example from a peer that was already leaving. This library's peers cannot know that the address does not
-      // belong to a legacy peer, so they never dial it, while the legacy peer keeps passing it on.
+      // Tolerate a nameless entry for a dead peer. A legacy Go peer creates such an entry if it gets an answer only to
+      // a ping, for example from a peer that is already leaving. The entry is never corrected: this library's peers
+      // assume that the address may belong to a legacy peer and never dial it, and the legacy peer keeps passing it on.
       const isNameless = name === "" && said === undefined;
       // A leaving peer stays listed until it has handed over its work.
       const isLeaving = peer.isRunning && peer.isLeaving;

@@ -15,7 +15,10 @@ export type PromisedAct = "update" | "crash" | "vanish" | "pause" | "leave" | "j
 
 /** Tombstones expire at multiples of this, so that all peers drop them at the same time. */
 export const EXPIRY_STEP_MINUTES = 10;
-/** A process must detect its own stall if the stall lasts this much longer than a ping period. */
+/**
+ * A process must detect its own stall if the stall lasts this much longer than two ping periods. It must count the
+ * stall within this time after it resumes.
+ */
 export const NOTICED_STALL_MS = 1_000;
 
 /** The members on an overloaded machine must be on all lists again within this time after its last pause. */
@@ -41,9 +44,9 @@ export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
       return 1_000 + pingPeriodMs + 12 * roundTripMs;
     case "vanish":
     case "pause":
-      // The sum of the wait for a watcher's next probe, that probe's timeout, and the longest time for which a member
-      // stays suspected. The suspicion lasts longest at a peer that receives nothing from any other member, because
-      // such a peer uses longer timeouts.
+      // The promised time is the sum of three parts: the wait for a watcher's next probe, that probe's timeout, and the
+      // longest possible suspicion. A suspicion lasts longest at a peer that receives nothing from any other member,
+      // because such a peer uses longer timeouts.
       return (
         2 * pingPeriodMs +
         4 * probeTimeoutMs +

@@ -11,8 +11,9 @@ import type { Reach } from "./reach.js";
 import type { Violate } from "./violation.js";
 
 /**
- * A member's failure is blamed on its own network, and lengthens its wait before rejoining, if at least this many live
- * members did not answer its probes. If there are fewer live members, all of them must have been silent.
+ * The number of live members that must leave a member's probes unanswered before its failure is blamed on its own
+ * network. Such a failure lengthens its rejoin back-off. If there are fewer live members, all of them must have been
+ * silent.
  */
 const FEW_SILENT = 3;
 /**
@@ -23,8 +24,8 @@ const MISS_MEMORY_MS = 30_000;
 /** Faults that delay probes although no network path is cut. */
 const HINDRANCES: ReadonlySet<FaultKind> = new Set(["block", "slow", "narrow", "forget", "sleep"]);
 /**
- * Faults that may justify a member's back-off before it rejoins, in a simulation with overloaded machines. A mere lack
- * of CPU must not cause such a back-off.
+ * Network-related faults that can justify a rejoin back-off. If one of them has occurred, the check of recovery from
+ * overload is skipped. A mere lack of CPU must not cause such a back-off.
  */
 const LINE_FAULTS: ReadonlySet<FaultKind> = new Set([
   "cut",
@@ -55,7 +56,10 @@ export class RecoveryChecker implements StepObserver {
   readonly #context: RecoveryContext;
   /** For each peer, the incarnations in which it may have failed because of its own network. */
   readonly #failures = new Map<SimPeer, Set<number>>();
-  /** For each peer, the members that it saw fail on the other side of a split since the latest fault began. */
+  /**
+   * For each peer, the members that it has seen fail while a split separated it from them. Cleared whenever a new fault
+   * begins.
+   */
   readonly #splitOff = new Map<SimPeer, Set<SimPeer>>();
   readonly #hindered = new Set<SimProcess>();
   /** Whether a hostile peer has acted. It may invent members, and all probes to those members fail. */
@@ -106,8 +110,8 @@ export class RecoveryChecker implements StepObserver {
     const startMs = sim.nowMs;
     const absences = (): Absence[] => groups().flatMap(absencesAmong);
     if (this.#runUntilWhole(absences, startMs)) return;
-    // Allow extra time if no peer remembers a missing member, because such peers can find each other only through a
-    // seed.
+    // Allow extra time if no peer remembers any of its missing members as failed. Those members can then be found again
+    // only through a seed.
     if (!absences().some(isRemembered) && this.#runUntilWhole(absences, startMs + SEED_REDIAL_MS)) {
       return;
     }
@@ -163,8 +167,8 @@ export class RecoveryChecker implements StepObserver {
   }
 
   /**
-   * True if so many members may have left this peer's probes unanswered that the peer is justified in backing off
-   * before it rejoins. The peer's own pauses and a split do not count.
+   * True if the peer's own network may have been bad enough to justify a rejoin back-off, judged by how many members
+   * may have left its probes unanswered. The peer's own pauses and a split do not count.
    */
   #hadBadNetwork(peer: SimPeer): boolean {
     if (this.#wasDeceived || this.#hindered.has(peer)) return true;

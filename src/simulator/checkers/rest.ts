@@ -14,8 +14,8 @@ const WATCHED_MS = 10_000;
  */
 const MESSAGES_PER_PERIOD = 6;
 /**
- * Extra messages that an idle peer may send during the whole observation, for an exchange with a member that is not a
- * neighbour and for a few dials.
+ * Extra messages that an idle peer may send during the whole observation. They allow for a few dials, and for an
+ * exchange with a member that is not a neighbour.
  */
 const MESSAGES_MORE = 40;
 /**
@@ -24,11 +24,14 @@ const MESSAGES_MORE = 40;
  */
 const DIALS_PER_SECOND = 0.5;
 const DIALS_MORE = 8;
-/** A peer that has more dead members than this may also redial this many of the most recent ones every two seconds. */
+/**
+ * The number of recently failed members that an idle peer may redial every two seconds. The allowance applies only to a
+ * peer that has more dead members than this.
+ */
 const RECENTLY_LOST = 4;
 /**
- * The extra dials allowed for each seed that is down. Such a seed is redialled at least once a second, so that it is
- * found when it restarts.
+ * The extra dials per second that are allowed for each seed that is down. Such a seed is redialled at least once a
+ * second, so that it is found when it restarts.
  */
 const GONE_SEED_DIALS_PER_SECOND = 2;
 
@@ -109,9 +112,9 @@ export class RestWatch {
     return {
       messages: MESSAGES_PER_PERIOD * periods + MESSAGES_MORE + calls * this.#before.size,
       dials: (DIALS_PER_SECOND * watchedMs) / 1_000 + DIALS_MORE + calls,
-      // A legacy peer may notice only during this observation that its connection to a vanished machine is dead. It
-      // then deletes the peer that runs at that address, and that peer refutes the deletion. Allow one such record
-      // change for each pair of a legacy and a native peer.
+      // Allow one record change for each pair of a legacy and a native peer. A legacy peer may notice only during this
+      // observation that an old connection to a vanished machine is dead. It then deletes the peer that has since
+      // started at that address, and that peer refutes the deletion.
       records: originals.length * this.#before.size,
       suspicions: network.isSound && !hasDeadLinks ? 0 : Number.POSITIVE_INFINITY,
     };

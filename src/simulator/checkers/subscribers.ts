@@ -14,7 +14,7 @@ export class SubscriberAccount {
   readonly #missed: Map<string, number>;
   /** The publishers for which a gap of unknown size has arrived since their last known restart. */
   readonly #uncounted: Set<string>;
-  /** For each publisher, the latest process instance from which a message has arrived. */
+  /** For each publisher, the ID of the latest process instance from which a message has arrived. */
   readonly #latestInstances: Map<string, number>;
 
   /**
@@ -61,8 +61,8 @@ export class SubscriberAccount {
     if (last === undefined) return undefined;
     if (sequence <= last) return `was given ${id} after number ${last}`;
     const missing = sequence - last - 1;
-    // Gaps may have reported more messages than are missing here. A gap does not identify the publisher's process
-    // instance, so it may refer to messages from before a restart.
+    // Accept gaps that report more messages than are missing. A gap does not identify the publisher's process instance,
+    // so its count may include messages from before a restart.
     if (missing <= told) return undefined;
     return `was told that ${told} are missing before ${id}, and ${missing} are`;
   }

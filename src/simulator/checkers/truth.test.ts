@@ -34,14 +34,14 @@ test("the simulator's TruthChecker accepts a correct health report, both from a 
   expect(check()).toEqual([]);
 });
 
-test("the simulator's TruthChecker reports a joined peer whose health() gives a reason for not having joined", () => {
+test("the simulator's TruthChecker reports a peer whose health() returns isJoined: true together with a reason for not having joined", () => {
   const { one, check } = cluster();
   const health: PeerHealth = { isJoined: true, score: 0, reason: "its seeds are silent" };
   vi.spyOn(one.peer, "health").mockReturnValue(health);
   expect(check()).toEqual([expect.stringMatching(/^truth: .* its seeds are silent$/)]);
 });
 
-test("the simulator's TruthChecker reports a peer whose health() says that it has not joined but gives no reason", () => {
+test("the simulator's TruthChecker reports a peer whose health() returns isJoined: false without a reason", () => {
   const { sim, one, check } = cluster();
   sim.crash(sim.peer(0));
   sim.crash(sim.peer(2));

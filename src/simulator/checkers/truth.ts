@@ -55,8 +55,8 @@ export class TruthChecker implements StepObserver {
       if (peer === undefined || !peer.isRunning || peer.isLeaving) continue;
       if (kind === "pause" && !peer.host.isPaused) this.#onPaused(peer);
       if (kind === "resume") this.#onResumed(peer);
-      // Do not expect the peer to count a stall after its machine was suspended. Its clock may not advance during a
-      // suspension, so it may not notice one.
+      // Do not expect the peer to count a stall after its machine was suspended. The peer's clock may not advance
+      // during a suspension, so the peer may not notice the stall.
       if (kind === "sleep") this.#paused.delete(peer);
     }
   }
@@ -93,8 +93,8 @@ export class TruthChecker implements StepObserver {
       this.#reportViolation(peer, `${peer.address} says that it ${what}`);
     }
     const isListed = !peer.hasYielded && (peer.native?.own.status ?? "live") === "live";
-    // Skip the check if a peer that saw all other members fail has no failed members in its list any more. The checker
-    // cannot know whether an operator removed them or their records expired.
+    // Skip the check for a peer that saw all other members fail, if its list has no failed members any more. The
+    // checker cannot know whether an operator removed those members or their records expired.
     if (this.#lone.has(peer) && !peer.peer.details().some(({ status }) => status === "failed"))
       return;
     const isLone = this.#lone.has(peer) || (peer.hasSeeds && !this.#last.has(peer));

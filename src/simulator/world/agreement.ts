@@ -6,8 +6,8 @@ import type { Processes, SimProcess } from "./processes.js";
 import type { SimPeer } from "./sim-peer.js";
 
 /**
- * True if these running peers have equal member lists, which contain all of them and all simulated legacy peers that
- * can be discovered.
+ * True if the running peers have equal and complete member lists. A complete list contains all of these peers, and
+ * every simulated legacy peer that can be discovered.
  */
 export function listEachOther(running: readonly SimPeer[], processes: Processes): boolean {
   const peers = running.filter(({ hasYielded }) => !hasYielded);
@@ -38,9 +38,9 @@ function canBeFound(original: SimOriginal, { running }: Processes): boolean {
 }
 
 /**
- * Whether a simulated legacy peer is connected to one of this library's peers through a chain of member lists. Legacy
- * peers that started while no such peer was running may have found only each other, and they never look for further
- * members.
+ * Whether a chain of member lists connects a simulated legacy peer to one of this library's peers. Legacy peers that
+ * started while none of this library's peers was running may have found only each other, and they never look for
+ * further members.
  */
 function leadsToOurs(original: SimOriginal, processes: Processes): boolean {
   const { running } = processes;

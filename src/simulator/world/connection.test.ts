@@ -90,7 +90,7 @@ describe("a simulated dial", () => {
     ["there", true],
     ["back", false],
   ])(
-    "a simulated dial is retried after 1 s, 2 s and 4 s while the path is cut on the way %s",
+    "a simulated dial is retried after 1 s, 2 s and 4 s while its packets are lost on the way %s",
     (_way, isThere) => {
       const made = scene();
       const { world, from, to } = made;
@@ -169,7 +169,7 @@ describe("a message on a simulated connection", () => {
     expect(notes.all).toEqual([[100 + 1_400 + 10, "arrived"]]);
   });
 
-  test("on a simulated connection, a message waits behind an earlier lost message, and triggers the fast retransmit of that lost message", () => {
+  test("a simulated connection holds a message behind an earlier lost one, and fast-retransmits the lost one when the later message arrives", () => {
     const { world, notes, from, to, connection } = connected();
     world.network.cut([from], [to]);
     connection.forward.send(100, notes.noting("first"));
@@ -177,14 +177,15 @@ describe("a message on a simulated connection", () => {
     world.network.heal();
     connection.forward.send(100, notes.noting("second"));
     world.advance(10_000);
-    // The second arrives at 160 and is acknowledged at 170; otherwise the first would be resent at 300.
+    // The second message arrives at 160 ms, and its acknowledgement at 170 ms triggers the retransmit. Without that,
+    // the first message would be resent at 300 ms.
     expect(notes.all.map(([atMs, what]) => [Math.round(atMs), what])).toEqual([
       [180, "first"],
       [180, "second"],
     ]);
   });
 
-  test("on a simulated connection, the acknowledgement of an earlier message does not trigger the fast retransmit of a later lost message", () => {
+  test("a simulated connection does not fast-retransmit a lost message when only an earlier message is acknowledged", () => {
     const { world, notes, from, to, connection } = connected();
     connection.forward.send(100, notes.noting("first"));
     world.network.cut([from], [to]);
@@ -256,7 +257,7 @@ describe("the end of a simulated connection", () => {
     expect(connection.isEnded).toBe(false);
   });
 
-  test("the dialler is not notified when the process at the other end of a simulated connection crashes while the return path is cut", () => {
+  test("a simulated connection's dialler does not notice the remote process's crash if the return path is cut", () => {
     const { world, notes, from, to, connection } = connected();
     world.network.cut([to], [from]);
     world.crash(to);

@@ -160,7 +160,7 @@ describe("a machine that sleeps", () => {
     expect(host.wallClockMs(5_000)).toBe(5_600);
   });
 
-  test("after a simulated machine wakes, each timer waits for its remaining delay if the monotonic clock excludes sleep", () => {
+  test("a simulated machine postpones its timers by the length of a sleep if its monotonic clock excludes sleep", () => {
     host.setTimer(notes.noting("due asleep"), 150);
     host.setTimer(notes.noting("due after it woke"), 650);
     sleepAndWake(false);
@@ -204,7 +204,8 @@ describe("a machine that sleeps", () => {
     host.wake(false);
     host.wake(false);
     world.advance(1_000);
-    // 100 ms before the first sleep, 20 between the two, and 30 after the second, which ended at 1,620.
+    // The timer's 150 ms of waking time are 100 ms before the first sleep, 20 ms between the two sleeps, and 30 ms
+    // after the second sleep, which ends at 1,620 ms.
     expect(notes.all).toEqual([[1_650, "timer"]]);
   });
 
@@ -313,7 +314,7 @@ describe("the clocks", () => {
     expect(notes.all).toEqual([[100, "timer"]]);
   });
 
-  test("setting a simulated host's clock rate changes the speed of its wall clock and monotonic clock from then on, without a jump", () => {
+  test("changing a simulated host's clock rate changes the speed of both its clocks without making them jump", () => {
     world.advance(1_000);
     host.setClockRate(1.1);
     expect(host.monotonicMs()).toBe(1_000);

@@ -76,7 +76,7 @@ export class Host {
   #isStopped = false;
   isBlocked = false;
   #asleepSinceMs: number | undefined;
-  /** The total sleep time that the monotonic clock has not counted. */
+  /** The total time for which the machine has slept while its monotonic clock was stopped. */
   #frozenMs = 0;
   /**
    * Work that is waiting for the CPU. Whenever the CPU becomes free, it runs the oldest entry, so pausing the process
