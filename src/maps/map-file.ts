@@ -12,7 +12,10 @@ import { writeMaps, writeRecord } from "./map-format.js";
 import type { JournalBase, MapFileContext } from "./map-loader.js";
 import { FILE_NAME, JOURNAL_NAME, MapLoader } from "./map-loader.js";
 
-/** While there are no changes, the files are checked at this interval to detect that they were removed or replaced. */
+/**
+ * While no map changes, the map file and its journal are checked at this interval to detect whether another program has
+ * removed or replaced them.
+ */
 const CHECK_PERIOD_MS = 5_000;
 /** Changes are batched for this long before they are saved. */
 const SAVE_DELAY_MS = 1_000;
@@ -30,8 +33,8 @@ export class MapFile {
   #loaded: readonly MapDelta[] = [];
   #store: MapStore | undefined;
   /**
-   * False if the map files must not be written. This is the case after the peer has stopped, or if the file has content
-   * that this peer could neither load nor rename for safekeeping.
+   * Whether this peer may write the map files. False after the peer has stopped, or if the map file has content that
+   * this peer could neither load nor rename for safekeeping.
    */
   #mayReplace = true;
   /**
@@ -99,9 +102,9 @@ export class MapFile {
 
   onChange(table: MapTable, key: string): void {
     if (this.#store === undefined || this.#isClosed || !this.#mayReplace) return;
-    // A table that is being fetched again in full (`unsureBeforeMs` is set) may regain an entry that the saved version
-    // vector already covers, so an incremental save would omit it. In that case, forget the saved version vector, so
-    // that the whole table is saved again.
+    // Force a save of the whole table, by forgetting its saved version vector, if that vector already covers the
+    // changed entry. An incremental save would omit such an entry. This can happen while the table is being fetched
+    // again in full (`unsureBeforeMs` is set) and regains a dropped entry.
     const entry = table.unsureBeforeMs === undefined ? undefined : table.entries.get(key);
     const covers = ({ writer, seq }: MapHead): boolean =>
       writer === entry?.writer && seq >= entry.seq;
@@ -210,7 +213,8 @@ export class MapFile {
     if ((found ?? 0) === byteLength) return true;
     this.#isBehind = true;
     this.#throwIfWritesForbidden();
-    // Rename the changed file with the suffix `-changed`, so that the loader never restores it at a later start.
+    // Rename the changed file to a name that ends in `-changed`. The loader ignores such names, so it never restores
+    // the file at a later start.
     const aside = `${name}.aside-${Math.floor(environment.wallClockMs())}-changed`;
     if (found !== undefined) await disk.rename(name, aside);
     const fate = found === undefined ? "removed" : `changed, and is kept as ${aside}`;

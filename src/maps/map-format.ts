@@ -141,8 +141,9 @@ export function readJournal(file: Buffer, cluster: string): JournalReading {
 }
 
 /**
- * Whether the unread rest of a journal is a record that a crash truncated. A corrupted length prefix also points beyond
- * the end of the file, but in that case the rest contains the start of another record, or ends like a complete record.
+ * Whether the unread rest of a journal is a record that a crash truncated, as opposed to a record with a corrupted
+ * length prefix. In both cases the length points beyond the end of the file. Corruption is assumed if the rest contains
+ * the start of another record, or ends like a complete record.
  */
 function isCutShort(rest: Buffer): boolean {
   if (rest.includes(RECORD_START, 1)) return false;

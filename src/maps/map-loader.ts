@@ -11,7 +11,7 @@ import { type MapReading, readJournal, readMaps } from "./map-format.js";
 export const FILE_NAME = "maps.bin";
 export const JOURNAL_NAME = "maps.journal";
 const ASIDE_NAME = /^maps\.(?:bin|journal)\.aside-(\d{1,15})$/;
-/** The most that Node reads into one buffer. */
+/** The size limit for a map file or journal. It is the most that Node reads into one buffer. */
 const MAX_FILE_BYTES = 2 ** 31 - 1;
 
 /** What the map files need from their peer. */
@@ -38,8 +38,8 @@ export interface SavedMaps {
   base?: JournalBase;
   hasJournal?: boolean;
   /**
-   * Set if making a backup copy of a damaged journal failed. The journal must then later be renamed to this name
-   * instead of being deleted.
+   * The name under which a damaged journal must be preserved. It is set only if copying the journal to that name
+   * failed, in which case the next compaction renames the journal instead of deleting it.
    */
   journalAside?: string;
   /** The error message, if the map files could neither be read completely nor be renamed for safekeeping. */
@@ -128,8 +128,8 @@ export class MapLoader {
   }
 
   /**
-   * Restores the newest map file of this cluster that was renamed to `*.aside-<number>`. That happens when a peer with
-   * a different cluster name starts in this directory.
+   * Restores this cluster's newest map file among those named `*.aside-<number>`. A valid map file gets such a name
+   * when a peer with a different cluster name starts in this directory.
    */
   async #restoreAsideFile(): Promise<MapReading | undefined> {
     const { disk, logger } = this.#context;

@@ -16,8 +16,8 @@ import type { MapTable } from "./core/map-table.js";
 import type { Maps } from "./core/maps.js";
 
 /**
- * The concurrency limits of the `MAP_REQUEST` handler. That request either returns the newest elements of a map's
- * version vector, or waits until the member's copy has reached the given version vector.
+ * The concurrency limits of the `MAP_REQUEST` handler. The handler either returns the newest elements of a map's
+ * version vector, or waits until the local copy has reached the version vector in the request.
  */
 const HANDLER_BOUNDS = { concurrency: 4_096, maxWaiting: 4_096 };
 /**
@@ -28,8 +28,9 @@ const HANDLER_BOUNDS = { concurrency: 4_096, maxWaiting: 4_096 };
 const MAX_ANSWERED_HEADS = 128;
 const HEAD_JSON_BYTES = 40;
 /**
- * How long `ready()` waits for the writes that other members reported having, before it asks the members again. The
- * member that had those writes may have died. The timeout doubles with each attempt.
+ * The initial timeout for `ready()` to receive the writes that other members reported having. After the timeout
+ * `ready()` asks the members again, because the member that had those writes may have died. The timeout doubles with
+ * each attempt.
  */
 const FIRST_ARRIVAL_MS = 1_000;
 
@@ -60,8 +61,8 @@ class Task extends AbortController {
 }
 
 /**
- * Implements `ready()` and `seenBy` for this peer's maps, and answers the requests that other members send to implement
- * theirs.
+ * Implements `ready()` and `seenBy` for this peer's maps. It also answers the requests that other members send for
+ * their own `ready()` and `seenBy` calls.
  */
 export class MapWaits {
   readonly #context: MapWaitsContext;

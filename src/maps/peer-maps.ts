@@ -20,8 +20,8 @@ import type { MapParts } from "./shared-map.js";
 import { type MapOptions, SharedMap } from "./shared-map.js";
 
 /**
- * The maximum number of map names for which `expireAfterMs` is remembered, in order to detect a name that is used with
- * two different values of it.
+ * The maximum number of map names whose `expireAfterMs` is remembered. The remembered values detect a map name that is
+ * used with two different lifetimes.
  */
 const MAX_REMEMBERED_NAMES = 16_384;
 
@@ -54,8 +54,8 @@ export class PeerMaps implements Feature {
   readonly #parts: MapParts;
   readonly #watchers = new Set<{ close(): void }>();
   /**
-   * For each map name, the `expireAfterMs` with which the application opened the map. `#seenLifetimes` has the value
-   * that was last seen for that name, locally or from another member.
+   * The `expireAfterMs` values by map name. `#openedLifetimes` has the value with which the application opened the map.
+   * `#seenLifetimes` has the value that was seen most recently, either locally or from another member.
    */
   readonly #openedLifetimes = new Map<string, number>();
   readonly #seenLifetimes = new Map<string, number>();
@@ -67,8 +67,9 @@ export class PeerMaps implements Feature {
   constructor(context: MapsContext) {
     const { mesh, environment, file } = context;
     this.#context = context;
-    // Use the system clock, because the membership layer's clock follows only large corrections. But if the system
-    // clock is far off, use the membership layer's clock, which detects that.
+    // Timestamp writes with the system clock, because the membership layer's clock ignores small corrections. But if
+    // the two clocks differ by more than `MAX_CLOCK_ERROR_MS`, the system clock is wrong, so use the membership layer's
+    // clock.
     const wallMs = (now: number): number => {
       const systemMs = environment.wallClockMs() - GENERATION_EPOCH_MS;
       const agreedMs = mesh.context.membership.wallMs(now);
@@ -119,8 +120,8 @@ export class PeerMaps implements Feature {
   }
 
   /**
-   * Opens a map without recording its `expireAfterMs`. It is for operator commands, whose value of that option must not
-   * restrict how the application opens the map.
+   * Opens a map without recording its `expireAfterMs`. Operator commands use this method, so that the lifetime that
+   * they pass does not restrict how the application may open the map.
    */
   openAny<Schema extends StandardSchema | undefined, Value>(
     name: string,

@@ -148,7 +148,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
   }
 
   /**
-   * Deletes a key. A tombstone for the key remains until it expires or the key is set again.
+   * Deletes a key. The map keeps a tombstone for the key until the tombstone expires or the key is set again.
    *
    * @throws {@link GossipError} INVALID_OPTION for a key that is not a string, or STOPPED. With `seenBy`, it waits and
    * rejects like {@link SharedMap.set}.

@@ -2,7 +2,7 @@
 
 /** Counts of membership protocol events since the peer started. */
 export class NodeCounters {
-  /** Anti-entropy exchanges that this peer started over its links. Each exchange begins with a probe. */
+  /** Probes that this peer sent over its links, including the probes that start an anti-entropy exchange. */
   probesSent = 0;
   /** Probes, including those of exchanges, that were answered in time. */
   probesTimely = 0;

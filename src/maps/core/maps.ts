@@ -36,7 +36,7 @@ const LAZY_ANNOUNCE_MS = 100;
 const PRUNE_PERIOD_MS = 60_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** The callbacks of `Maps`. They must not call back into it. */
+/** The callbacks of `Maps`. They must not call methods of the `Maps` instance that invokes them. */
 export interface MapsListener extends StoreListener {
   /**
    * Called when a map frame has arrived or the neighbours have changed, so that pending waits can re-evaluate their
@@ -56,8 +56,9 @@ export class Maps implements Service<MapFrame> {
   readonly #members: CapableMembers;
   readonly #links: ReplicaLinks<MapLink>;
   /**
-   * The local writes since the last `update`. If they exceed `PAGE_BYTES`, only the new version vector is announced
-   * instead of pushing them, and each neighbour fetches them at its own pace.
+   * The local writes since the last `update`, which normally pushes them to the neighbours. If the writes exceed
+   * `PAGE_BYTES`, `update` announces only the new version vector, and each neighbour fetches the writes at its own
+   * pace.
    */
   readonly #unsent = new Map<MapTable, { readonly from: number; readonly entries: MapEntry[] }>();
   #unsentBytes = 0;
@@ -71,9 +72,9 @@ export class Maps implements Service<MapFrame> {
   readonly frames: ServiceFrames<MapFrame> = {
     "map-heads": this.#handler((link, { id, heads }) => link.onOffer(id, heads)),
     "map-push": this.#handler((link, frame, now, lateMs) => {
-      // If the pushed entries seem to have been delayed, do not apply them, but fetch them from the sender, so that
-      // their ages are right. Only the round trip of a fetch shows whether the frame was delayed or the sender's clock
-      // was paused.
+      // If the pushed entries seem to have been delayed, their ages may be wrong, so fetch them from the sender instead
+      // of applying them. Only the round trip of a fetch shows whether the frame was delayed or the sender's clock was
+      // paused.
       const isLate = this.#convertWriteTimes(frame, lateMs, now) > CLOCK_SLACK_MS;
       if (isLate) link.onOffer(frame.id, frame.heads);
       else this.#onPush(link, frame, now);
@@ -130,8 +131,8 @@ export class Maps implements Service<MapFrame> {
     const expiring = saved.filter(({ id }) => id.lifetimeMs > 0);
     if (expiring.length > 0) {
       this.#startupClock = new StartupClockCorrection(expiring, this.#wallMs(now), now);
-      // Postpone pruning while the clock may still be corrected, so that a map that a wrong clock has emptied is not
-      // dropped.
+      // Postpone pruning while the wall clock may still be corrected. A wrong clock can expire all keys of a map, and
+      // pruning would then drop that map.
       this.#pruneAtMs = this.#startupClock.untilMs;
     }
     return this.#merge(saved, now);
@@ -158,18 +159,16 @@ export class Maps implements Service<MapFrame> {
   }
 
   /**
-   * Starts tracking whether the neighbours have received this peer's current map contents, before it leaves. The
-   * returned function lists the neighbours that still lack some of the contents. Its `progress` grows with each
-   * complete map and each transfer frame that a neighbour receives.
+   * Starts tracking whether the neighbours have received this peer's current map contents. It is called when this peer
+   * begins to leave. The returned function reports `lacking`, the neighbours that still miss some of the contents, and
+   * `progress`, a counter that grows whenever a neighbour receives a complete map or a transfer frame.
    */
   handOver(now: number): (now: number) => { lacking: string[]; progress: number } {
     const held = Array.from(
       this.store.tables.values(),
       (table) => [table, table.heads(now)] as const,
     );
-    /**
-     * For each member, how many of the maps in `held` it has confirmed receiving, counted from the start of that list.
-     */
+    /** For each member, the index in `held` of the first map that the member has not yet confirmed receiving. */
     const reached = new Map<string, number>();
     // Cap the number of transfer frames that count as progress. Otherwise transfers of later writes by other members
     // could delay this peer's leave for ever.
@@ -372,8 +371,8 @@ export class Maps implements Service<MapFrame> {
     const table = this.store.apply(delta, now);
     if (table === undefined) return source.refuse(delta.id, now);
     if (delta.isWhole) table.unsureBeforeMs = undefined;
-    // A fetched entry that carried no age was dropped as expired according to our wall clock. Fetch the whole map
-    // again, because another neighbour may have the entry with its true age.
+    // One of the fetched entries carried no age, so its age was derived from our wall clock, and it was dropped as
+    // expired. Fetch the whole map again, because another neighbour may have the entry with its true age.
     else if (
       delta.entries.some(
         ({ key, writtenAtMs }) => writtenAtMs === undefined && !table.entries.has(key),

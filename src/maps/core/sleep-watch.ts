@@ -1,6 +1,7 @@
 // Detects that this machine has slept. Map keys age by the monotonic clock, which stops during sleep. A jump of the
-// wall clock may mean either a sleep or a clock adjustment. To distinguish the two, we use the monotonic clock of a
-// remote process that we knew before the jump, because that clock kept running.
+// wall clock may mean either a sleep or a clock adjustment. To distinguish the two, we compare our monotonic clock with
+// that of a remote process that we already knew before the jump. If we slept, the remote clock has advanced further
+// than ours.
 
 import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { MAX_CLOCK_ERROR_MS } from "../../base/core/members/own-record.js";
@@ -31,8 +32,8 @@ export class SleepWatch {
   readonly #listener: SleepListener;
   readonly #maxProcesses: number;
   /**
-   * For each remote process: how far its monotonic clock is ahead of ours, as measured by its least delayed frame, and
-   * when its last frame arrived.
+   * The clock offset of each remote process. `leadMs` is how far that process's monotonic clock is ahead of ours,
+   * measured by its least delayed frame. `heardAtMs` is when its last frame arrived.
    */
   readonly #clocks = new Map<number, { leadMs: number; readonly heardAtMs: number }>();
   /**
@@ -53,8 +54,9 @@ export class SleepWatch {
   onJump(byMs: number, now: number): void {
     const { atMs = now, jumpMs = 0 } = this.#event ?? {};
     this.#event = { atMs, untilMs: now + DOUBT_MS, jumpMs: jumpMs + byMs };
-    // Report a possible sleep only if we know a remote process whose clock can confirm or rule it out. Otherwise we
-    // would send entries without their ages, and a new member would drop keys that this peer keeps.
+    // Report a possible sleep only if we know a remote process whose clock can confirm or rule out the sleep. After
+    // such a report, entries are sent without their ages. If nothing could resolve the doubt, a new member would drop
+    // keys that this peer keeps.
     if (byMs > 0 && this.#clocks.size > 0) this.#listener.onDoubt(atMs);
   }
 

@@ -1,13 +1,13 @@
-// Recovers a journal whose map file is missing or has been replaced. The version vectors in such a journal also cover
-// earlier writes that were only in that file. If those vectors were kept, the lost writes would never be fetched from
-// other members.
+// Recovers the changes from a map journal whose map file is missing or has been replaced. The journal's version vectors
+// also cover earlier writes that were stored only in the lost file. Those vectors must be discarded, or this peer would
+// never fetch the lost writes from other members.
 
 import { type MapDelta, mapIdKey } from "./map-frames.js";
 
 /**
- * Returns the journal's `changes` that the loaded maps (`held`) lack. They are renumbered as the writes of the new id
- * `writer`, so that the version vector covers only them. They keep their timestamps, and therefore their order relative
- * to other writes.
+ * Returns those of the journal's `changes` that the loaded maps (`held`) lack. The changes are renumbered as writes of
+ * a new writer id, `writer`, so that the version vector covers no lost writes. Each change keeps its timestamp, and
+ * therefore its order relative to other writes.
  */
 export function adoptedChanges(
   changes: readonly MapDelta[],

@@ -52,7 +52,7 @@ test("an anti-entropy exchange between equal member lists takes under 50 bytes, 
 
 describe("reconciling two member lists takes about as many bytes for 100 members as for 5,000", () => {
   test.each([1, 10])(
-    "reconciling two member lists that differ in %i records takes about as many bytes for 100 members as for 5,000",
+    "reconciling %i differing member records costs about as many bytes in a list of 5,000 members as in a list of 100",
     (changed) => {
       const bytes = SIZES.map((members) => bytesOf(members, changed));
       // Allow 10%, because the counters in the sketch (the compact encoding from which the difference is decoded) take a
@@ -63,7 +63,7 @@ describe("reconciling two member lists takes about as many bytes for 100 members
   );
 });
 
-test("the size of an anti-entropy exchange grows with the number of differing records, and for 60 records is under a quarter of the size for 600", () => {
+test("an anti-entropy exchange sends more bytes the more member records differ, with 60 differences costing under a quarter of 600", () => {
   const whole = bytesOf(5_000, 600);
   const bytes = [1, 10, 60].map((changed) => bytesOf(5_000, changed));
   expect(bytes).toEqual(bytes.toSorted((a, b) => a - b));

@@ -208,7 +208,7 @@ describe("an invalid record is dropped with a rejection reason, and the rest of 
     expect(rejections).toEqual(rejected("record-partial"));
   });
 
-  test("member records beyond maxRecordsPerFrame are rejected as too-many-records, and malformed records count towards that limit", () => {
+  test("the frame decoder rejects member records beyond maxRecordsPerFrame, and counts malformed records towards that limit", () => {
     const bytes = rumors({ address: "" }, {}, {}, {});
     expect(decode(bytes, { maxRecordsPerFrame: 2 })).toEqual({
       frame: { type: "rumors", records: [RECORD], first: false, unconfirmed: false },
@@ -273,7 +273,7 @@ describe("an invalid frame is dropped with a rejection reason", () => {
     },
   );
 
-  test('a probe answer of type "busy" is decoded, but its malformed addresses and its addresses beyond maxRecordsPerFrame are dropped', () => {
+  test('decoding a "busy" probe answer drops malformed addresses and addresses beyond maxRecordsPerFrame, but keeps the frame', () => {
     const addresses = [ADDRESS, "me", "b:1", "c:1"];
     const bytes = message({ case: "probeAnswer", value: { comparison: 3, seq: 9, addresses } });
     expect(decode(bytes, { maxRecordsPerFrame: 3 })).toEqual({
@@ -286,7 +286,7 @@ describe("an invalid frame is dropped with a rejection reason", () => {
     });
   });
 
-  test("if one message contains two frames of different types, only the last frame is decoded", () => {
+  test("the frame decoder returns only the last frame when one message contains two frames of different types", () => {
     const ask: TheirKind = { case: "indirectProbe", value: { address: ADDRESS, seq: 4 } };
     const goodbye: TheirKind = { case: "goodbye", value: { reason: "leaving" } };
     const { frame } = decode(Buffer.concat([message(ask), message(goodbye)]));
@@ -310,7 +310,7 @@ describe("a frame with a list of member records", () => {
     expect(decodeWith(codec, bytes)).toEqual({ frame, rejections: [] });
   });
 
-  test("a list of member records compressed with zlib and protobuf-es is decoded, and other fields in the compressed data are ignored", () => {
+  test("the codec decodes member records that were encoded by protobuf-es and compressed by zlib, and ignores other fields in the compressed data", () => {
     const records = list.map(({ address, name }) => ({ ...GOOD, address, name }));
     for (const fields of [{}, { seq: 99, last: false, deflated: new Uint8Array(3) }]) {
       const whole = toBinary(RecordsSchema, create(RecordsSchema, { ...fields, records }));
@@ -345,7 +345,7 @@ describe("a frame with a list of member records", () => {
     });
   });
 
-  test("if a frame of member records has several compressed fields, only the last is decompressed", () => {
+  test("the codec decompresses only the last compressed field when a frame of member records has several", () => {
     const part = deflateRawSync(Buffer.alloc(64 * 2 ** 20));
     const fields = [part, part, deflateRawSync(Buffer.alloc(0))].map((deflated) => {
       return toBinary(RecordsSchema, create(RecordsSchema, { deflated: new Uint8Array(deflated) }));
@@ -364,7 +364,7 @@ describe("a frame with a list of member records", () => {
 });
 
 describe("the cache of decoded records", () => {
-  test("the codec returns the same member record object for the same bytes, whether they arrive in a rumors frame or a records frame", () => {
+  test('the codec returns the same cached object for a member record, whether it arrives in a "rumors" frame or a "records" frame', () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const sent: Frame[] = [
       { type: "rumors", records: [RECORD], first: true, unconfirmed: false },
@@ -434,7 +434,7 @@ describe("the failure cause and declaring member in the record of a failed membe
     [2, "silent"],
     [3, "rarely-answers"],
   ])(
-    "the wire code %i in a failed member's record decodes to the failure cause %s, and is encoded back to the same bytes",
+    "failure cause code %i in a member record decodes to %s, and re-encodes to the same bytes",
     (failureCause, cause) => {
       const bytes = rumors({ ...FAILED, failureCause });
       const { frame } = decode(bytes);
@@ -445,13 +445,17 @@ describe("the failure cause and declaring member in the record of a failed membe
 
   test.each([
     ["an unknown failure cause", { ...FAILED, failureCause: 99 }, { cause: "unknown", by }],
-    ["the status failed, but no failure cause or declaring member", { status: 3 }, undefined],
+    ['the status "failed" without a failure cause or a declaring member', { status: 3 }, undefined],
     [
-      "arbitrary text as the address of the member that declared the failure",
+      "a malformed address in its declaredBy field",
       { ...FAILED, declaredBy: "call\nthis number" },
       undefined,
     ],
-    ["the status live, but also a failure cause", { declaredBy: by, failureCause: 1 }, undefined],
+    [
+      'a failure cause although its status is "live"',
+      { declaredBy: by, failureCause: 1 },
+      undefined,
+    ],
   ])("a member record is accepted if it has %s", (_, record, failureNote) => {
     const { frame, rejections } = decode(rumors(record));
     expect(frame.records.map((each) => each.failureNote)).toEqual([failureNote]);

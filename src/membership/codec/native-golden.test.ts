@@ -365,7 +365,7 @@ describe("every frame", () => {
     );
   });
 
-  test("random frames survive repeated round trips through one codec, whose cache holds records from earlier frames", () => {
+  test("random frames survive repeated encoding and decoding by one codec while its record cache fills up", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const rejections = new RejectionCounter();
     fc.assert(
@@ -392,7 +392,7 @@ describe("every frame", () => {
     );
   });
 
-  test("a frame is decoded unchanged when it has unknown fields from a later release", () => {
+  test("the frame decoder ignores unknown fields from a later release", () => {
     const later = Buffer.from("f8070afa0703616263fd0701020304f9070102030405060708", "hex");
     fc.assert(
       fc.property(frames, (frame) => {
@@ -421,7 +421,7 @@ describe("the record of a dead member", () => {
     expect(decode(encode(told))).toEqual(expected);
   });
 
-  test("metadata that an earlier release sent in a dead member's record is stripped on decoding", () => {
+  test("the decoder strips the metadata from a dead member's record, which earlier releases still send", () => {
     expect(decode(theirs({ ...rumors, records: [sent] }))).toEqual(expected);
     const partial = { ...sent, sinceVersion: 1, deletedKeys: ["l"] };
     expect(decode(theirs({ ...rumors, records: [partial] }))).toEqual(expected);

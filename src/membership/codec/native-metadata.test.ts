@@ -16,7 +16,7 @@ function received(values, version = 1) {
   return metadata.entries;
 }
 
-test("consecutively decoded member records share one metadata Map only if their keys, key order, string values and versions are equal", () => {
+test("two consecutively decoded member records share one metadata Map only if their metadata is identical and contains no byte values", () => {
   const values = { a: "1", b: "2" };
   expect(received(values)).toBe(received(values));
   expect(received(values)).not.toBe(received(values, 2));

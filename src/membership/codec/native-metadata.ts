@@ -14,8 +14,9 @@ const NO_KEYS: readonly string[] = [];
 let latest = NO_METADATA;
 
 /**
- * Returns the metadata Map of the previously decoded record if it equals `entries`, to save memory. The instances of
- * one service usually have identical metadata, even if it consists only of their capability flags.
+ * Returns the metadata Map of the previously decoded record if it equals `entries`, and otherwise `entries` itself.
+ * Sharing one Map saves memory, because the instances of one service usually have identical metadata, often only their
+ * capability flags.
  */
 function shared(entries: ReadonlyMap<string, MetadataEntry>): ReadonlyMap<string, MetadataEntry> {
   if (!equalsPreviousMetadata(entries)) latest = entries;

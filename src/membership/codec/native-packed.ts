@@ -1,6 +1,7 @@
 // Encodes and decodes the values that the native protocol packs into bytes fields, because separate protobuf fields
-// would be larger. These are record hashes, the four 32-bit words (lanes) of a member list's fingerprint, and the coded
-// symbols of a sketch, from which the difference between two member lists is decoded.
+// would be larger. They are record hashes, cluster ids, the four 32-bit words (lanes) of a member list's fingerprint,
+// and the coded symbols of a sketch. A sketch is a compact encoding from which the difference between two member lists
+// is decoded.
 
 import type { Fingerprint } from "../../base/core/members/fingerprint.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";

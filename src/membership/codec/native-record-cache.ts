@@ -1,6 +1,6 @@
-// Encodes and decodes the member records in frames, and caches the results of both: a record is sent to many peers, and
-// the same rumor arrives from many peers. Equal bytes decode to the same object, so values that are cached for that
-// object, such as its hash, are reused.
+// Encodes and decodes the member records in frames. Both results are cached, because a record is sent to many peers,
+// and the same rumor arrives from many peers. Equal bytes decode to the same object, so other caches that are keyed by
+// that object, such as the cache of record hashes, get hits too.
 
 import type { RejectionCounter } from "../../base/core/rejection.js";
 import { thrownText } from "../../base/core/thrown.js";
@@ -12,8 +12,8 @@ import type { NativeLimits } from "./native-limits.js";
 import { readRecord, writeSent, writeWhole } from "./native-record-codec.js";
 
 /**
- * A record without metadata takes about fifty bytes, so the byte limit allows such records to fill every slot of the
- * cache.
+ * The size limits of the decode cache. A record without metadata takes about fifty bytes, so `maxBytes` is large enough
+ * for such records to fill every slot of the cache.
  */
 const MEMORY_BOUNDS = { maxBytesEach: 4_096, maxBytes: 2 ** 24 };
 

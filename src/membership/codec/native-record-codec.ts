@@ -133,9 +133,9 @@ export function readRecord(
 }
 
 /**
- * Returns the cause of a member's failure and the address of the member that declared it, or undefined if that address
- * is missing or malformed. The record itself is still accepted, because older releases, which skip these fields, accept
- * it too.
+ * Returns the cause of a member's failure and the address of the member that declared the failure. Returns undefined if
+ * that address is missing or malformed. A bad address does not invalidate the record, because older releases skip these
+ * fields and would accept the record.
  */
 function failureNoteOf(
   { failureCause, declaredBy }: ReadRecord,
@@ -161,8 +161,8 @@ function recordOf(read: ReadRecord, status: RecordStatus): SentRecord {
     status,
     name,
     metadata: isLive ? read.metadata.entries : NO_METADATA,
-    // Round the expiry in the same way as all peers. Otherwise some peers would drop the tombstone earlier than others,
-    // and then receive it again.
+    // Round the tombstone's expiry time as every other peer does. Otherwise some peers would drop the tombstone earlier
+    // than others, and then receive it again.
     expiresAt: isLive ? 0 : sharedExpiry(expiresAt),
     sinceVersion: isLive ? sinceVersion : 0,
     deletedKeys: isLive ? read.metadata.deletedKeys : [],

@@ -14,7 +14,7 @@ const keys = fc.oneof(
   fc.constantFrom("__proto__", "constructor"),
 );
 
-test("member metadata that is stored as packed bytes returns the same keys, values and order as the Map from which it was built", () => {
+test("packed member metadata returns the same keys and values, in the same order, as the Map from which it was built", () => {
   const many = fc.uniqueArray(fc.tuple(keys, entries), {
     selector: ([key]) => key,
     minLength: MANY_KEYS,

@@ -10,7 +10,7 @@ import {
   loneParts,
 } from "../../../../test/support/lone-parts.js";
 
-test("when a peer tests a member's connection with a series of probes for another watcher, a probe lost on a broken link counts as late", () => {
+test("a probe that is lost on a broken link counts as late in a connection quality check that another watcher requested", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   linkedMember(parts, BOB);
@@ -40,7 +40,7 @@ test("a member's history records that a suspicion was cleared because the member
   expect(parts.history.of(ALICE).at(-1)).toMatchObject({ type: "cleared", reason: "it answered" });
 });
 
-test("a peer answers an indirect probe for a member that has just left with that member's leave record, even after its tombstone is dropped", () => {
+test("a peer answers an indirect probe of a member that has just left by sending the leave record, even after dropping the tombstone", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   const left = forged(BOB, { status: "left" });

@@ -35,8 +35,8 @@ import {
 } from "./suspicion.js";
 
 /**
- * The maximum number of members that a peer suspects at a time if it has received no acks recently, or was itself
- * declared failed.
+ * The limit on concurrent suspicions for a peer that may itself be at fault, because it has received no acks recently
+ * or has been declared failed.
  */
 const FEW_SUSPECTS = 8;
 /**
@@ -44,7 +44,9 @@ const FEW_SUSPECTS = 8;
  * this limit.
  */
 const MANY_SUSPECTS = 64;
-/** The time in which a peer that is not overloaded confirms that a port is closed. */
+/**
+ * The usual duration of the two dials that confirm that a member's port is closed. A longer check suggests overload.
+ */
 const USUAL_CHECK_MS = 2 * SECOND_PORT_PROBE_MS;
 /**
  * The failure reason for a member that answers only intermittently, as found by a series of probes (a quality check).
@@ -71,8 +73,8 @@ export class Detector implements Module {
   readonly #checks: ReachabilityChecks;
   readonly #qualityChecks: QualityChecks;
   /**
-   * For each member, when another watcher last asked us to probe it. That watcher is already collecting indirect probes
-   * for the member, so we delay collecting our own.
+   * For each member, when another watcher last asked us to probe that member. The asking watcher is already
+   * coordinating indirect probes, so we delay requesting indirect probes ourselves.
    */
   readonly #askedAtMs = new Map<string, number>();
   /** When a suspicion of each member was last cleared. */
@@ -217,8 +219,8 @@ export class Detector implements Module {
     // Record the miss only for a live member. For a dead member it is expected, and would push the cause of death out
     // of the bounded history.
     if (table.live(address) !== undefined) history.add(address, { type: "probe-missed" }, now);
-    // If the member has recently sent us bulk data, its ack may be queued behind that data. The link is then saturated
-    // and not lossy, so the probe counts as timely in any running test of the member's connection quality.
+    // In a running connection quality check, count this missed probe as timely if the member has recently sent us bulk
+    // data. Its ack may be queued behind that data, which means that the link is saturated and not lossy.
     const isLineFull = links
       .allTo(address)
       .some(({ bulkAtMs }) => now - bulkAtMs < timing.linkTimeoutMs);
@@ -244,8 +246,8 @@ export class Detector implements Module {
       return this.#answer(asker, "silent", 0);
     }
     if (entry.record.generation > ask.generation) return this.#answer(asker, "reachable", 0);
-    // Send the leave record, because the requester has only seen the member's links close and does not know that it
-    // left.
+    // If the member has left, send its leave record to the requesting watcher. That watcher has only seen the member's
+    // links close, and does not know about the leave.
     if (entry.record.status === "left")
       this.#context.control.sendRecord(link, entry.record, entry.isDoubted);
     remember(this.#askedAtMs, address, COORDINATOR_PATIENCE_MS, now);
@@ -267,8 +269,8 @@ export class Detector implements Module {
   }
 
   /**
-   * Handles a change of a member's record. It ends a suspicion that was based on the previous record. If the member has
-   * died, it also cancels any test of the member's connection quality.
+   * Handles a change of a member's record, and ends any suspicion that was based on the previous record. If the member
+   * has died, this also cancels any check of its connection quality.
    */
   #onRecordChanged(address: string, isListed: boolean, now: number): void {
     if (isListed) this.#qualityChecks.onListed(address, now);
@@ -362,8 +364,9 @@ export class Detector implements Module {
   }
 
   /**
-   * Returns how long to wait before asking other watchers for indirect probes of a suspected member. It is enough for
-   * one watcher to collect them, so the other watchers wait for its outcome.
+   * Returns how long this peer waits before it asks other watchers for indirect probes of a suspected member. Only one
+   * watcher needs to coordinate the indirect probes, so this peer waits if another watcher is doing so, or is due to go
+   * first.
    */
   #askDelayMs(address: string, result: Confirmation, checkMs: number, now: number): number {
     const askedAtMs = this.#askedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
@@ -375,9 +378,9 @@ export class Detector implements Module {
     const hashOf = (watcher: string) => hashText(`${address} ${watcher}`, 0);
     const own = hashOf(table.own.address);
     const before = [...table.otherWatchersOf(address)].filter((watcher) => hashOf(watcher) < own);
-    // Lengthen the delay between watchers if our own check of the member's port was slow, because the first watcher's
-    // request for indirect probes is then probably slow too. With a short delay, every watcher would dial all the other
-    // watchers.
+    // Stagger the watchers further apart if our own check of the member's port was slow, because the first watcher is
+    // then probably slow to request indirect probes too. If the delay were too short, every watcher would dial all the
+    // other watchers.
     const stepMs = Math.min(2 * (checkMs - USUAL_CHECK_MS), COORDINATOR_PATIENCE_MS);
     return before.length * Math.max(COORDINATOR_STEP_MS, stepMs);
   }
@@ -406,9 +409,11 @@ export class Detector implements Module {
   /**
    * Whether this peer and the watchers that confirm a suspicion may be a small group that is cut off from the rest of
    * the cluster. The members of such a group confirm each other's suspicions, and choose one another as watchers in
-   * place of the members that they suspect. To rule this out, the confirmations must be more than twice the number of
-   * other members that do not answer us. A full mesh needs no such check, because every member that receives the
-   * failure declaration watches the accused member itself.
+   * place of the members that they suspect.
+   *
+   * Returns false if the confirmations are more than twice the number of other members that do not answer us. Also
+   * returns false in a full mesh, where every member that receives the failure declaration watches the accused member
+   * directly.
    */
   #mayBeIsolatedGroup(
     address: string,
@@ -422,10 +427,12 @@ export class Detector implements Module {
   }
 
   /**
-   * Whether a watcher that received all its acks in time may stop the member from being declared failed for an
-   * unreliable connection. The watcher must be trusted, and must not be on the member's host, unless this peer is too.
-   * Containers on one machine have different host addresses and so pass the host test. But a watcher behind the same
-   * faulty connection answers our own probes late too, so it is not trusted.
+   * Whether `watcher` may veto declaring the member at `address` failed for an unreliable connection. A watcher vetoes
+   * by reporting that all its probes were answered in time.
+   *
+   * A watcher that shares the member's faulty connection must not veto. So the watcher must be on a different host than
+   * the member, unless this peer is on that host too. It must also be trusted. The trust test catches containers on the
+   * member's machine: they have different host addresses, but they answer our own probes late.
    */
   #mayVeto(watcher: string, address: string): boolean {
     const isBeside = (other: string): boolean =>
@@ -436,8 +443,8 @@ export class Detector implements Module {
   }
 
   /**
-   * Declares a member failed. If most watchers have not confirmed the failure, it is only spread as a failure report,
-   * which the member has time to refute.
+   * Declares a member failed. If `isAgreed` is false, meaning that most watchers have not confirmed the failure, this
+   * peer only spreads a failure report, which gives the member time to refute it.
    */
   #declareFailed(address: string, { cause, reason, isAgreed }: Declaration, now: number): void {
     const { table, wallClock, rumorSender, history, counters, outbox } = this.#context;

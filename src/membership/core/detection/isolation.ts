@@ -10,8 +10,8 @@ import type { MembershipTable } from "../table/membership-table.js";
 import type { LocalHealth } from "./local-health.js";
 
 /**
- * With at most this many other members, it is plausible that all of them have failed, so a peer does not wait for the
- * long isolation timeout.
+ * The largest number of other members for which a peer skips the long isolation timeout. In so small a cluster, it is
+ * plausible that all other members have really failed.
  */
 const FEW_OTHERS = 2;
 /** The number of members that a peer probes at once to test whether it is isolated. */
@@ -40,7 +40,7 @@ export class Isolation {
    */
   #provenAtMs = Number.NEGATIVE_INFINITY;
   /**
-   * When a plain dial to a member's port (a port probe) was last accepted or refused. Either result proves that the
+   * When a member's port last accepted or refused one of our plain dials (port probes). Either result proves that our
    * network works, but not that frames get through.
    */
   #portProbedAtMs = Number.NEGATIVE_INFINITY;
@@ -88,9 +88,9 @@ export class Isolation {
   }
 
   /**
-   * Whether our network is known to have worked since a suspicion began at `startedAtMs`: a recent request that we sent
-   * after that time was answered in time. If the suspected member's port is closed, any accepted or refused dial is
-   * enough evidence.
+   * Whether our network is known to have worked since a suspicion began at `startedAtMs`. That is the case if a recent
+   * request, sent after that time, was answered in time. If the suspected member's port is closed (`isPortClosed`), a
+   * recent dial that any member's port accepted or refused also counts.
    */
   isProvenSince(startedAtMs: number, isPortClosed: boolean, now: number): boolean {
     const sinceMs = Math.max(this.#recentSinceMs(now), Math.min(startedAtMs, now - 1));

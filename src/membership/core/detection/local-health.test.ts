@@ -3,14 +3,14 @@
 import { expect, test } from "vitest";
 import { LocalHealth } from "./local-health.js";
 
-test("the local health score starts at 0 and stays at 0 after a timely ack, and at 0 timeouts are not scaled", () => {
+test("the local health score starts at 0, where it does not lengthen timeouts, and a timely ack cannot lower it further", () => {
   const health = new LocalHealth();
   expect([health.score, health.factor]).toEqual([0, 1]);
   health.onTimely();
   expect([health.score, health.factor]).toEqual([0, 1]);
 });
 
-test("the local health score rises by one each time the peer finds itself at fault, and falls by one with each timely ack", () => {
+test("a peer's local health score rises by one for each fault of its own, and falls by one for each timely ack", () => {
   const health = new LocalHealth();
   health.onOwnFault();
   health.onOwnFault();

@@ -12,7 +12,7 @@ import {
 } from "../../../../test/support/lone-parts.js";
 import { addressOf } from "../../../../test/support/native-records.js";
 
-test("after a large wall-clock jump, a peer concludes that it slept if the links opened before the jump stay silent for the link timeout", () => {
+test("a peer concludes that it slept when its existing links stay silent for the link timeout after a large wall-clock jump", () => {
   const parts = loneParts();
   const { absence, timing } = parts;
   linkedMember(parts, ALICE);
@@ -22,7 +22,7 @@ test("after a large wall-clock jump, a peer concludes that it slept if the links
   expect(absence.onHeard(fresh, undefined, timing.linkTimeoutMs + 1)).toBe(true);
 });
 
-test("after a large wall-clock jump, a peer assumes that it slept while most of its links are silent, not counting links to failed members", () => {
+test("a peer assumes that it slept while most of its links stay silent after a large wall-clock jump, but ignores links to failed members", () => {
   for (const status of ["live", undefined, "failed"] as const) {
     const parts = loneParts();
     const link = linkedMember(parts, ALICE);

@@ -1,5 +1,6 @@
-// Detects that this peer was asleep or isolated for longer than tombstones are kept. It then cannot know which of its
-// members died and were forgotten during that time, so it must not share its member list.
+// Detects that this peer was asleep or isolated for longer than tombstones are kept. After such an absence, the peer's
+// list may contain members that have died and that the rest of the cluster has already forgotten. The peer must
+// therefore not share its member list.
 
 import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
@@ -22,8 +23,8 @@ export class LongAbsence implements Module {
   /** When we first noticed the sleep. */
   #sleptAtMs = Number.NEGATIVE_INFINITY;
   /**
-   * The links from before the clock jump that were probed and have not answered yet, as a map from link id to address.
-   * Undefined if no probes were sent.
+   * The links that were probed after a wall-clock jump and have not answered yet, as a map from link id to address.
+   * Only links that were open before the jump are probed. Undefined if no probes were sent.
    */
   #asked: Map<number, string> | undefined;
   /** The number of links from before the clock jump that have answered a probe since. */
@@ -103,7 +104,8 @@ export class LongAbsence implements Module {
     const silent = this.#silent(this.#asked);
     if (this.#aliveLinkCount > 0 && this.#aliveLinkCount >= silent.length) {
       // At least half of the links from before the clock jump are alive, so the clock was adjusted and we did not
-      // sleep. Fewer links would not prove that, because their remote ends may have slept along with us.
+      // sleep. A minority would not prove that, because the peers at the other end of those links may have slept along
+      // with us.
       this.#sleptMs = 0;
       return true;
     }
@@ -121,8 +123,8 @@ export class LongAbsence implements Module {
   }
 
   /**
-   * Whether to keep waiting for the links that were probed after a clock jump. True while the link timeout has not
-   * passed, and enough of those links are still open for half of them to answer.
+   * Whether to keep waiting for answers on the links that were probed after a clock jump. True while the link timeout
+   * has not passed and it is still possible for half of the probed links to answer.
    */
   #maySettle(silent: readonly number[], now: number): boolean {
     if (silent.length === 0 || now - this.#sleptAtMs > this.#context.timing.linkTimeoutMs)

@@ -18,7 +18,7 @@ function setup() {
   };
 }
 
-test("an ack completes a pending probe only if it has the probe's sequence number and arrives on the probe's link, and a repeated ack is ignored", () => {
+test("a pending probe is completed only once, by an ack that has its sequence number and arrives on its link", () => {
   const { probes, toBob, toCarol } = setup();
   const probe = probes.begin(BOB, toBob, true, 500, NOW);
   expect(probe).toMatchObject({ address: BOB, linkId: toBob.id, sentAtMs: NOW, deadlineMs: 1_500 });
@@ -29,7 +29,7 @@ test("an ack completes a pending probe only if it has the probe's sequence numbe
   expect(probes.size).toBe(0);
 });
 
-test("PendingProbes.isProbingOn is true for a link until its probe is answered or times out, whichever member the probe is for", () => {
+test("PendingProbes.isProbingOn reports a link as being probed until the probe is answered or times out", () => {
   const { probes, toBob, toCarol } = setup();
   const { seq, isExchange } = probes.begin(BOB, toBob, false, 500, NOW);
   expect(isExchange).toBe(false);
@@ -42,7 +42,7 @@ test("PendingProbes.isProbingOn is true for a link until its probe is answered o
   expect(probes.isProbingOn(toBob.id)).toBe(false);
 });
 
-test("PendingProbes.isComparingOn is true for a link until its anti-entropy exchange is answered or times out, and false for a plain probe", () => {
+test("PendingProbes.isComparingOn reports a pending anti-entropy exchange on a link until it is answered or times out, and ignores plain probes", () => {
   const { probes, toBob, toCarol } = setup();
   probes.begin(BOB, toBob, false, 500, NOW);
   expect(probes.isComparingOn(toBob.id)).toBe(false);
@@ -98,7 +98,7 @@ describe("a probe that times out", () => {
     expect(probes.end(seq, toBob.id)).toBeUndefined();
   });
 
-  test("an unanswered probe is still reported as missed if timeouts are first checked 30 seconds after it was sent, when it is due to be forgotten", () => {
+  test("an unanswered probe is reported as missed before it is forgotten, even if timeouts are first checked 30 seconds after it was sent", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     expect(probes.takeMissed(NOW + FORGOTTEN_MS)).toEqual([probe]);
@@ -127,7 +127,7 @@ test("closing a link removes all pending probes on that link, including those th
   expect(probes.end(other.seq, toCarol.id)).toBe(other);
 });
 
-test("a probe whose timeout exceeds the 30 seconds for which late acks are accepted stays pending until it times out", () => {
+test("a probe with a timeout longer than the 30-second late-ack window stays pending until it times out", () => {
   const { probes, toBob } = setup();
   const probe = probes.begin(BOB, toBob, true, 2 * FORGOTTEN_MS, NOW);
   expect(probes.takeMissed(NOW + FORGOTTEN_MS)).toEqual([]);
@@ -135,7 +135,7 @@ test("a probe whose timeout exceeds the 30 seconds for which late acks are accep
 });
 
 describe("the outcome of an exchange", () => {
-  test("the outcome of an anti-entropy exchange is counted when its ack is timely, and a plain probe is not counted as an exchange", () => {
+  test("the exchange statistics count the outcome of an anti-entropy exchange that is answered in time, and ignore plain probes", () => {
     const { probes, toBob } = setup();
     const exchange = probes.begin(BOB, toBob, true, 500, NOW);
     const probe = probes.begin(BOB, toBob, false, 500, NOW);
@@ -146,7 +146,7 @@ describe("the outcome of an exchange", () => {
     expect(probes.exchangeOutcomes).toEqual({ ...newExchangeOutcomes(), different: 1 });
   });
 
-  test("an anti-entropy exchange is counted as unanswered exactly once if it times out or its link closes, even if an ack arrives late", () => {
+  test("an anti-entropy exchange that times out or loses its link is counted as unanswered exactly once, even if its ack arrives later", () => {
     const { probes, toBob } = setup();
     const late = probes.begin(BOB, toBob, true, 500, NOW);
     probes.begin(BOB, toBob, true, 500, NOW);
@@ -176,7 +176,7 @@ describe("a stall of the process", () => {
     expect(probe.deadlineMs).toBe(NOW + 500 + 10 * 200 + 8 * 500);
   });
 
-  test("a pending probe is not forgotten after a process stall that exceeds the 30 seconds for which late acks are accepted", () => {
+  test("a pending probe survives a process stall that is longer than the 30-second late-ack window", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     probes.onStall(60_000, 0);

@@ -9,7 +9,7 @@ import {
   readyLink,
 } from "../../../../test/support/lone-parts.js";
 
-test("a probe timeout increases its link's count of missed probes only if no frame has arrived on that link since the probe was sent", () => {
+test("a timed-out probe counts as a miss on its link only if the link has received no frame since the probe was sent", () => {
   const parts = loneParts();
   const silent = linkedMember(parts, ALICE);
   const busy = linkedMember(parts, BOB);
@@ -19,7 +19,7 @@ test("a probe timeout increases its link's count of missed probes only if no fra
   expect([silent.missed, busy.missed]).toEqual([1, 0]);
 });
 
-test("a joining peer's probe of the member that it joins through times out only after five ping periods", () => {
+test("a joining peer waits five ping periods for a probe answer from the member through which it joins", () => {
   const parts = loneParts();
   const link = readyLink(parts, ALICE);
   parts.newcomers.onLinked(link, ALICE, 0);
@@ -30,7 +30,7 @@ test("a joining peer's probe of the member that it joins through times out only 
   expect(link.missed).toBe(1);
 });
 
-test("a probe is reported as missed even if this peer rejected the link after sending the probe on it", () => {
+test("a pending probe is still reported as missed when its sender refuses the link that carried it", () => {
   const parts = loneParts();
   const link = parts.links.addInbound(-1, 0);
   parts.prober.probeOver(link, ALICE, false, 0);

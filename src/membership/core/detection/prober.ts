@@ -84,8 +84,8 @@ export class Prober implements Module {
   }
 
   /**
-   * Handles the probes that have timed out. If a probe's link has received nothing since the probe was sent, the miss
-   * counts against the link, so that it is eventually replaced.
+   * Handles the probes that have timed out. If a probe's link has received nothing since the probe was sent, the link's
+   * miss count is increased, so that the link is eventually replaced.
    */
   onTimeout(now: number): void {
     const { links, control } = this.#context;
@@ -108,8 +108,8 @@ export class Prober implements Module {
       timing.probeTimeoutMs * health.factor,
       control.congestion.extraWaitMsFor(address),
     );
-    // Give the member that we are joining through more time. When many peers join through it at once, they would
-    // otherwise all suspect it and redial it.
+    // Allow a longer timeout for the member through which we are joining. When many peers join through that member at
+    // once, they would otherwise all suspect it and redial it.
     if (newcomers.joiningThrough(now) === address) {
       return Math.max(timeoutMs, Math.min(NEWCOMER_MS, JOIN_PROBE_PERIODS * timing.pingPeriodMs));
     }
@@ -131,8 +131,8 @@ export class Prober implements Module {
     this.#noteDelay(address, now - sentAtMs, now);
     this.pending.noteOutcome(probe, answer.comparison.type);
     table.setUnreachable(address, false);
-    // The other member's list equals ours, so clear our marks on unreachable members: they are still live. If they had
-    // failed, its list would show that.
+    // The other member's list equals ours, so the members that we marked as unreachable are still live, and the marks
+    // can be cleared. If those members had failed, the other member's list would show it.
     if (isExchange && answer.comparison.type === "same") {
       table.setAllReachable();
       newcomers.onAgreed(now);
@@ -193,8 +193,8 @@ export class Prober implements Module {
   }
 
   /**
-   * When a member is reported to have restarted, probes our link to its previous process. The link is not simply
-   * closed, because the report may be false.
+   * When a member is reported to have restarted, probes our existing link to that member to see whether its previous
+   * process is gone. The link is not simply closed, because the report may be false.
    */
   #onMemberChanged({ address, before, after }: TableChange, now: number): void {
     if (after === undefined || before === undefined || after.generation <= before.generation)

@@ -98,13 +98,13 @@ test("a check of a member's connection quality stops early when five probes have
 describe("a quality check that a peer starts itself", () => {
   test.each([
     [
-      "a peer that finds half of its probes late in a connection quality check asks the member's other watchers to run the check too",
+      "a peer asks a member's other watchers to check its connection quality when half of the peer's own probes are answered late",
       LATE,
       [`ask a about ${BOB}, ${PROBES} probes`],
       2 * PROBES * STEP_MS,
     ],
     [
-      "a peer takes no action if fewer than half of its probes were late in a check of a member's connection quality",
+      "a peer takes no action when a member answers fewer than half of the probes of a connection quality check late",
       LATE - 1,
       [],
       Number.POSITIVE_INFINITY,
@@ -116,7 +116,7 @@ describe("a quality check that a peer starts itself", () => {
     expect(qualityChecks.nextAtMs()).toBe(endedAt + nextInMs);
   });
 
-  test("a peer does not start another check of the same member's connection quality until a cooldown of 30 seconds has passed", () => {
+  test("a peer waits 30 seconds before it checks the same member's connection quality again", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(0);
     doneNow();
@@ -149,7 +149,7 @@ describe("a quality check that a peer starts itself", () => {
     expect(qualityChecks.nextAtMs()).toBe(endedAt + 1);
   });
 
-  test("a rejoining member gets no connection quality check if it was not being checked when it died, or if it died a minute ago", () => {
+  test("a peer does not check a rejoining member's connection quality if that quality was never in doubt, or if the member has been dead for a minute", () => {
     qualityChecks.onDead(BOB, START_MS);
     qualityChecks.onListed(BOB, START_MS);
     expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
@@ -166,7 +166,7 @@ describe("a quality check that other watchers requested", () => {
     ["silent", LATE],
     ["reachable", LATE - 1],
   ])(
-    "a connection quality check that other watchers requested reports %s to each of them if %i probes were late",
+    'a peer reports the result "%s" to every watcher that requested a connection quality check, when %i of the probes were answered late',
     (result, late) => {
       qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
       qualityChecks.serve(BOB, { linkId: 2, seq: 9 }, START_MS);
@@ -201,7 +201,7 @@ describe("the probe results of a quality check", () => {
     expect(doneNow()).toContain("answer 1:7 reachable 0");
   });
 
-  test("a connection quality check does not count probes without a result as late, and finishes after a timeout", () => {
+  test("a connection quality check finishes after a timeout if some probes have no result, and does not count those probes as late", () => {
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
     for (let probe = 0; probe < PROBES; probe += 1) {
       qualityChecks.onTimeout(START_MS + probe * STEP_MS);
@@ -218,7 +218,7 @@ describe("the probe results of a quality check", () => {
   });
 });
 
-test("a stall of this process postpones the next probe of a connection quality check by the length of the stall", () => {
+test("a process stall postpones the next probe of a connection quality check by the length of the stall", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   qualityChecks.onTimeout(START_MS);
   qualityChecks.delayBy(60_000);
@@ -231,7 +231,7 @@ describe("a joint quality check, which collects the results of the other watcher
     qualityChecks.beginJoint(BOB, START_MS);
   });
 
-  test("a member is declared failed as soon as half of its other watchers report at least five late probes in a connection quality check", () => {
+  test("a member is declared failed as soon as half of its other watchers report a failed connection quality check", () => {
     const asked = [...watchers.keys()].map((one) => `ask ${one} about ${BOB}, ${PROBES} probes`);
     expect(doneNow()).toEqual(asked);
     expect(answer("a", 100, LATE, START_MS)).toBe(true);
@@ -242,7 +242,7 @@ describe("a joint quality check, which collects the results of the other watcher
     expect(answer("d", 103, PROBES, START_MS)).toBe(false);
   });
 
-  test("a failed connection quality check declares the member failed only when enough watchers have each seen at least one late ack", () => {
+  test("a peer declares a member failed after a connection quality check only when enough watchers have seen at least one late ack", () => {
     doneNow();
     witnessesNeeded = 3;
     answer("a", 100, LATE, START_MS);
@@ -254,15 +254,15 @@ describe("a joint quality check, which collects the results of the other watcher
   });
 
   test.each([
-    ["drops the failure if that watcher saw no late ack", 0, []],
-    ["declares the failure if that watcher saw one late ack", 1, [`declareFailed ${BOB}`]],
+    ["keeps the member live if that watcher saw no late ack", 0, []],
+    ["declares the member failed if that watcher saw one late ack", 1, [`declareFailed ${BOB}`]],
     [
-      "declares the failure if that watcher does not answer in time",
+      "declares the member failed if that watcher does not answer in time",
       undefined,
       [`declareFailed ${BOB}`],
     ],
   ])(
-    "a connection quality check waits for a watcher that may veto the member's failure, and %s",
+    "a peer that checks a member's connection quality waits for a watcher with a veto, and %s",
     (_, late, expected) => {
       doneNow();
       vetoers = ["c"];
@@ -284,7 +284,7 @@ describe("a joint quality check, which collects the results of the other watcher
     expect(doneNow()).toEqual([]);
   });
 
-  test("a connection quality check does not declare a member failed that is no longer in the live list", () => {
+  test("a failed connection quality check does not declare a member failed if the member is already dead", () => {
     doneNow();
     isListed = false;
     answer("a", 100, PROBES, START_MS);
@@ -292,7 +292,7 @@ describe("a joint quality check, which collects the results of the other watcher
     expect(doneNow()).toEqual([]);
   });
 
-  test("a peer waits for other watchers' connection quality results for twice the duration of one check, and ignores later results", () => {
+  test("a peer collects other watchers' connection quality results until a deadline of twice the check's duration, and ignores later results", () => {
     const endAt = START_MS + 2 * PROBES * STEP_MS;
     expect(qualityChecks.nextAtMs()).toBe(endAt);
     qualityChecks.onTimeout(endAt - 1);

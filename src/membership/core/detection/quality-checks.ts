@@ -1,7 +1,8 @@
-// Checks the link quality of a member that answers only intermittently, with a fixed series of probes. As in Rapid, if
-// most watchers find at least half of their probes late, the member is declared failed, although no watcher finds it
-// completely silent. A single watcher whose acks were all timely vetoes the failure, because the fault then lies in
-// some routes, and not in the member's own network connection.
+// Checks the connection quality of a member that answers only intermittently, by sending it a fixed series of probes.
+// As in the Rapid membership protocol, the member is declared failed if most watchers find at least half of their
+// probes late, even though no watcher finds it completely silent. A single watcher whose probes were all answered in
+// time vetoes the failure, because the fault then lies in particular routes, and not in the member's own network
+// connection.
 
 import {
   QUALITY_CHECK_END_MS,
@@ -32,15 +33,15 @@ interface QualityCheck {
 }
 
 /**
- * The results that a member's other watchers report from their own series of probes. They are collected after the
- * member has answered too many of our probes late.
+ * The results of a joint quality check. When a member has answered too many of our probes late, its other watchers each
+ * send it their own series of probes, and report their results to us.
  */
 interface JointQualityCheck {
   readonly questions: Map<string, number>;
   readonly watchers: ReadonlySet<string>;
   /**
-   * The watchers that saw at least one late ack from the member. They count as evidence for its failure, because a
-   * watcher with a good connection sees no late acks from a healthy member.
+   * The watchers that saw at least one late ack from the member. Even one late ack supports declaring the member
+   * failed, because a watcher with a good connection sees no late acks from a healthy member.
    */
   readonly witnesses: string[];
   confirmations: number;
@@ -78,13 +79,13 @@ export class QualityChecks {
   readonly #qualityChecks = new Map<string, QualityCheck>();
   readonly #joint = new Map<string, JointQualityCheck>();
   /**
-   * For each recently checked member: the end of the cooldown in which we start no check of our own, and whether it
-   * failed the latest check.
+   * The cooldown of each recently checked member. Until `untilMs`, this peer starts no check of its own on that member.
+   * `isLate` is true if the member failed its latest check.
    */
   readonly #cooldowns = new Map<string, { readonly untilMs: number; readonly isLate: boolean }>();
   /**
-   * Members that died while their link quality was in doubt. If one rejoins before the stored time, it is checked again
-   * at once.
+   * Members that died during a quality check, or shortly after failing one, each with a deadline. A member that rejoins
+   * before its deadline is checked again at once.
    */
   readonly #unsettled = new Map<string, number>();
 
@@ -111,8 +112,8 @@ export class QualityChecks {
   }
 
   /**
-   * Tests the member's connection with a series of probes on behalf of another watcher, `asker`, which is sent the
-   * result. A series that is already running is shared.
+   * Checks the member's connection quality on behalf of another watcher, `asker`, and sends the result to that watcher.
+   * If a check of the member is already running, `asker` receives the result of that check.
    */
   serve(address: string, asker: Asker, now: number): void {
     const { askers } = this.#qualityCheckOf(address, now);
@@ -145,8 +146,8 @@ export class QualityChecks {
       if (late >= QUALITY_CHECK_LATE) joint.confirmations += 1;
       const mayVeto = (each: string): boolean => this.#context.mayVeto(each, address);
       if (result === "reachable" && late === 0 && mayVeto(watcher)) this.#joint.delete(address);
-      // Do not decide while a watcher that may veto the member's failure is still probing. Its veto would arrive last,
-      // because a series with many late probes finishes early.
+      // Decide only when no watcher with a veto is still probing. A veto tends to arrive last, because watchers that
+      // see many late probes finish their series early.
       else if (![...joint.questions.keys()].some(mayVeto)) this.#judge(address, joint, now);
       return true;
     }
@@ -154,8 +155,8 @@ export class QualityChecks {
   }
 
   /**
-   * Asks the member's other watchers to test its connection with their own series of probes, after it has answered too
-   * many of our probes late.
+   * Asks the member's other watchers to check its connection quality with their own series of probes. It is called
+   * after the member has answered too many of our probes late.
    */
   beginJoint(address: string, now: number): void {
     const watchers = this.#context.table.otherWatchersOf(address);

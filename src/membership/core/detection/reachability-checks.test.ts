@@ -54,7 +54,7 @@ test("a reachability check sends a probe, and reports the member as reachable ex
   expect(checks.has(BOB)).toBe(false);
 });
 
-test("a reachability check retries a probe at most twice when its link keeps closing, and reports the member as silent at its deadline", () => {
+test("a reachability check retries its probe at most twice when the link keeps closing, and then reports the member as silent at the deadline", () => {
   checks.begin(BOB, undefined, NOW);
   for (let count = 0; count < 20; count += 1) checks.onLost(BOB, NOW + count);
   expect(doneNow()).toEqual([`probe ${BOB}`, `probe ${BOB}`, `probe ${BOB}`]);
@@ -93,7 +93,7 @@ test("concurrent requests about one member share one reachability check, and eac
 });
 
 test.each([MAX_ASKERS, MAX_ASKERS + 1])(
-  "a reachability check reports its result to only 32 requesters when %i have requested it",
+  "a reachability check that %i watchers request reports its result to no more than 32 of them",
   (count) => {
     for (let seq = 0; seq < count; seq += 1) checks.begin(BOB, asker(seq), NOW);
     checks.onMissed(BOB, NOW);
@@ -102,7 +102,7 @@ test.each([MAX_ASKERS, MAX_ASKERS + 1])(
 );
 
 describe("when the link to a member breaks", () => {
-  test("when a link to a member breaks, its port is dialled, and counts as closed after two refused dials 50 ms apart", () => {
+  test("a peer dials a member's port when their link breaks, and considers the port closed after two refused dials 50 ms apart", () => {
     checks.onLinkBroken(BOB, NOW);
     expect(doneNow()).toEqual([`probePort ${BOB}`]);
     checks.onPortProbe(BOB, "refused", NOW + 1);
@@ -130,7 +130,7 @@ describe("when the link to a member breaks", () => {
     expect(told).toEqual([[asker(1)]]);
   });
 
-  test("a broken link to a member whose port is open is reopened at most twice, and the member is then reported as silent", () => {
+  test("a peer reopens a broken link at most twice while the member's port is open, and then reports the member as silent", () => {
     for (const _time of [1, 2]) {
       checks.onLinkBroken(BOB, NOW);
       checks.onPortProbe(BOB, "accepted", NOW);
@@ -140,7 +140,7 @@ describe("when the link to a member breaks", () => {
     expect(doneNow()).toEqual([`silent ${BOB}`]);
   });
 
-  test("after a link breaks, the member's port does not count as closed if it refuses the first dial but accepts the second", () => {
+  test("a member's port does not count as closed if it refuses the first dial but accepts the second", () => {
     checks.onLinkBroken(BOB, NOW);
     checks.onPortProbe(BOB, "refused", NOW);
     checks.onTimeout(NOW + SECOND_PORT_PROBE_MS);
@@ -152,7 +152,7 @@ describe("when the link to a member breaks", () => {
 });
 
 describe("a probe that is lost because its link closed", () => {
-  test("a probe that was lost with its link is not resent while a dial is testing whether the member's port is closed", () => {
+  test("a peer does not resend a lost probe while it is dialling the member's port to see whether the port is closed", () => {
     checks.onLinkBroken(BOB, NOW);
     checks.onLost(BOB, NOW);
     expect(doneNow()).toEqual([`probePort ${BOB}`]);
@@ -172,7 +172,7 @@ describe("a check without a result", () => {
     expect(checks.nextAtMs()).toBe(NOW + 1 + MAX_CHECK_MS);
   });
 
-  test("a stall of this process extends the deadlines of running reachability checks", () => {
+  test("a process stall extends the deadlines of running reachability checks", () => {
     checks.begin(BOB, undefined, NOW);
     checks.onLinkBroken(CAROL, NOW);
     checks.onPortProbe(CAROL, "refused", NOW);
@@ -190,8 +190,11 @@ describe("a check without a result", () => {
 test.each([
   ["refused", "refused"],
   ["accepted", "probe"],
-])("rechecking a member's closed port takes only one dial if that dial is %s", (outcome, next) => {
-  checks.recheckPort(BOB, NOW);
-  checks.onPortProbe(BOB, outcome, NOW);
-  expect(doneNow()).toEqual([`probePort ${BOB}`, `${next} ${BOB}`]);
-});
+])(
+  "a peer that rechecks a member's closed port dials only once when the dial is %s",
+  (outcome, next) => {
+    checks.recheckPort(BOB, NOW);
+    checks.onPortProbe(BOB, outcome, NOW);
+    expect(doneNow()).toEqual([`probePort ${BOB}`, `${next} ${BOB}`]);
+  },
+);

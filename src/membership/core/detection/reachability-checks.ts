@@ -1,6 +1,6 @@
-// Checks whether a member is reachable. It sends a probe over a link and, if the link breaks, dials the member's port
-// to see whether it is closed (a port probe). The result is reported to this peer's failure detector, and to the
-// watchers that requested it with an indirect probe.
+// Checks whether a member is reachable. A check sends a probe over a link. If the link breaks, it dials the member's
+// port to see whether the port is closed (a port probe). The result is reported to this peer's failure detector, and to
+// any watchers that requested an indirect probe of the member.
 
 import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../../../base/core/timing/native-timing.js";
 import type { ProbeResult } from "../table/history.js";
@@ -88,8 +88,8 @@ export class ReachabilityChecks {
   }
 
   /**
-   * Checks that a member's port that was found closed is still closed. One refused dial is enough, and a plain dial is
-   * far cheaper than opening a link.
+   * Verifies that a member's port is still closed, after an earlier check found it closed. A single refused dial
+   * confirms this, and a plain dial is far cheaper than opening a link.
    */
   recheckPort(address: string, now: number): void {
     if (this.#checks.has(address)) return;
@@ -121,8 +121,8 @@ export class ReachabilityChecks {
   }
 
   /**
-   * Called when a different program answers at the member's port, which means that its process has exited. This counts
-   * as a closed port.
+   * Called when a different program answers at the member's port, which means that the member's process has exited. The
+   * check ends with the same result as for a closed port.
    */
   onReplaced(address: string, now: number): void {
     this.#end(this.#checks.get(address) ?? this.#start(address, undefined, now), "refused", now);

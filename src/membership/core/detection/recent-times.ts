@@ -1,4 +1,4 @@
-// A helper for maps from a member to the time of a recent event. It evicts old entries.
+// A helper for maps that store the time of each member's latest event, and evict old entries.
 
 /** Records `now` as the member's latest event, and drops the entries that are older than `forMs`. */
 export function remember(

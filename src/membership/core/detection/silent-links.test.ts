@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { FRAME_BYTES } from "../replication/frame-batches.js";
 import { SilentLinks } from "./silent-links.js";
 
-test("a peer that is receiving large message frames probes their sender once per probe timeout as a sign of life, and sends no probe for a small frame", () => {
+test("a peer that receives large message frames probes their sender at most once per probe timeout, while a small frame triggers no probe", () => {
   const sent = [];
   const { facts } = new SilentLinks({
     timing: { probeTimeoutMs: 500 },

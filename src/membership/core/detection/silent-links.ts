@@ -1,9 +1,9 @@
-// Monitors the links that carry application messages, because only neighbours are probed on a schedule. If such a link
-// stays silent, it is first probed, then a second link is opened, and finally the failure detector asks the member's
-// watchers to probe it.
+// Monitors the links that carry application messages. They need this because only links to neighbours are probed on a
+// schedule. If a link stays silent after we have sent on it, we first probe it, then open a second link, and finally
+// let the failure detector ask the member's watchers to probe the member.
 //
-// The membership layer answers the probe, so a slow application handler does not count as silence. A silent link is
-// closed only if its member answers over another link, or answers a watcher.
+// The remote membership layer answers the probe, so a slow application handler does not count as silence. A silent link
+// is closed only if its member answers over another link, or answers a watcher.
 
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";
@@ -34,8 +34,9 @@ export class SilentLinks implements Module {
       this.#silences.delete(link);
       if (frame.type !== "messages" || frame.data.length < FRAME_BYTES / 2) return;
       link.bulkAtMs = now;
-      // We are receiving bulk data, so send its sender a probe as a sign of life. On a slow connection, the sender's
-      // own probe is queued behind its bulk data, so it would otherwise consider this link silent.
+      // We are receiving bulk data, so send the sender a probe to show that we are alive. On a slow connection, the
+      // sender's own probe is queued behind its bulk data, so the sender would otherwise receive nothing and consider
+      // this link silent.
       const quietMs = now - (this.#probedAtMs.get(link) ?? Number.NEGATIVE_INFINITY);
       if (link.isReady && quietMs >= this.#context.timing.probeTimeoutMs) this.#probe(link, now);
     },

@@ -17,7 +17,7 @@ test.each([
   [7, 4],
   [8, 4],
 ])(
-  "when a suspected member has %i other watchers, %i of them must confirm the suspicion to minimise its timeout",
+  "a suspicion with %i other watchers reaches its minimum timeout after %i confirmations",
   (watchers, needed) => {
     expect(confirmationsNeeded(watchers)).toBe(needed);
   },
@@ -33,7 +33,7 @@ test("the suspicion timeout is at its maximum when no watcher confirms the suspi
   }
 });
 
-test("each watcher that confirms a suspicion shortens its timeout, and earlier confirmations shorten it more", () => {
+test("each confirmation of a suspicion shortens its timeout, by less than the previous confirmation did", () => {
   const times = [0, 1, 2, 3, 4].map((confirmations) => suspicionMs(confirmations, 4, TIMING));
   const steps = times.slice(1).map((time, index) => (times[index] ?? 0) - time);
   expect(steps.every((step) => step > 0)).toBe(true);

@@ -18,8 +18,8 @@ import type { ReachabilityChecks } from "./reachability-checks.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
 
 /**
- * While this peer has received no recent acks from anyone, the interval at which it probes a suspected member again is
- * multiplied by this factor.
+ * Slows down the repeated probes of a suspected member. Their interval is multiplied by this factor while this peer has
+ * received no recent acks from anyone.
  */
 const UNPROVEN_PAUSE = 4;
 
@@ -84,7 +84,8 @@ export class Suspicion {
   readonly #record: MemberRecord;
   #startedAtMs: number;
   /**
-   * Since when our own connectivity has been good without interruption. The suspicion timeout counts from this time.
+   * The start of the current period in which our own connectivity has been good without interruption. The suspicion
+   * timeout counts from this time.
    */
   #connectedSinceMs: number;
   /** The probe result, "silent" or "refused", that each watcher reported when it confirmed the suspicion. */
@@ -94,8 +95,8 @@ export class Suspicion {
   readonly #unresponsiveWatchers = new Set<string>();
   #hasAskedAgain = false;
   /**
-   * When we start asking other watchers for indirect probes. Until then, we wait in case another watcher is already
-   * collecting them.
+   * The time at which we start asking other watchers for indirect probes. The delay gives another watcher the chance to
+   * coordinate the indirect probes instead.
    */
   #askAtMs: number;
   /** When we send indirect probes to all watchers, and not just the first few. */
@@ -104,7 +105,9 @@ export class Suspicion {
   #recheckAtMs: number;
   /** Whether we had recent acks from other peers when we last probed the suspected member. */
   #wasProven = true;
-  /** When enough watchers had first reported the member's port as closed. */
+  /**
+   * The time at which enough watchers had reported the member's port as closed to confirm a crash. Infinity until then.
+   */
   #refusedAtMs = Number.POSITIVE_INFINITY;
   /** When the suspicion times out, given the confirmations so far. */
   #decideAtMs = 0;
@@ -132,16 +135,17 @@ export class Suspicion {
   }
 
   /**
-   * Whether this suspicion still applies to the record, which it does until the member raises its incarnation or
-   * restarts.
+   * Whether this suspicion applies to the given record of the member. It stops applying when the member raises its
+   * incarnation or restarts.
    */
   isOf({ generation, incarnation }: MemberRecord): boolean {
     return generation === this.#record.generation && incarnation === this.#record.incarnation;
   }
 
   /**
-   * Called when another watcher asks us for an indirect probe of this member. The first watcher to ask collects the
-   * results and decides, so we postpone our own requests unless some are already in flight.
+   * Called when another watcher asks us for an indirect probe of the suspected member. That watcher will collect the
+   * results and decide whether the member has failed. So we postpone our own requests for indirect probes, unless some
+   * are already in flight.
    */
   onIndirectProbe(now: number): void {
     if (this.#questions.size > 0) return;
@@ -181,9 +185,7 @@ export class Suspicion {
     this.#connectedSinceMs = now;
   }
 
-  /**
-   * Restarts the suspicion and discards the watchers' results, because this machine may have slept and they are stale.
-   */
+  /** Restarts the suspicion and discards the watchers' probe results, which are stale if this machine has slept. */
   onSlept(now: number): void {
     this.onHeardAgain(now);
     this.#confirmations.clear();
@@ -236,8 +238,8 @@ export class Suspicion {
     if (this.ownResult === "refused" && this.#context.health.score > 1)
       return checks.recheckPort(this.#record.address, now);
     checks.begin(this.#record.address, undefined, now);
-    // Also probe over a new link, because the old link may be at fault and not the member. Checks that other watchers
-    // request do not wait for this probe.
+    // Also probe over a new link, because the silence may be caused by the old link and not by the member. Only our own
+    // suspicion does this: a check that another watcher requests does not wait for a new link.
     probeAfresh(this.#record.address, now);
   }
 
@@ -256,8 +258,8 @@ export class Suspicion {
   }
 
   /**
-   * Sends indirect probes. It asks a few watchers first, because usually one of them reaches the member, and later asks
-   * all of them.
+   * Asks the suspected member's other watchers to probe it. Only a few watchers are asked at first, because usually one
+   * of them reaches the member. From `#askAllAtMs` on, all watchers are asked.
    */
   #ask(watchers: ReadonlySet<string>, now: number): void {
     const { history, timing, health, ask } = this.#context;
@@ -270,7 +272,7 @@ export class Suspicion {
       room -= 1;
       const seq = ask(watcher, address, 0, now);
       if (seq === undefined) continue;
-      // The watcher needs time for its own probe.
+      // Allow 2.5 probe timeouts for the answer, because the watcher must first complete its own probe of the member.
       const deadlineMs = now + 2.5 * timing.probeTimeoutMs * health.factor;
       this.#questions.set(watcher, { seq, deadlineMs });
       history.add(address, { type: "asked", watcher }, now);
@@ -289,9 +291,9 @@ export class Suspicion {
       return declareFailed(address, { cause: "port-closed", reason, isAgreed: true }, now);
     }
     const isConfirmed = this.#confirmations.size >= needed;
-    // The timeout advances only while other peers acknowledge our probes, so that a peer that was isolated cannot
-    // declare failures right away. Until enough watchers confirm, it also restarts whenever this peer is found to be at
-    // fault.
+    // The suspicion timeout advances only while other peers acknowledge our probes, so that a peer that was isolated
+    // cannot declare failures right away. Until enough watchers have confirmed the suspicion, the timeout also restarts
+    // whenever this peer is found to be at fault.
     const isSound = isolation.isProvenSince(this.#startedAtMs, isRefused, now);
     if (!isSound) this.#connectedSinceMs = now;
     else if (!isConfirmed)
@@ -305,8 +307,8 @@ export class Suspicion {
     if (now < this.#decideAtMs || this.#context.table.isDeclaredFailed) return;
     if (!isConfirmed) {
       // The timeout has passed without enough confirmations, perhaps because we were waiting for another watcher to
-      // collect them. Never declare a failure without requesting indirect probes: ask all watchers now, and wait for
-      // the pending answers.
+      // coordinate the indirect probes. A failure must never be declared without requesting indirect probes, so ask all
+      // watchers now, and wait for their answers.
       this.#askAtMs = Math.min(this.#askAtMs, now);
       this.#askAllAtMs = Math.min(this.#askAllAtMs, now);
       this.#giveSecondChance();
@@ -330,8 +332,8 @@ export class Suspicion {
   }
 
   /**
-   * Allows one more indirect probe to each unresponsive watcher that has a link now, because the first request may have
-   * been lost with an earlier link.
+   * Allows a single retry of the indirect probe request to each watcher that did not answer, if we now have a link to
+   * that watcher. The first request may have been lost when an earlier link closed.
    */
   #giveSecondChance(): void {
     if (this.#hasAskedAgain) return;
@@ -367,14 +369,14 @@ export class Suspicion {
     const { timing, health, congestion, lastDeadAtMs } = this.#context;
     let waitMs = suspicionMs(this.#confirmations.size, confirmationsNeeded(watchers), timing);
     if (this.ownResult === "refused" && watchers === 0) {
-      // The member's port is closed, and it has no other watcher. Wait longer if another member has just died: a member
-      // that has just left is no longer a watcher, but may still report that the suspected member also left and did not
-      // crash.
+      // The member's port is closed, and it has no other watcher, so a short timeout is enough. But wait a full ping
+      // period if some other member has just died. If that other member left, it may still tell us that the suspected
+      // member also left and did not crash.
       const isAfterOther = now - lastDeadAtMs() < JUST_DEAD_PERIODS * timing.pingPeriodMs;
       waitMs = isAfterOther ? timing.pingPeriodMs : REFUSED_ALONE_MS;
     }
-    // During congestion, wait at least the extended probe timeout. All watchers then find a slow member silent, so
-    // their agreement proves little.
+    // During congestion, wait at least the extended probe timeout. Congestion makes a slow member look silent to all
+    // its watchers, so their confirmations prove little.
     const patienceMs =
       this.ownResult === "silent" ? congestion.extraWaitMsFor(this.#record.address) : 0;
     return Math.max(waitMs * health.factor, patienceMs);

@@ -17,7 +17,7 @@ test.each([
   ["the other peer's id is a former id of this peer", [3, 5], [5], true],
   ["they have a former id in common", [3, 9], [4, 9], true],
 ])(
-  "two peers count as the same cluster only if they share a current or former cluster id (case: %s)",
+  "ClusterIds recognises another peer only by a shared current or former cluster id (case: %s)",
   (_, ours, theirs, isKnown) => {
     expect(new ClusterIds(ours).knowsOneOf(theirs)).toBe(isKnown);
   },
@@ -46,7 +46,7 @@ test("two peers that exchange their cluster ids end up with the same set, and wi
   );
 });
 
-test("the number of former cluster ids that a peer remembers is capped, and its original id is not evicted", () => {
+test("a peer remembers a limited number of former cluster ids, but never evicts its original id", () => {
   const cluster = new ClusterIds([]);
   // The peer's first id, 2,000, must be kept however many ids are merged later.
   for (let id = 2_000; id > 2_000 - 2 * MAX_FORMER_IDS; id -= 1) cluster.merge([id]);
@@ -57,7 +57,7 @@ test("the number of former cluster ids that a peer remembers is capped, and its 
   expect(cluster.all).not.toContain(1_999);
 });
 
-test("two peers with more cluster ids than they can remember converge after one exchange, and differ in at most one id", () => {
+test("two peers whose combined cluster ids exceed the limit converge after one exchange, to sets that differ in at most one id", () => {
   const idsFrom = (first: number) => Array.from({ length: 200 }, (_, step) => first + 2 * step);
   const [a, b] = [new ClusterIds(idsFrom(1)), new ClusterIds(idsFrom(2))];
   expect(a.merge(b.all)).toBe(true);

@@ -1,5 +1,5 @@
-// Tracks which cluster a peer belongs to. Two clusters should merge when an operator connects them through a seed, but
-// not when a peer of one happens to take over an address that the other remembers.
+// Tracks which cluster a peer belongs to. Two clusters should merge when an operator connects them through a seed. They
+// should not merge by accident, when a peer takes over an address that the other cluster remembers.
 //
 // The first two peers of a cluster pick a random id when they meet. A merge makes the smaller id current, and remembers
 // the other id in order to recognise peers that have not learned of the merge yet.

@@ -41,7 +41,7 @@ describe("an address in the dial queue", () => {
     expect(queue.take(NOW)).toBeUndefined();
   });
 
-  test("the dial queue dials an address again if its back-off is cancelled while a dial to it is in flight", () => {
+  test("the dial queue repeats a dial if the address's back-off is cancelled while that dial is in flight", () => {
     const queue = dialQueue();
     queue.suggest("a", NOW);
     expect(queue.take(NOW)).toBe("a");
@@ -54,7 +54,7 @@ describe("an address in the dial queue", () => {
     expect(queue.take(NOW)).toBeUndefined();
   });
 
-  test("the dial queue dials an address immediately if its back-off is cancelled, but keeps its attempt count for the next back-off", () => {
+  test("cancelling an address's back-off allows an immediate dial, but does not reset its count of failed attempts", () => {
     const queue = dialQueue();
     queue.rest("a", BACKOFF, NOW);
     queue.suggest("a", NOW);
@@ -129,7 +129,7 @@ describe("a full dial queue", () => {
     expect(queue.waiting).toBe(3);
   });
 
-  test("a full dial queue still dials a real address during a continuous flood of forged addresses", () => {
+  test("a full dial queue still dials a real address that is suggested repeatedly during a flood of forged addresses", () => {
     const queue = dialQueue({ maxCandidates: 16, maxDialsPerSecond: 4 });
     let invented = 0;
     let dialled = 0;

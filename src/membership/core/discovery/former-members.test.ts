@@ -11,14 +11,14 @@ function formerMembers(count: number, maxFormerMembers = 1_024): FormerMembers {
   return new FormerMembers(members, { ...DEFAULT_LIMITS, maxFormerMembers }, NOW);
 }
 
-test("a restarted peer dials up to 16 previously known members at once while it is alone, and otherwise one at a time", () => {
+test("a restarted peer dials up to 16 of its former members at once while it is alone, and one at a time otherwise", () => {
   expect(new Set(formerMembers(16).take(true, Math.random, NOW)).size).toBe(16);
   expect(new Set(formerMembers(17).take(true, Math.random, NOW)).size).toBe(16);
   expect(formerMembers(17).take(false, Math.random, NOW)).toHaveLength(1);
   expect(formerMembers(0).take(true, Math.random, NOW)).toEqual([]);
 });
 
-test("each member that a peer knew before its restart can be picked at random for a dial", () => {
+test("a restarted peer can pick any of its former members for the next dial, depending on the random number", () => {
   const former = formerMembers(20);
   const taken = new Set<string>();
   for (let turn = 0; turn < 20; turn += 1) {
@@ -28,14 +28,14 @@ test("each member that a peer knew before its restart can be picked at random fo
   expect(taken.size).toBe(20);
 });
 
-test("a member known from before a restart is no longer dialled after it is deleted from FormerMembers", () => {
+test("a restarted peer stops dialling a former member that is deleted from FormerMembers", () => {
   const former = formerMembers(2);
   former.delete("10.0.0.1:1");
   expect(former.take(true, Math.random, NOW)).toEqual(["10.0.0.0:1"]);
   expect(former.has("10.0.0.1:1")).toBe(false);
 });
 
-test("a member known from before a restart is forgotten when its retention time expires", () => {
+test("a restarted peer forgets a former member when that member's retention time expires", () => {
   const former = formerMembers(2);
   expect(former.take(true, Math.random, NOW + 499)).toHaveLength(2);
   expect(former.take(true, Math.random, NOW + 500)).toEqual(["10.0.0.1:1"]);

@@ -1,5 +1,6 @@
-// Tracks the members that this peer knew before a restart or a long absence, and has not been in contact with since. It
-// dials them like dead members until they expire, so that a cluster forms again after all its members have restarted.
+// Tracks former members: those that this peer knew before a restart or a long absence, and has not been in contact with
+// since. The peer dials them periodically until their retention time expires, so that a cluster forms again after all
+// its members have restarted.
 
 import type { Limits } from "../../../base/core/limits.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";

@@ -35,8 +35,8 @@ export interface DialFailure {
 }
 
 /**
- * The failure reason that is reported for a seed that is not dialled, because another process uses this peer's address
- * and this peer stays silent.
+ * The failure reason that is reported for a seed while this peer is not dialling at all, because it has yielded its
+ * address to another process.
  */
 const YIELDED =
   "another process uses this peer's address, so this peer stays silent until that process ends";
@@ -50,7 +50,10 @@ export interface SeedDialsContext {
   readonly schedule: SeedSchedule;
   /** Whether the address needs no dial, because it is a member or already linked. */
   isKnown(address: string): boolean;
-  /** True while no other member is listed. A seed's answer then does not mean that the cluster has been found. */
+  /**
+   * True while this peer lists no other member. In that state, an answer from a seed does not mean that the cluster has
+   * been found.
+   */
   isAlone(): boolean;
   /** True while this peer stays silent, because another process uses its address. */
   hasYielded(): boolean;
@@ -68,8 +71,8 @@ export class SeedDials {
    */
   readonly #untried = new Map<string, readonly string[]>();
   /**
-   * The result of the latest dial that was actually made to each address. If the transport skips a later dial because
-   * too many went unanswered, this result is reported instead.
+   * The result of the latest real dial to each address. The transport may skip a later dial because too many dials went
+   * unanswered, and this stored result is then reported in its place.
    */
   readonly #failures = new Map<string, DialFailure | undefined>();
   #isEnded = false;
@@ -105,8 +108,8 @@ export class SeedDials {
   onResolved(input: SeedResolved, now: number): void {
     const { limits, schedule } = this.#context;
     const addresses = input.addresses.slice(0, limits.maxAddressesPerSeed);
-    // Addresses beyond `maxAddressesPerSeed` are never dialled, but may have a peer. Record one as unanswered, so that
-    // this peer does not conclude that no cluster exists.
+    // Addresses beyond `maxAddressesPerSeed` are never dialled, but a peer may be listening at one of them. Record the
+    // first skipped address as unanswered, so that this peer does not conclude that no cluster exists.
     const skipped = input.addresses[addresses.length];
     if (skipped !== undefined) schedule.onFound(input.seed, skipped, "unanswered");
     if (addresses.length > 0) return this.#onAddresses(input.seed, addresses, now);
@@ -131,9 +134,9 @@ export class SeedDials {
   }
 
   /**
-   * Handles the result of calling an address with the legacy protocol, after it was found not to speak the native
-   * protocol. This second call is needed because any gRPC server responds to the native call in some way, so the
-   * address may not be a peer at all.
+   * Handles the result of calling an address with the legacy protocol, after the address was found not to speak the
+   * native protocol. The legacy call shows whether a peer is there at all, because an unrelated gRPC server also
+   * responds to the native call.
    */
   onTried(address: string, failure: string | undefined, now: number): void {
     const seeds = this.#untried.get(address) ?? [];

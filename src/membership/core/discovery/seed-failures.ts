@@ -7,8 +7,8 @@ const PORT_CLOSED = /^(\S+: )?(connect ECONNREFUSED|connection refused)\b/;
 const UNANSWERED =
   /^(\S+ )?(connect E[A-Z]+|did not answer|said nothing|too many dials|neither DNS|(no|the) name server)\b/;
 /**
- * Matches a connection that was dropped without a reply. A peer that requires keys or TLS does that to a plain
- * connection, and so does a web server.
+ * Matches the error message for a connection that the remote side dropped without a reply. That is how a peer that
+ * requires keys or TLS treats a plain connection, and a web server does the same.
  */
 const DROPPED =
   /^\S+: (the connection was closed|(read|write) (ECONNRESET|EPIPE)|(INTERNAL: )?Protocol error)$/;
@@ -31,8 +31,8 @@ export function isSkipped(reason: string): boolean {
 
 /**
  * Classifies the error message of a failed dial as a closed port, no answer, or an answer from some program. An
- * unrecognised message counts as an answer, so that it never makes a peer conclude that no cluster exists and continue
- * alone.
+ * unrecognised message counts as an answer. This is the safe default, because an answer never makes a peer conclude
+ * that no cluster exists and continue alone.
  */
 export function findingOf(reason: string): SeedFinding {
   if (PORT_CLOSED.test(reason)) return "closed";

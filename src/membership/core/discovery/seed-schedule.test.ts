@@ -37,7 +37,7 @@ describe("a seed", () => {
     expect(seeds.nextAtMs()).toBeUndefined();
   });
 
-  test("a seed that is added twice is stored only once, and the second add makes it due to be dialled immediately", () => {
+  test("adding a known seed again creates no duplicate, and makes the seed due for a dial immediately", () => {
     const seeds = seedList();
     seeds.add("a", NOW);
     fail(seeds, NOW);
@@ -73,7 +73,7 @@ describe("a seed", () => {
   });
 });
 
-test("takeDue returns only the seeds that are due to be dialled, and the earliest seed sets the seed schedule's next wake-up", () => {
+test("the seed schedule wakes up when the earliest seed is due, and returns only the seeds that are due for a dial", () => {
   const seeds = seedList();
   seeds.add("a", NOW);
   fail(seeds, NOW);
@@ -89,7 +89,7 @@ describe("after a seed's dial fails", () => {
     ["soonest", 0, [125, 250, 500, 1_000, 2_000, 2_500, 2_500]],
     ["latest", ALMOST_ONE, [250, 500, 1_000, 2_000, 4_000, 5_000, 5_000]],
   ])(
-    "the retry delay of a seed that keeps failing doubles up to its cap, when jitter picks the %s time",
+    "a failing seed's retry delay doubles up to its cap, with jitter fixed at the %s retry time",
     (_, chance, waitsMs) => {
       const seeds = seedList(() => chance);
       seeds.add("a", NOW);
@@ -123,7 +123,7 @@ describe("after a seed answers", () => {
     ["soonest", 0, 0.75],
     ["latest", ALMOST_ONE, 1.25],
   ])(
-    "a seed that has answered is dialled again after about seedPeriodMs, when jitter picks the %s time",
+    "a seed that has answered is dialled again after seedPeriodMs, plus or minus a quarter (%s possible time)",
     (_, chance, periods) => {
       const seeds = seedList(() => chance);
       seeds.add("a", NOW);
@@ -133,7 +133,7 @@ describe("after a seed answers", () => {
     },
   );
 
-  test("a seed that answered only a ping, without exchanging member lists, is retried as soon as a seed that failed", () => {
+  test("a seed that answers only a ping and sends no member list is retried with the same short back-off as a failed seed", () => {
     const seeds = seedList(() => ALMOST_ONE);
     seeds.add("a", NOW);
     seeds.takeDue(NOW);
@@ -197,7 +197,7 @@ describe("a seed with several addresses", () => {
     expect(seeds.nextAtMs()).toBe(NOW + 187.5);
   });
 
-  test("a seed with several addresses is not retried until its last dial has finished, and the retry ignores the earlier attempt's answers", () => {
+  test("a seed with several addresses is retried only after all its dials have finished, and answers from the earlier attempt do not count for the retry", () => {
     const seeds = resolved();
     for (let dial = 0; dial < 3; dial += 1) {
       expect(seeds.takeDue(NOW + 60_000)).toEqual([]);
@@ -210,7 +210,7 @@ describe("a seed with several addresses", () => {
 });
 
 describe("when a member is lost", () => {
-  test("SeedSchedule.hurry, which is called when a member dies, makes every seed due within the maximum back-off", () => {
+  test("every seed becomes due for a dial within the maximum back-off when SeedSchedule.hurry reports a member's death", () => {
     const seeds = seedList(seededRandom(5));
     for (const seed of ["a", "b"]) {
       seeds.add(seed, NOW);
@@ -222,7 +222,7 @@ describe("when a member is lost", () => {
     expect(seeds.takeDue(NOW + SEED_BACKOFF.maxMs).sort()).toEqual(["a", "b"]);
   });
 
-  test("SeedSchedule.hurry, which is called when a member dies, does not postpone a seed that is already due", () => {
+  test("SeedSchedule.hurry does not postpone the dial of a seed that is already due", () => {
     const seeds = seedList(() => ALMOST_ONE);
     seeds.add("a", NOW);
     seeds.hurry(NOW);

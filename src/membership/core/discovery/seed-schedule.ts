@@ -7,8 +7,9 @@ import { SEED_BACKOFF, type Timing } from "../../../base/core/timing/shared-timi
 import { findingOf, type SeedFinding } from "./seed-failures.js";
 
 /**
- * The maximum interval between dials to a seed after the member at that seed has died. It is short because the seed may
- * restart, and a restarted seed waits only briefly for other peers before it continues alone.
+ * The maximum interval between dials to a seed whose member has died. The interval is short because the seed may
+ * restart, and a restarted seed waits only briefly for other peers before it continues alone. It applies for
+ * `REDIAL_FOR_MS` after the death.
  */
 const REDIAL_MS = 900;
 const REDIAL_FOR_MS = 300_000;
@@ -36,8 +37,9 @@ interface SeedEntry {
   exchanged: boolean;
   findings: Map<string, SeedFinding>;
   /**
-   * The error message of a dial in the current attempt that a listening program rejected. It is reported in preference
-   * to a closed port at another of the seed's addresses, because it is more informative.
+   * The error message of a dial that reached a listening program and was rejected, if the current attempt had such a
+   * dial. When the seed fails, this message is reported instead of a less informative error from another of its
+   * addresses, such as a closed port.
    */
   refusal?: string | undefined;
   /**
@@ -185,8 +187,8 @@ export class SeedSchedule {
 
   /**
    * Shortens the seeds' retry backoff after a member has failed or left, in case that member is a seed and restarts.
-   * This applies to every seed that is currently answering, because a seed's address can differ from the address that
-   * the member advertises.
+   * This applies to seeds that resolve to the member's address. It also applies to every seed that is currently
+   * answering, because a seed's address can differ from the address that the member advertises.
    */
   onGone(address: string, liveCount: number, now: number): void {
     this.hurry(now);
@@ -261,8 +263,8 @@ export class SeedSchedule {
     entry.pending -= 1;
     if (entry.pending > 0) return false;
     const redial = now < (entry.redial?.untilMs ?? now) ? entry.redial : undefined;
-    // A member that has announced its leave keeps answering for a moment. Treat its answer as a failure, so that the
-    // seed continues to be redialled frequently.
+    // A seed that has announced its leave keeps answering for a moment. So if this seed resolves to the dead member's
+    // address, treat its answer as a failure, and keep redialling it frequently.
     const isAway = entry.addresses?.some((address) => address === redial?.address) === true;
     if (entry.exchanged && !isAway) {
       entry.failures = 0;

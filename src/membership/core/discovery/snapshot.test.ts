@@ -33,17 +33,17 @@ describe("initialStateOf", () => {
     expect(initialStateOf(KEPT, CLOCK_MS)).toEqual(beginning);
   });
 
-  test("a restarted peer uses the time at which its state was saved as its generation if the clock is behind that time", () => {
+  test("a restarted peer whose clock is behind the save time of its state uses that save time as its generation", () => {
     const kept = { ...KEPT, savedAt: 1_000_001 };
     expect(initialStateOf(kept, CLOCK_MS).generation).toBe(1_000_001);
   });
 
-  test("a restarted peer picks a generation above its saved generation, even if the clock is not above it", () => {
+  test("a restarted peer picks a generation above its saved generation, even if its clock has not advanced past that generation", () => {
     const kept = { ...KEPT, generation: 1_000_000, savedAt: 999_999 };
     expect(initialStateOf(kept, CLOCK_MS).generation).toBe(1_000_001);
   });
 
-  test("a saved generation that is ahead of the clock does not advance a peer's wall-clock time, even over repeated restarts", () => {
+  test("repeated restarts do not advance a peer's wall-clock time, even if its saved generation is ahead of the clock", () => {
     let kept: Snapshot = { ...KEPT, savedAt: 1_000_000 };
     for (let boot = 1; boot <= 5; boot += 1) {
       const generation = kept.savedAt + MAX_GENERATION_LEAD_MS - 1;
@@ -75,7 +75,7 @@ describe("keptMembers", () => {
   }));
   const all = [a, b, c].filter((member) => member !== undefined);
 
-  test("when more members are known than can be saved for a restart, those with the longest remaining retention time are saved", () => {
+  test("a peer saves the members with the longest remaining retention time when it cannot save all members for a restart", () => {
     expect(keptMembers(all, 3)).toEqual([c, b, a]);
     expect(keptMembers(all, 2)).toEqual([c, b]);
   });

@@ -41,17 +41,17 @@ export interface InitialState {
   readonly clusterIds?: readonly number[] | undefined;
 }
 
-/** Other peers would reject a higher version. */
+/** The cap on the version that is restored from a snapshot. Other peers would reject a higher version. */
 const HIGHEST_VERSION = 2 ** 30 - 1;
 
 /**
  * Computes the generation, version and wall-clock time with which a process starts. They come from the clock, or from
- * the saved `snapshot` if the clock has been set back since it was saved. Our new record then supersedes the record
- * that other peers hold for our previous process, and their records do not appear to come from the future.
+ * the saved `snapshot` if the clock has been set back since the snapshot was saved. This ensures that our new record
+ * supersedes the record of our previous process, and that other peers' records do not appear to come from the future.
  *
  * A saved generation that is too far ahead for any peer to accept is ignored, since no peer holds it. The saved
- * generation is never used as the wall-clock time. Otherwise another peer that had forced our generation up would
- * thereby set the clock of all our later processes.
+ * generation is never used as the wall-clock time, because another peer can force our generation up, and could then
+ * control the clock of all our later processes.
  */
 export function initialStateOf(snapshot: Snapshot | undefined, wallClockMs: number): InitialState {
   const generation = startGeneration(wallClockMs);

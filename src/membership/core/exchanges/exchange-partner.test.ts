@@ -29,7 +29,7 @@ function contacts(): ExchangePartner {
   return made;
 }
 
-test("a peer assigns each of its watchers an evenly spaced time slot in which to probe it, and assigns no slot to other peers", () => {
+test("a peer assigns evenly spaced probe time slots to its watchers, and no slot to a peer that is not a watcher", () => {
   const made = contacts();
   const turns = OTHERS.map((address) => made.turnInMs(address, PERIOD_MS, START_MS) ?? 0);
   const [first = 0, ...rest] = turns.toSorted((one, other) => one - other);
@@ -39,14 +39,18 @@ test("a peer assigns each of its watchers an evenly spaced time slot in which to
 });
 
 test.each([
-  ["the delay that the neighbour requested", 5_000, 5_000],
+  ["the delay that it requested in its ack", 5_000, 5_000],
   [
-    "one ping period per neighbour, if the neighbour requested no delay",
+    "one ping period times the number of neighbours, if it requested no particular delay",
     undefined,
     OTHERS.length * PERIOD_MS,
   ],
-  ["one ping period, if the neighbour requested a shorter delay", 1, PERIOD_MS],
-  ["eight probe intervals, if the neighbour requested a longer delay", 2 ** 32 - 1, 8 * TURN_MS],
+  ["the minimum of one ping period, if it requested a shorter delay", 1, PERIOD_MS],
+  [
+    "the maximum of eight probe intervals, if it requested a longer delay",
+    2 ** 32 - 1,
+    8 * TURN_MS,
+  ],
 ])("a neighbour that has acked an exchange is probed again after %s", (_, turnInMs, afterMs) => {
   const made = contacts();
   made.onExchanged(FIRST, turnInMs, PERIOD_MS, START_MS);
@@ -54,7 +58,7 @@ test.each([
   expect(made.takeTurns(START_MS + afterMs)).toEqual([FIRST]);
 });
 
-test("a neighbour that does not ack its scheduled probe becomes eligible for the once-per-period exchange with the least recently contacted neighbour", () => {
+test("a neighbour that does not ack its scheduled probe becomes a candidate for the peer's regular once-per-period exchange", () => {
   const made = contacts();
   for (const address of OTHERS)
     made.onExchanged(address, address === FIRST ? 1_000 : 5_000, PERIOD_MS, START_MS);
@@ -63,7 +67,7 @@ test("a neighbour that does not ack its scheduled probe becomes eligible for the
   expect(made.leastRecentNeighbour("without-turn", START_MS + 2_000)).toBe(FIRST);
 });
 
-test("the partner for an exchange with a non-neighbour is picked at random among the members that have never been contacted", () => {
+test("a peer picks a random, never-contacted member when it needs a non-neighbour for an anti-entropy exchange", () => {
   const { table, prober, massJoin } = loneParts();
   const exchangePartner = new ExchangePartner(table, prober.pending, massJoin);
   for (let index = 2; index < 60; index += 1) table.merge(nativeRecord(addressOf(index)));

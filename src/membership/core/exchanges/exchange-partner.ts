@@ -1,6 +1,7 @@
-// Picks the partners of exchanges. Each member assigns its watchers evenly spaced time slots, called turns, in which to
-// probe it, so that its silence is detected within one slot. Neighbours that have assigned us no slot, and occasionally
-// non-neighbours, are picked least recently contacted first, as in the legacy protocol.
+// Picks the partners for anti-entropy exchanges. Each member assigns its watchers evenly spaced time slots, called
+// turns, in which to probe it, so that its silence is detected within one slot. Outside these slots, this peer picks
+// the least recently contacted of the neighbours that have assigned it no slot, as the legacy protocol does.
+// Occasionally it picks a non-neighbour in the same way.
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";
@@ -20,8 +21,8 @@ export class ExchangePartner {
   /** When each member last answered us, or was last picked as a partner. */
   readonly #contacts = new Map<string, number>();
   /**
-   * The time that each neighbour has assigned for our next probe. A neighbour that has not acked our latest exchange
-   * has no entry.
+   * For each neighbour, the time at which it has asked us to probe it next. A neighbour that has not acked our latest
+   * exchange has no entry.
    */
   readonly #turns = new Map<string, number>();
 
@@ -37,8 +38,8 @@ export class ExchangePartner {
   }
 
   /**
-   * The delay until a watcher's next slot for probing us, or undefined if the peer is not our watcher. The schedule
-   * depends only on our own clock.
+   * Returns the delay until the next time slot in which `watcher` should probe this peer, or undefined if it is not one
+   * of our watchers. The schedule depends only on our own clock.
    */
   turnInMs(watcher: string, pingPeriodMs: number, now: number): number | undefined {
     const watchers = [...this.#table.neighbours()];
@@ -89,8 +90,8 @@ export class ExchangePartner {
 
   /** Forgets addresses that are no longer members. */
   prune(): void {
-    // Skip the scan unless `#contacts` has more entries than there are live members. It eventually contains every
-    // member, and scanning it in every period would cost more than the exchange itself.
+    // Skip the scan unless `#contacts` has more entries than there are live members. That map eventually contains every
+    // member, and scanning it in every ping period would cost more than the exchange itself.
     if (this.#contacts.size <= this.#table.liveCount) return;
     for (const address of this.#contacts.keys()) {
       if (this.#table.get(address) === undefined) this.#contacts.delete(address);
@@ -113,7 +114,10 @@ export class ExchangePartner {
     return this.#contacts.get(address) ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** The least recently contacted non-neighbour. Picking it ensures that every pair of members eventually exchanges. */
+  /**
+   * Returns the least recently contacted member that is not a neighbour. Exchanging with that member ensures that every
+   * pair of members eventually compares lists.
+   */
   leastRecentNonNeighbour(random: Random): string | undefined {
     // Start at a random member, so that peers do not all dial the uncontacted ones in the same order.
     const others = this.#farFrom(randomIndex(this.#table.liveCount, random));

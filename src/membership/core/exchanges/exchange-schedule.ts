@@ -1,5 +1,6 @@
-// Decides when a peer starts an exchange: in the time slots (turns) that its neighbours assign to it, once per ping
-// period while some neighbour has assigned no slot, and four extra times during its first period.
+// Decides when a peer starts an anti-entropy exchange. The peer starts one in each time slot (turn) that a neighbour
+// has assigned to it, and one per ping period while some neighbour has assigned no slot. It also starts four extra
+// exchanges just after it has started.
 
 import { randomIndex } from "../../../base/core/random.js";
 import {
@@ -86,8 +87,9 @@ export class ExchangeSchedule implements Module {
   }
 
   /**
-   * Runs the extra exchanges of a newly started peer, with growing pauses. The first list that it receives lacks the
-   * peers that started at the same time, and it is nobody's neighbour yet, so it also misses their rumors.
+   * Runs the extra exchanges of a newly started peer, with growing pauses between them. They are needed because the
+   * first member list that the peer receives lacks the peers that started at the same time. The peer also misses the
+   * rumors about those peers, because it is nobody's neighbour yet.
    */
   #catchUpIfDue(now: number): void {
     if (now < this.#catchUp.atMs) return;

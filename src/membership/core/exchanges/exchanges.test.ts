@@ -1,5 +1,5 @@
-// Tests that an exchange leaves both peers with the same list, using no more messages than necessary, and that a peer
-// that receives too many requests for its list redirects them to other members.
+// Tests that an anti-entropy exchange leaves both peers with the same member list, and uses no more messages than
+// necessary. Also tests that a peer redirects requesters to other members when too many ask for its whole list.
 
 import { describe, expect, test, vi } from "vitest";
 import { ExchangePair, ExchangeSide } from "../../../../test/support/exchange-pair.js";
@@ -80,7 +80,7 @@ describe("one exchange makes two lists equal", () => {
     },
   );
 
-  test("one anti-entropy exchange makes two member lists equal when one peer has a member's newer name and the other its newer status", () => {
+  test("one anti-entropy exchange merges a member's newer name from one peer with its newer status from the other", () => {
     const pair = newPair();
     fill(pair.one, 20);
     fill(pair.two, 20);
@@ -104,7 +104,7 @@ describe("one exchange makes two lists equal", () => {
     }
   });
 
-  test("if member records change during an anti-entropy exchange, the next exchange makes the two lists equal", () => {
+  test("a second anti-entropy exchange makes two member lists equal after records changed during the first", () => {
     const pair = newPair();
     fill(pair.one, 50);
     fill(pair.two, 50);
@@ -136,7 +136,7 @@ describe("an exchange uses the fewest messages", () => {
     expect(pair.two.counters.differencesFound).toBe(0);
   });
 
-  test("the initiator of an anti-entropy exchange sends the records that only it has without being asked, and requests those that it lacks", () => {
+  test("the initiator of an anti-entropy exchange pushes the records that the responder lacks, and requests the records that it lacks itself", () => {
     const pair = newPair();
     fill(pair.one, MEMBERS);
     fill(pair.two, MEMBERS);
@@ -147,7 +147,7 @@ describe("an exchange uses the fewest messages", () => {
     expect(frames).toEqual(["probe", "different", "records-request", "records"]);
   });
 
-  test("an anti-entropy exchange requests a longer sketch of the member list when 60 records differ, and the whole list when 400 differ", () => {
+  test("an anti-entropy exchange falls back to a longer sketch when 60 member records differ, and to the whole list when 400 differ", () => {
     const pair = newPair();
     fill(pair.one, MEMBERS);
     fill(pair.two, MEMBERS);
@@ -182,14 +182,14 @@ describe("a record that the responder lacked when it answered", () => {
     );
   }
 
-  test("the initiator of an exchange sends a member record that the responder lacks, but not if the responder has received it since answering the probe", () => {
+  test("the initiator of an anti-entropy exchange skips sending a member record that the responder has received from elsewhere during the exchange", () => {
     expect(answered(false)).toEqual([addressOf(5)]);
     expect(answered(true)).toEqual([]);
   });
 });
 
 describe("a busy peer", () => {
-  test("a peer that has exceeded its rate limit for sending whole member lists names eight other live members instead, until the limit recovers", () => {
+  test("a peer redirects requests for its whole member list to eight other live members while its rate limit is exceeded", () => {
     const pair = newPair();
     fill(pair.two, 20_000);
     for (let index = 2; index < 10_000; index += 1) {
@@ -219,7 +219,7 @@ describe("a busy peer", () => {
     expect(ask(NOW + 1_000).comparison.type).toBe("whole-list");
   });
 
-  test("a peer sends its whole member list to 200 newcomers in one burst if the records' only metadata is their capability flags", () => {
+  test("a peer can send its whole member list 200 times in one burst when the records carry only capability flags as metadata", () => {
     const { two } = newPair();
     const metadata = { "gossip.caps": "2047" };
     for (let index = 2; index < 202; index += 1) {
@@ -229,7 +229,7 @@ describe("a busy peer", () => {
     expect(two.counters.wholeListsSent).toBe(200);
   });
 
-  test("a peer limits the bytes per second that it sends as whole member lists, even when all records are explicitly requested", () => {
+  test("a peer's byte rate limit for whole member lists also applies to explicit requests for all records", () => {
     const { two } = newPair();
     const metadata = { text: "x".repeat(60_000) };
     for (let index = 2; index < 102; index += 1) {
@@ -258,7 +258,7 @@ describe("a link carries one exchange at a time", () => {
     return pair;
   }
 
-  test("a link stops being busy with an unfinished anti-entropy exchange when the exchange times out or the link closes", () => {
+  test("an unfinished anti-entropy exchange stops blocking its link when the exchange times out or the link closes", () => {
     const { one } = begun();
     expect(one.exchanges.isBusy(one.link, NOW + SETTLED_MS - 1)).toBe(true);
     expect(one.exchanges.isBusy(one.link, NOW + SETTLED_MS)).toBe(false);
@@ -267,7 +267,7 @@ describe("a link carries one exchange at a time", () => {
     expect(other.exchanges.isBusy(other.link, NOW)).toBe(false);
   });
 
-  test("member records with another exchange's sequence number are merged, but do not finish the exchange that is running on the link", () => {
+  test("a peer merges member records that carry a different exchange's sequence number, but keeps its current exchange running", () => {
     const { one } = begun();
     const record = nativeRecord(addressOf(30));
     one.receive({ type: "records", seq: 0, records: [record], last: true }, NOW);
@@ -283,7 +283,7 @@ describe("a link carries one exchange at a time", () => {
   });
 });
 
-test("a peer that receives a forged sketch of 100,000 symbols in an exchange computes at most 512 symbols itself, and requests the whole member list", () => {
+test("a peer computes at most 512 symbols for a forged anti-entropy sketch of 100,000 symbols, and then requests the whole member list", () => {
   const { one } = newPair();
   fill(one, 50);
   const forged = Array.from({ length: 100_000 }, (_, index) => ({

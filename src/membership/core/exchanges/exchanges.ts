@@ -66,7 +66,8 @@ interface Session {
   readonly seq: number;
   readonly begunAtMs: number;
   /**
-   * The hashes of the member records received from the other peer in this exchange. `receivedOf` has their addresses.
+   * `received` holds the hashes of the member records that the other peer has sent in this exchange. `receivedOf` holds
+   * the addresses of those records.
    */
   readonly received: Set<number>;
   readonly receivedOf: Set<string>;
@@ -307,16 +308,17 @@ export class Exchanges implements Module {
   #finish(link: LinkState, session: Session): void {
     this.#sessions.delete(link.id);
     const { ours, asked, received, receivedOf } = session;
-    // The responder sent none of the records that we requested, so they have all changed there since it answered. It
-    // has then probably also received the records that it lacked, so do not send them: on a slow connection they would
-    // delay our answers to other peers. The next exchange repairs any remaining difference.
+    // The responder sent none of the records that we requested, so all of them have changed at the responder since it
+    // answered our probe. In that case it has probably also received the records that it lacked, so skip sending them.
+    // On a slow connection, sending them would delay our answers to other peers. The next exchange repairs any
+    // remaining difference.
     if (asked > 0 && received.size === 0) return;
     const wanted = ours === undefined ? undefined : namesOf(ours);
     const lacking = this.#context.table.records().filter((record) => {
       const name = nameOf(record);
       if (received.has(name)) return false;
-      // Also send our record of any member for which the responder sent a record. Each side may have had a newer part
-      // of it, in which case the responder lacks the merged record.
+      // Also send our record of any member for which the responder sent a record. Our record is now a merge of the two,
+      // and may contain newer fields that the responder lacks.
       return wanted === undefined || wanted.has(name) || receivedOf.has(record.address);
     });
     if (lacking.length > 0) this.#sendRecords(link, 0, lacking);

@@ -49,8 +49,8 @@ export class Reconnects implements Module {
   nextAtMs(now: number): number {
     const { table, former, dials } = this.#context;
     const dialAtMs = dials.nextAtMs(now) ?? Number.POSITIVE_INFINITY;
-    // `#atMs` may be long past when the first member dies. Clamp it to `now`, so that the overdue timer is not mistaken
-    // for a stall.
+    // No timer is set for `#atMs` while there are no dead or former members, so that time may be long past when the
+    // first member dies. Clamp it to `now`, so that the overdue timer is not mistaken for a stall.
     return table.deadCount + former.size > 0
       ? Math.min(dialAtMs, Math.max(now, this.#atMs))
       : dialAtMs;
@@ -70,8 +70,8 @@ export class Reconnects implements Module {
     table.forgetExpired(wallClock.minutes(now));
     // Skip slow members: they still have a link, and will rejoin without being dialled.
     const failed = table.failed().filter((address) => !control.congestion.isSlow(address));
-    // A failed member is dialled only by the peers that would be its watchers if it returned. These are always the same
-    // few peers, so they can track how many of their dials it has left unanswered.
+    // A failed member is dialled only by the peers that would be its watchers if it returned. Because the same few
+    // peers always dial it, each of them can count how many of its dials have gone unanswered.
     const watched = this.#watchedOf(failed);
     const address = watched[randomIndex(watched.length, random)];
     // An overloaded peer dials less often, and relies on the member's other watchers.
@@ -115,8 +115,8 @@ export class Reconnects implements Module {
         else control.open(address, { type: "dial" }, true, now);
         continue;
       }
-      // A link to the address already exists, so the member can reach us. Start an exchange instead of dialling: its
-      // ack shows whether we can reach the member.
+      // A link to the address already exists, so the member can reach us. Start an exchange instead of dialling. The
+      // ack to that exchange shows whether we can also reach the member.
       dials.end(address);
       exchanges.begin(address, now);
     }
