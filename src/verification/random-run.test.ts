@@ -1,5 +1,5 @@
-// Tests random simulations against a deliberately broken membership protocol. A simulation must fail, be shrunk to the
-// faults that matter, and be reproduced exactly by the printed command.
+// Tests how random simulations report a bug, using a deliberately broken membership protocol. A simulation must detect
+// the bug, shrink the failure to the faults that cause it, and print a command that reproduces the failure exactly.
 
 import { describe, expect, test, vi } from "vitest";
 import type * as DialQueueModule from "../membership/core/discovery/dial-queue.js";
@@ -36,7 +36,7 @@ describe("a random run that fails", async () => {
   const smallest = await shrink(failed);
   const invariant = failed.violations[0]?.invariant;
 
-  test("a failing random simulation is shrunk to a subset of its faults and peers that breaks the same invariant", () => {
+  test("shrinking a failing random simulation yields a subset of its faults and no more peers, and the result breaks the same invariant", () => {
     expect(failed.faults).toEqual(expect.arrayContaining([...smallest.faults]));
     expect(smallest.violations[0]?.invariant).toBe(invariant);
     expect(smallest.peers).toBeLessThanOrEqual(failed.peers);

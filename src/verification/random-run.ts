@@ -1,5 +1,6 @@
-// One random run: a small cluster with a random configuration goes through a plan of faults while all checkers watch.
-// The cluster must then converge, and finally handle a few more actions without faults.
+// Runs one random simulation. A small cluster with a random configuration is subjected to a plan of faults, while all
+// checkers observe it. After the faults have ended, the cluster must converge, and must then handle a few final actions
+// such as a crash or an update.
 
 import type { FailureDetection } from "../peer/options/options.js";
 import { OUTCOME_KEPT_MS } from "../routing/core/routing-timing.js";
@@ -34,8 +35,8 @@ import { playStoreRun, type StoreRunResult } from "./workloads/store-run.js";
  */
 const MOST_PEERS_WITH_SHARDS = 12;
 /**
- * Only one seed in this many is followed by a separate simulation of a store under faults, because that simulation
- * takes about a second.
+ * A separate simulation of a store under faults is run for only one in this many seeds, because that simulation takes
+ * about a second.
  */
 const SEEDS_PER_STORE_RUN = 4;
 const OPERATOR_RUNS = { period: 8, firstSeed: 6 };
@@ -56,8 +57,8 @@ export interface RandomRunOptions {
   /** Whether the run's applications use shards, a singleton and a store. Default: only in small runs. */
   readonly hasShards?: boolean | undefined;
   /**
-   * Whether to also run the seed's separate simulation of a store under faults. It runs only if this seed has such a
-   * simulation, and the main simulation has passed. Default: no.
+   * Whether to also run a separate simulation of a store under faults, after the main simulation has passed. Only some
+   * seeds have such a simulation. Default: no.
    */
   readonly hasStoreRun?: boolean | undefined;
   /** The simulated CPU time and bytes of each operation. Default: `MEASURED_COSTS`. */
@@ -95,7 +96,8 @@ export interface RandomRunResult {
    */
   readonly storeStory?: readonly string[];
   /**
-   * The number of times that a running member was removed while some peers could still reach it, but most could not.
+   * How often a running member was removed from a member list while most peers could not reach it but some still could.
+   * Such a removal is neither clearly right nor clearly wrong.
    */
   readonly doubtfulRemovals: number;
   readonly traceHash: string;
@@ -200,9 +202,9 @@ class RandomWorld {
     this.#untilMs = untilMs;
     const { peers, originals, strangers, pingPeriodMs } = shape;
     const ours = peers - strangers;
-    // Use the first and the last process as seeds. They know each other, and all other processes know both. If the
-    // simulation has legacy peers, the last process is one, so a peer that restarts without state has both a native and
-    // a legacy seed. A peer that advertises another peer's address (a twin) is never a seed.
+    // Use the first and the last process as seeds. Each has the other as its seed, and all other processes have both.
+    // If the simulation has legacy peers, the last process is a legacy peer, so a peer that restarts without state has
+    // both a native and a legacy seed. A peer that advertises another peer's address (a twin) is never a seed.
     const last = originals > 0 ? peers + originals - 1 : ours - 1 - (shape.hasTwin ? 1 : 0);
     this.#seeds = [[0, last], [ours]];
     this.sim = this.#simulator(seed, costs);
@@ -272,12 +274,13 @@ class RandomWorld {
     checkers.checkRecovery();
     const withinMs = Math.max(AGREEMENT_WITHIN_MS, AGREEMENT_PERIODS * pingPeriodMs);
     if (checkers.checkAgreement(withinMs) === undefined) return;
-    // The outcomes that the applications have passed to `report` stay in effect for `OUTCOME_KEPT_MS` after the last
-    // call. Wait for them to expire before checking the idle cluster.
+    // Wait until the cluster is really idle. The simulated applications have reported failed calls through
+    // `peer.report`, which can mark a member as degraded. A peer remembers such reports for `OUTCOME_KEPT_MS`, so wait
+    // that much longer if the simulation has applications.
     const reportsMs = this.#applications === undefined ? 0 : OUTCOME_KEPT_MS;
     await this.#runFor(reportsMs + SETTLE_PERIODS * pingPeriodMs);
-    // Check agreement again: during the wait, a peer may have been removed because a middlebox had forgotten its
-    // connections. It rejoins by itself.
+    // Check agreement again. During the wait, a peer may have been removed because a middlebox had silently dropped its
+    // connections, and that peer needs time to rejoin.
     if (checkers.checkAgreement(withinMs) === undefined) return;
     checkers.checkAtRest();
     await this.#applications?.checkAtRest();
@@ -287,8 +290,8 @@ class RandomWorld {
   }
 
   /**
-   * The final check for a simulation in which the peers share overloaded machines. No detection times are guaranteed
-   * there, but the cluster must be idle again a minute after the last fault.
+   * The final check for a simulation in which the peers share overloaded machines. Failure-detection times are not
+   * guaranteed under overload, but the cluster must be idle again a minute after the last fault.
    */
   #checkOverloadEnds(): void {
     const { sim, checkers } = this;
@@ -312,7 +315,10 @@ class RandomWorld {
     else await this.sim.runForAsync(durationMs);
   }
 
-  /** Ends all faults, and restarts any seed that is stopped. Some peers may know no member other than the seeds. */
+  /**
+   * Ends all faults, and restarts any seed that is stopped. The seeds must run because some peers may know no other
+   * member through which to rejoin.
+   */
   #endFaults(): void {
     const { sim } = this;
     sim.heal();

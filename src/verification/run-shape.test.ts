@@ -104,7 +104,7 @@ describe("the random configurations (shapes) of simulations", () => {
     expect(missing).toEqual([]);
   });
 
-  test("random simulation configurations with low limits use four different metadata limits, each below the message limit, which is below the limit on unsent bytes", () => {
+  test("random simulation configurations with low limits use four different values of maxMetadataBytes, and keep maxMetadataBytes < maxMessageBytes < maxUnsentBytes", () => {
     const low = SHAPES.map(({ limits }) => limits).filter(
       ({ maxMessageBytes }) => maxMessageBytes !== undefined,
     );
@@ -151,7 +151,7 @@ describe("incompatible settings in random simulation configurations", () => {
   });
 });
 
-test("random simulations that cover days of virtual time have at most five peers, use suspicion-based failure detection, and have a deadRetentionMs shorter than their fault phase", () => {
+test("multi-day random simulations have at most five peers, suspicion-based failure detection, and a deadRetentionMs shorter than their fault phase", () => {
   expect(SLOW.length).toBeGreaterThan(0);
   for (const { peers, failureDetection, deadRetentionMs = 0, ...shape } of SLOW) {
     expect(peers).toBeLessThanOrEqual(5);
@@ -181,7 +181,7 @@ describe("fixing one setting of a random simulation's configuration", () => {
     }
   });
 
-  test("fixing a simulation's number of peers and failure detection to the values that its seed would draw gives the same configuration", () => {
+  test("a random simulation's configuration is unchanged when its peer count and failure detection are set explicitly to the values that its seed would draw", () => {
     for (const [seed, shape] of SOME.entries()) {
       const { peers, failureDetection } = shape;
       expect(drawShape({ seed, peers, failureDetection })).toEqual(shape);

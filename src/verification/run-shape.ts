@@ -69,8 +69,8 @@ const MOST_BESIDE_ORIGINALS = 24;
 const STRANGERS_SHARE = 1 / 12;
 const TWIN_SHARE = 1 / 16;
 /**
- * The largest cluster in which two peers may advertise the same address (a twin). Such peers keep refuting each other's
- * records, and each refutation goes to all members.
+ * The largest cluster in which a simulation may make two peers advertise the same address. The size is limited because
+ * those two peers keep refuting each other's records, and each refutation is sent to all members.
  */
 const MOST_BESIDE_TWIN = 10;
 const LIAR_SHARE = 1 / 4;
@@ -83,8 +83,8 @@ const MOST_BESIDE_LIAR = 60;
 const CONVERGED_SHARE = 1 / 8;
 const APPLICATIONS_SHARE = 7 / 8;
 /**
- * The largest cluster that runs simulated applications. It is limited because each application sometimes sends a
- * question to all other members.
+ * The largest cluster that runs simulated applications. The size is limited to bound the simulation's cost, because
+ * each application sometimes sends a question to all other members.
  */
 const MOST_WITH_APPLICATIONS = 24;
 /**
@@ -145,8 +145,8 @@ function drawSize(random: Random, protocol: FailureDetection, isSlow: boolean): 
 
 /**
  * Draws whether the simulation has one of three things: legacy peers (`originals`), a second cluster (`strangers`), or
- * two peers with the same address (`hasTwin`). Legacy peers merge with every member that they learn of, so they are
- * never combined with the other two.
+ * two peers with the same address (`hasTwin`). Legacy peers are never combined with the other two, because a legacy
+ * peer merges with every member that it learns of.
  */
 function drawGroups(random: Random, peers: number, protocol: FailureDetection) {
   const [kind, count] = [random(), random()];

@@ -1,5 +1,6 @@
-// Shrinks a failed run to fewer faults, fewer peers and a shorter time, as long as it still breaks the same invariant
-// or throws at the same place. Also formats the command that replays a run.
+// Shrinks a failed simulation to fewer faults, fewer peers and a shorter fault phase. A smaller simulation is kept only
+// if it still breaks the same invariant or throws at the same place. This file also formats the command that replays a
+// simulation.
 
 import { thrownStack } from "../base/core/thrown.js";
 import { type RandomRunOptions, type RandomRunResult, tryRandom } from "./random-run.js";
@@ -10,8 +11,8 @@ const MOST_TRIES = 60;
 const MOST_STEPS = 3_000_000;
 const FEWEST_PEERS = 2;
 /**
- * When shrinking a failed simulation shortens the time in which faults occur, that time is rounded up to a multiple of
- * this step.
+ * The granularity with which shrinking shortens the fault phase of a failed simulation. The shortened duration is
+ * rounded up to a multiple of this value.
  */
 const STEP_MS = 1_000;
 

@@ -13,7 +13,10 @@ import { storyOf } from "./story.js";
  * fault plan.
  */
 const FAULTS_END_MS = 20_000;
-/** The test uses a run with only a few, early faults, because shrinking repeats the run many times. */
+/**
+ * The number of faults in the simulation that this test shrinks, and the time before which they all start. Both are
+ * small, because shrinking repeats the simulation many times.
+ */
 const FAULTS = 3;
 const EARLY_MS = 4_000;
 

@@ -46,7 +46,7 @@ runApplication(async (peer, share) => {
     }
   }
 
-  // Each server has users in half of the rooms.
+  // Subscribe to half of the rooms, as if this server had users in only those rooms.
   const rooms = Array.from({ length: ROOMS / 2 }, (_, index) => `room.${2 * index + (share % 2)}`);
   const topics = ["announcements", ...rooms];
   const subscriptions = topics.map((name) => topicOf(name).subscribe());

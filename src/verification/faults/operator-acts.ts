@@ -1,5 +1,5 @@
-// What applications and operators do, sometimes all at once: updates, leaves, rolling restarts, shutdowns, cold starts,
-// and reused addresses.
+// The actions of applications and operators that a random simulation can inject, on one peer or on many at once:
+// updates, leaves, rolling restarts, shutdowns, cold starts, and reused addresses.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import {
@@ -18,8 +18,8 @@ const BYTES_KEY = "load";
 /** The fraction of the metadata size limit that the `large-metadata` action fills. */
 const LARGE_SHARE = 0.98;
 /**
- * The usual limit on the metadata that all peers together write in one `large-metadata` action. Much more would make
- * the simulation very slow.
+ * The limit on the total metadata that all peers write in one `large-metadata` action, because much more would make the
+ * simulation very slow. It does not apply to the few actions whose `strength` is above `MANY_AND_LARGE`.
  */
 const LARGE_BYTES = 131_072;
 const MANY_AND_LARGE = 0.95;
@@ -199,8 +199,8 @@ export const OPERATOR_ACTS = {
     },
   },
   /**
-   * A peer of another cluster reuses the address of a crashed peer. A seed's address is never reused, because a peer is
-   * meant to merge with whatever cluster answers at its seed.
+   * A fault in which a peer of another cluster reuses the address of a crashed peer. A seed's address is never reused,
+   * because by design a peer merges with whichever cluster answers at its seed address.
    */
   "taken-address": {
     weight: 3,

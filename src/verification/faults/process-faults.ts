@@ -10,7 +10,7 @@ const HOUR_MS = 3_600_000;
  */
 const LOST_FOR_GOOD = 0.4;
 
-/** Restarts the peer unless it is running. In half of the cases it gets a new name. */
+/** Restarts the peer unless it is running. In half of the cases the restarted peer gets a new name. */
 function startAgain({ sim }: Stage, { strength, number }: PlannedFault, peer: SimPeer): void {
   if (peer.isRunning) return;
   sim.restart(peer, strength < 0.5 ? {} : { name: `${peer.name}-${number}` });
@@ -126,7 +126,10 @@ export const PROCESS_FAULTS = {
       return true;
     },
   },
-  /** The wall clock jumps by up to an hour in either direction, as after a wrong time zone or a flat clock battery. */
+  /**
+   * A fault in which a machine's wall clock jumps by up to an hour in either direction, as happens with a wrong time
+   * zone or a flat clock battery.
+   */
   "clock-jump": {
     weight: 1,
     fire(stage, fault) {

@@ -1,5 +1,6 @@
-// The simulated applications of a random simulation. Amid all faults, each process publishes and subscribes to topics,
-// asks and answers questions, and handles requests for the keys that it owns. It reports any violated guarantee.
+// The simulated applications of a random simulation. While faults are injected, each process publishes and subscribes
+// to topics, asks and answers questions, and handles requests for the keys that it owns. Any violated guarantee is
+// reported.
 
 import { GossipError } from "../../base/core/errors.js";
 import { type Random, randomIndex } from "../../base/core/random.js";
@@ -321,7 +322,7 @@ export class Applications implements StepObserver {
     const number = this.#asked;
     this.#questions.onAsked(number, address, members);
     // For every third question, subscribe first, to check that the subscription reaches the asked members before the
-    // question does. Not every question does this, because all processes ask at once in the final check.
+    // question does. Only some questions do this, to limit the load in the final check, when all processes ask at once.
     if (number % 3 === 0) this.#order.subscribe(peer, `question-${number}`);
     const giving = new AbortController();
     if (givesUpInMs !== undefined) sim.after(givesUpInMs, () => giving.abort());
@@ -352,8 +353,9 @@ export class Applications implements StepObserver {
   }
 
   /**
-   * Sends a request for a key together with the sender's `peer.epoch`, which identifies its view of key ownership and
-   * may be stale on arrival. Sometimes the request deliberately goes to a member that is not the key's owner.
+   * Sends a request for a key, tagged with the sender's `peer.epoch`. The epoch identifies the sender's view of key
+   * ownership, and may be stale by the time that the request arrives. Sometimes the request is deliberately sent to a
+   * member that is not the key's owner.
    */
   async #askByEpoch({ sim: { peer } }: Application): Promise<void> {
     this.#asked += 1;

@@ -15,8 +15,8 @@ const HISTORY = "history";
 const RETAIN = { messages: 3, forMs: 600_000 };
 const MOST_AT_ONCE = 12;
 /**
- * A wait that is longer than peers keep messages beyond the retention for neighbours that missed them. After this wait,
- * only the retained messages remain.
+ * How long to wait until a topic's logs hold only the retained messages. Peers keep older messages for a few more
+ * seconds, for neighbours that missed them, and this wait is longer than that.
  */
 const EXPIRY_MS = 11_000;
 const WAIT = { timeoutMs: 30_000 };
@@ -29,8 +29,8 @@ interface Server {
   /** For each room, the checker of a subscriber that may read slowly. */
   readonly accounts: ReadonlyMap<string, SubscriberAccount>;
   /**
-   * The topics and IDs of the messages that this process's second subscriber has received. That subscriber reads
-   * without delay. Undefined once even its queue has overflowed.
+   * The topics and IDs of the messages that this process's second subscriber has received. Unlike the first subscriber,
+   * the second always reads without delay. Undefined if its queue has nevertheless overflowed.
    */
   ids: Set<string> | undefined;
 }
@@ -69,9 +69,11 @@ export class ChatRooms {
   }
 
   /**
-   * Sends a burst of messages with headers, mostly to one chat room and partly to the other, and then calls `flush`.
-   * Afterwards, each subscriber that received the first message must have all the messages for the main room. The
-   * caller passes `onSent` only in a settled cluster, and then every subscriber of that room must have them.
+   * Publishes a burst of messages with headers, calls `flush`, and checks that the messages were delivered. Most
+   * messages go to one chat room (the main room), and some go to the other room.
+   *
+   * Every subscriber that received the first message must have all messages of the main room. If `onSent` is given, the
+   * cluster must be settled, and the check is stricter: every subscriber of the main room must have all those messages.
    */
   async talk(process: SimPeer, onSent?: () => void): Promise<boolean> {
     const { random, violate, audienceOf } = this.#context;

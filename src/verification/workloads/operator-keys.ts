@@ -1,5 +1,4 @@
-// The store keys that are written in a simulation of operator actions, such as stops and restores, and the checks of
-// their values.
+// Writes and checks the store keys in a simulation of operator actions, such as stopping members and restoring backups.
 
 import type { Store } from "../../store/store.js";
 import { GuaranteeViolation, type StoreCluster } from "./store-cluster.js";
@@ -7,8 +6,8 @@ import { HOUR_MS } from "./store-incidents.js";
 
 const KEYS = Array.from({ length: 24 }, (_, index) => `key-${index}`);
 /**
- * The TTL of each key. It is longer than the simulation, but shorter than the amount by which the simulated operator
- * sets a clock wrong.
+ * The TTL of each key. It is longer than the simulation, so no key should expire. It is shorter than the clock error
+ * that the simulated operator introduces, so a member with a wrong clock could expire a key by mistake.
  */
 export const LIFETIME_MS = 6 * HOUR_MS;
 /** How long to wait for a member to report lost keys. A holder batches such reports for a second. */
@@ -78,7 +77,11 @@ export class OperatorKeys {
     if (fault) throw new GuaranteeViolation(`a late write was undone: ${fault}`);
   }
 
-  /** Checks that every key that survives a kill also survives a planned stop. */
+  /**
+   * Checks that a graceful stop loses no more than a kill. `afterStop` and `afterKill` were started from a member's
+   * disk as each kind of stop left it. Every key that has its latest value in `afterKill` must also have that value in
+   * `afterStop`.
+   */
   async expectNoLess(afterStop: StoreCluster, afterKill: StoreCluster): Promise<void> {
     const [stopped, killed] = [await readAll(afterStop), await readAll(afterKill)];
     for (const [key, value] of this.#values) {

@@ -1,5 +1,5 @@
-// The maps that are written in a simulation of operator actions, such as stops and restores, and the checks of their
-// persistence guarantees.
+// Writes to maps and checks their persistence guarantees in a simulation of operator actions, such as stopping members
+// and restoring backups.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import { FILE_NAME, JOURNAL_NAME } from "../../maps/map-loader.js";
@@ -41,7 +41,10 @@ export class OperatorMaps {
     await this.#cluster.run(SAVED_MS);
   }
 
-  /** Writes some keys without waiting for the disk, so that the planned stop of these members has to save them. */
+  /**
+   * Writes some keys at one of the members that are about to leave, and does not wait for the disk. The members'
+   * graceful stop must then save the writes.
+   */
   async writeUnsaved(leavers: readonly SimPeer[]): Promise<void> {
     await this.#write(leavers, 0.1);
   }
@@ -56,8 +59,8 @@ export class OperatorMaps {
   }
 
   /**
-   * Checks that a planned stop kept every write. On a full disk, it must keep at least the writes that a kill would
-   * keep.
+   * Checks that a member's graceful stop saved every map write. If the member's disk was full, the stop must have kept
+   * at least the writes that would have survived a kill.
    */
   expectKeptByStop(peer: SimPeer, afterStop: StoreCluster, afterKill: StoreCluster): void {
     for (const [key, value] of this.#values) {

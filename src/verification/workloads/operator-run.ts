@@ -1,6 +1,9 @@
-// A simulation of operator actions (an operator run) takes maps and a store with journals through stops, restores, full
-// disks and wrong clocks. A cluster that keeps running must keep every key's latest value, whatever is on the disk of a
-// member that joins it. After an outage, each lost or outdated key of the store must be reported.
+// Simulates operator actions (an operator run) on a cluster with maps and a journaled store: stops, restores from
+// backups, full disks and wrong clocks. Two guarantees are checked:
+//
+// - While the cluster keeps running, every key keeps its latest value, regardless of what a joining member has on its
+//   disk.
+// - After an outage of the whole cluster, any lost or outdated store key must be reported.
 
 import { randomIndex } from "../../base/core/random.js";
 import { thrownStack } from "../../base/core/thrown.js";
@@ -118,8 +121,8 @@ async function stopInTurn(operator: Operator): Promise<void> {
   const [first, ...others] = cluster.shuffled();
   const stopsBeginAtMs = cluster.sim.nowMs;
   const hasFilledDisk = await stopEach(operator, cluster.shuffled());
-  // The check that later writes survive covers only the keys that were not deleted during the stops. If a member missed
-  // a delete, that delete wins even over a later write.
+  // Exclude the keys that were deleted during the stops from the later check that new writes survive. If a member
+  // missed a delete, the delete wins even over a later write to that key.
   const undeleted = keys.undeletedSince(stopsBeginAtMs);
   const changed = others.filter(() => cluster.random() < 0.2);
   const changes = changed.map((peer) => operator.changeDirectory(peer, first));
@@ -147,8 +150,8 @@ async function stopInTurn(operator: Operator): Promise<void> {
 }
 
 /**
- * Writes some keys, waits, and writes again. The wait is usually more than ten minutes. Writes made that long after a
- * recovery must survive, even if members with other data return afterwards.
+ * Writes some keys, waits (usually for more than ten minutes), and writes again. A write that is made at least ten
+ * minutes after the store has recovered must survive, even if members with different data return afterwards.
  */
 async function writeAroundWait(operator: Operator): Promise<void> {
   await operator.write();

@@ -7,7 +7,7 @@ import { LIFETIME_MS, OperatorKeys } from "./operator-keys.js";
 import { isMapFile, OperatorMaps } from "./operator-maps.js";
 import { StoreCluster } from "./store-cluster.js";
 
-/** A wait that is longer than a store keeps the tombstone of a deleted key. */
+/** The duration of the operator's long waits. It is longer than a store keeps the tombstone of a deleted key. */
 const LONG_WAIT_MS = 900_000;
 const CHANGES = ["empty", "remove a file", "clone", "restore", "copy a backup over"] as const;
 type DirectoryChange = (typeof CHANGES)[number];
@@ -57,7 +57,8 @@ export class Operator {
 
   /**
    * Stops the given members together, either gracefully or by killing them. Their disks are backed up beforehand. After
-   * a graceful stop, it backs them up again and checks that they hold at least what a kill would have left.
+   * a graceful stop, the disks are backed up again, and each is checked to contain at least the data that would have
+   * survived a kill.
    */
   async stop(peers: readonly SimPeer[]): Promise<void> {
     const { cluster } = this;

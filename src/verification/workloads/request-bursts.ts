@@ -1,5 +1,6 @@
-// A gateway's workload in random runs: bursts of requests to any member. It checks that a handler's concurrency
-// is respected, and that no request runs twice or runs after it was reported as not run.
+// Simulates a gateway's workload in random simulations: bursts of `requestAny` calls. It checks that a handler's
+// concurrency limit is respected, that no request runs twice, and that no request runs after it was reported as not
+// run.
 
 import { GossipError } from "../../base/core/errors.js";
 import type { Peer } from "../../peer/peer.js";

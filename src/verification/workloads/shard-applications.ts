@@ -40,8 +40,8 @@ export class ShardApplications implements StepObserver {
   readonly #account: ShardAccount;
   readonly #applications = new Map<SimPeer, Application>();
   /**
-   * The peers that could hold shards, but stay cordoned until they see a member fail. When they uncordon, the placement
-   * of shards changes just as some shards have no holder.
+   * The standby peers: they are able to hold shards, but stay cordoned until they see a member fail. Their purpose is
+   * to change the placement of shards at the very moment when some shards have no holder.
    */
   readonly #standbys = new Set<SimPeer["peer"]>();
   readonly #isMerging: boolean;
@@ -120,8 +120,8 @@ export class ShardApplications implements StepObserver {
     if (type === "member-failed") application?.failed.add(member.address);
     if (type === "member-failed" && this.#standbys.delete(observer.peer))
       observer.host.work(0, () => this.#uncordon(observer));
-    // Treat the member as returning if any process has seen it fail, not only this observer. An observer that started
-    // after the failure did not know the member's claims either.
+    // Treat the joining member as returning from a failure if any process has seen it fail, even if this observer has
+    // not. An observer that started after the failure has not received the member's shard claims either.
     const wasFailed = ({ failed }: Application): boolean => failed.has(member.address);
     if (type === "member-joined" && [...this.#applications.values()].some(wasFailed))
       application?.metAtMs.set(member.address, this.#context.sim.nowMs);

@@ -11,8 +11,8 @@ const KEYS = 4;
 const AGREED_WITHIN_MS = 30_000;
 const LOOK_MS = 500;
 /**
- * The names and options of two maps with expiry. Entries of `LASTING` live longer than the simulation, although a
- * simulated clock jump exceeds their lifetime. Entries of `BRIEF` expire during the simulation.
+ * The names and options of two maps whose entries expire. Entries of `LASTING` must outlive the simulation, even though
+ * a simulated clock jump is larger than their lifetime. Entries of `BRIEF` expire during the simulation.
  */
 const LASTING = ["lasting", { expireAfterMs: 1_800_000 }] as const;
 const BRIEF = ["brief", { expireAfterMs: 3_000 }] as const;
@@ -20,8 +20,8 @@ const JUMP_MS = 3_600_000;
 const JUMP_LASTS_MS = 2_000;
 const STORM_WRITERS = 3;
 /**
- * Filler data for making a member write more than it pushes to other members at once. Five `BALLAST` values exceed that
- * amount, as do 70 keys of the size of `LONG_KEY`.
+ * Filler data with which a member exceeds the limit on the changes that it pushes to other members at one time. Five
+ * `BALLAST` values exceed that limit, and so do 70 keys of the size of `LONG_KEY`.
  */
 const BALLAST = new Uint8Array(60_000);
 const LONG_KEY = "x".repeat(1_000);
@@ -40,8 +40,8 @@ export class SharedState {
   /** The keys written to the `LASTING` map, each with the processes that are known to have had it. */
   readonly #lasting = new Map<string, SimPeer["peer"][]>();
   /**
-   * The machines whose wall clock has jumped. If such a machine was cut off during the jump, it may have concluded that
-   * it had been suspended for that long.
+   * The machines whose wall clock has jumped. Their map entries may expire early: a machine that was cut off during the
+   * jump may have mistaken the jump for time spent suspended.
    */
   readonly #jumped = new Set<object>();
   #isAtRest = false;
@@ -146,8 +146,8 @@ export class SharedState {
   }
 
   /**
-   * Writes a key to both expiring maps. If the write with `seenBy: "all"` succeeds, checks that every member that the
-   * writer listed has the key.
+   * Writes a key to both expiring maps. If the write with `seenBy: "all"` succeeds, checks that the key is present at
+   * every member that the writer listed as live.
    */
   async #writeExpiring(process: SimPeer): Promise<void> {
     const { peer, address } = process;

@@ -1,5 +1,5 @@
-// A store in each process of a random run. Calls are made in bursts around the faults. A lost or stale result is
-// accepted only in the cases that docs/start/guarantees.md allows.
+// Runs a store in each process of a random simulation, and makes bursts of calls to it around the times of the faults.
+// A lost write or a stale result is accepted only in the cases that docs/start/guarantees.md allows.
 
 import { GossipError } from "../../base/core/errors.js";
 import { randomIndex } from "../../base/core/random.js";
@@ -40,8 +40,8 @@ interface Application {
   readonly store: Store;
   readonly member: StoreMember;
   /**
-   * When this process was last stalled while nothing else was wrong. Other members may then drop it from their lists
-   * without that counting as a split.
+   * The latest time at which this process was stalled while the store had no other problem. If other members remove the
+   * process from their lists during or just after such a stall, the checker does not count that as a split.
    */
   stoodStillAtMs: number;
   /** The latest time at which this process knew of no other holder of the store. */
@@ -67,8 +67,8 @@ export class StoreApplications implements StepObserver {
   #endedAtMs = Number.NEGATIVE_INFINITY;
   #hasWrongClocks = false;
   /**
-   * Writes that began up to this time fall under a data loss that the store's guarantees permit. They may be lost, or
-   * may be overridden by older writes.
+   * The checker tolerates the loss of writes that began up to this time, because an incident occurred for which the
+   * store's guarantees permit data loss. Such writes may be lost, or may be overridden by older writes.
    */
   #excusedUntilMs = Number.NEGATIVE_INFINITY;
   #increments = 0;
@@ -268,8 +268,8 @@ export class StoreApplications implements StepObserver {
   }
 
   /**
-   * Checks fencing: once a shard's holder has taken control of another member's copy, that copy must accept no write
-   * that the holder does not have.
+   * Checks fencing. After a shard's holder has taken control of another member's copy of the shard, that copy must not
+   * accept any write that the holder does not have.
    */
   #checkFence({ sim, member }: Application): void {
     for (const [shard, { copy, channel, holderEpoch, round = 0 }] of member.core.copies.all) {
@@ -290,8 +290,8 @@ export class StoreApplications implements StepObserver {
   }
 
   /**
-   * Records whether the store is split. It counts as split if a running member has shard copies, but is missing from
-   * the member list of another member that has copies or claims.
+   * Records the current time if the store is split. The store counts as split if some running member with shard copies
+   * is missing from the member list of a second member, and that second member also has copies or claims.
    */
   #detectSplit(): void {
     const all = [...this.#applications.values()];

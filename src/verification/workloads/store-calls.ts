@@ -102,8 +102,8 @@ const update: MakeCall = (store, { name }, fresh) => ({
 });
 
 /**
- * An `update` whose function changes nothing. It is modelled as a read, because no conditional write validates the
- * value that its function saw.
+ * An `update` whose function changes nothing. It is modelled as a plain read, because such an update sends no
+ * conditional write, and so nothing validates the value that its function saw.
  */
 export const emptyUpdate: MakeCall = (store, { name }) => ({
   ...model.read("get"),

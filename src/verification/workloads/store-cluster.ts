@@ -59,9 +59,9 @@ export class StoreCluster {
     const { minMembers, hasDisk, oneWayMs } = shape;
     this.shape = shape;
     this.random = forkRandom(seed, "store run");
-    // Simulations with `maxBytes` fill the store on purpose, which causes warnings. Give their peers a copy of
-    // `SILENT_LOGGER`. With the original, a peer counts as having no logger of its own, and would emit a process
-    // warning.
+    // Simulations with `maxBytes` fill the store on purpose, which causes warnings. To keep those warnings silent, give
+    // the peers a copy of `SILENT_LOGGER`. A peer treats the original object as "no logger configured", and would emit
+    // process warnings instead.
     const logger = shape.maxBytes === undefined ? SILENT_LOGGER : { ...SILENT_LOGGER };
     this.sim = new Simulator({
       seed,

@@ -21,8 +21,8 @@ export const crashSome: Incident = async (cluster, load) => {
 };
 
 /**
- * Crashes all members and destroys one member's disk. All crash at the same moment, because if one member outlived the
- * others, its last writes would be in only one journal.
+ * Crashes all members, and destroys one member's disk. The members all crash at the same moment, because a member that
+ * outlived the others would have its last writes only in its own journal, which might be the one destroyed.
  */
 export const loseDisk: Incident = async (cluster, load) => {
   const peers = cluster.shuffled();
@@ -141,8 +141,9 @@ async function blackOut(
   for (const peer of peers) cluster.sim.cutPower(peer);
   await load.drain();
   load.onPowerCut(cutAtMs - UNSYNCED_MS);
-  // If a member joined just before the power cut, the other members may have lost their record of it. Its shard copies
-  // are then merged as after a split, so allow the same stale results.
+  // If a member joined just before the power cut, the other members may have lost their record of that member. Its
+  // shard copies are then merged with theirs as if a split had healed, so tolerate the stale results that a split
+  // permits.
   if (hasNewcomer) load.excuses = { isSplit: true };
   await bringBack(cluster, load, peers);
 }

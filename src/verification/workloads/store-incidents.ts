@@ -23,7 +23,10 @@ export const DEAF_MS = 1_450;
  * A failed holder returns at a random time within this period, which may be before, during or after its replacement.
  */
 const TAKE_OVER_MS = 4_000;
-/** A network delay that is longer than a read lease, but too short for a member to be declared failed. */
+/**
+ * How long the simulation delays the answers to a resumed holder. The delay is longer than a read lease, but too short
+ * for a member to be declared failed.
+ */
 const LATE_ANSWER_MS = 600;
 
 export type Incident = (cluster: StoreCluster, load: StoreLoad) => Promise<void>;
@@ -131,8 +134,8 @@ export const unseenCrash: Incident = async (cluster, load) => {
 };
 
 /**
- * A holder hands its shards over to other members, while it keeps renewing the read lease of a member that has cached
- * keys of those shards.
+ * An incident in which a holder hands its shards over to other members while a reader has keys of those shards in its
+ * near cache. The old holder keeps renewing the reader's lease during the move.
  */
 export const moveUnderReader: Incident = async (cluster, load) => {
   const [reader, writer, holder = writer] = processesOf(cluster);
@@ -174,8 +177,8 @@ export const pause: Incident = async (cluster, load) => {
 };
 
 /**
- * A holder is paused while a deployment replaces all other holders. When it resumes, the only member that it still
- * knows has `hold: false`.
+ * An incident in which a holder is paused while a deployment replaces all other holders. When the paused holder
+ * resumes, the only running member that it knows is a client with `hold: false`.
  */
 export const pauseThroughDeploy: Incident = async (cluster, load) => {
   const { sim, processes } = cluster;
@@ -222,8 +225,8 @@ export const split: Incident = async (cluster, load) => {
 };
 
 /**
- * Starts two or three new members and crashes them, three times over. They crash 1 to 60 s after they start, at about
- * the same time as each other.
+ * An incident in which two or three new members start and then crash, three times in a row. In each round they crash at
+ * about the same moment, 1 to 60 s after they started.
  */
 export const crashLoop: Incident = async (cluster, load) => {
   await age(cluster, load, 5_000 + cluster.drawMs(HOUR_MS));

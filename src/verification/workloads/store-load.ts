@@ -1,6 +1,9 @@
-// Generates the calls (the load) of a store simulation. All members call a few shared keys concurrently. The other keys
-// form groups. Only one member at a time pipelines calls to a group, so the order of its writes is known even during a
-// split. The load also writes keys with a short TTL.
+// Generates the calls (the load) of a store simulation. There are three kinds of key:
+//
+// - A few shared keys, which all members call concurrently.
+// - Groups of keys. Only one member at a time pipelines calls to a group, so the order of a group's writes is known
+//   even during a split.
+// - Keys with a short TTL.
 
 import { GossipError } from "../../base/core/errors.js";
 import { randomIndex } from "../../base/core/random.js";
@@ -31,8 +34,9 @@ const HOT_GROUPS = 8;
 const MOST_PIPELINED = 5;
 const SHARED_KEYS = 3;
 /**
- * These two limits keep the linearizability search small. A key with more than `MOST_FAILED` failed calls is only read
- * until the store is idle again. The second limit bounds one member's pending calls to the keys that all members share.
+ * These two limits keep the linearizability search small. If a key has more than `MOST_FAILED` failed calls, it gets no
+ * further writes until the store is idle again. `MOST_SHARED_CALLS_OF_MEMBER` bounds one member's pending calls to the
+ * keys that all members share.
  */
 const MOST_FAILED = 4;
 const MOST_SHARED_CALLS_OF_MEMBER = 4;
@@ -75,7 +79,10 @@ export class StoreLoad {
   /** The pending calls to shared keys, each mapped to its caller. */
   readonly #sharedCalls = new Map<MadeCall, StoreProcess>();
   #gapMs = GAP.leastMs;
-  /** Incremented by `burst` and `drain`, which cancels the batches that an earlier burst scheduled. */
+  /**
+   * Identifies the current burst of calls. `burst` and `drain` increment it, which cancels any batches that an earlier
+   * burst has scheduled.
+   */
   #burstId = 0;
 
   constructor(cluster: StoreCluster) {
@@ -169,8 +176,8 @@ export class StoreLoad {
   }
 
   /**
-   * Makes the calls in `steps`, each from its given process, on the small-valued key of every frequently used key
-   * group. On each key, a call starts only after the previous call has completed.
+   * Runs the same sequence of calls on each frequently used key that holds small values. Each entry of `steps` names
+   * the calling process and the call to make. On each key, a call starts only after the previous call has completed.
    */
   callHotKeys(steps: readonly (readonly [StoreProcess, MakeCall])[]): void {
     const callSequentially = async (group: Group): Promise<void> => {

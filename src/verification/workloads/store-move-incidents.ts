@@ -7,8 +7,8 @@ import type { StoreCluster } from "./store-cluster.js";
 import { age, dismiss, type Incident } from "./store-incidents.js";
 
 /**
- * The approximate number of registry changes that moving one shard causes: changes to its claims, its copies, and the
- * member chosen to take it over.
+ * The approximate number of steps in the move of one shard. A step is a change in the registry: to the shard's claims,
+ * to its copies, or to the member chosen as its next holder.
  */
 const STEPS = 16;
 const LONGEST_STEP_MS = 1_500;

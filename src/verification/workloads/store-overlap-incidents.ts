@@ -8,8 +8,8 @@ import { age, type Incident } from "./store-incidents.js";
 import type { StoreLoad } from "./store-load.js";
 
 /**
- * A time between two deploys that is long enough for the store to tell their replicas apart. The store treats replicas
- * that start within ten seconds of the oldest replica as part of the same software release.
+ * The minimum time between two simulated deploys. It must exceed ten seconds, because the store treats replicas that
+ * start within ten seconds of the oldest replica as part of the same software release.
  */
 const RELEASE_GAP_MS = 11_000;
 const LONGEST_START_GAP_MS = 15_000;
@@ -27,9 +27,12 @@ export const killOldReplicas: Incident = async (cluster, load) => {
 };
 
 /**
- * An incident in which one new replica keeps restarting, so the new replicas are alternately fewer than and as many as
- * the old replicas. Then either the old replicas are killed, or old and new replicas keep running for `PROBATION_MS`,
- * after which the store trusts the new replicas with both copies of a shard. In both cases the shard moves must finish.
+ * An incident during a deploy in which one new replica keeps restarting. The number of new replicas therefore
+ * alternates between equal to the number of old replicas and one fewer.
+ *
+ * Afterwards, one of two things happens. Either the old replicas are killed, or old and new replicas keep running for
+ * `PROBATION_MS`, after which the store may place both copies of a shard on new replicas. In both cases the shard moves
+ * must finish.
  */
 export const restlessOverlap: Incident = async (cluster, load) => {
   const { sim, random } = cluster;

@@ -1,6 +1,6 @@
-// A store run: a small, separate simulation in which one store under load goes through a few incidents. The incidents
-// happen one at a time, so that the checks relax only the guarantees that docs/start/guarantees.md relaxes for that
-// incident.
+// A store run: a small, separate simulation in which one store under load is subjected to a few incidents. The
+// incidents happen one at a time, so that during each incident the checks tolerate only the anomalies that
+// docs/start/guarantees.md allows for it.
 
 import { randomIndex } from "../../base/core/random.js";
 import { thrownStack } from "../../base/core/thrown.js";
@@ -121,9 +121,11 @@ function incidentsOf({ hasDisk, maxBytes }: StoreShape): Record<string, Incident
     killOldReplicas,
     restlessOverlap,
   };
-  // Two incidents need a store without a size limit. `crashLoop` does, because the store only guarantees extra
-  // protection against crashes of new holders while it has free capacity. `crashInCompaction` does, because triggering
-  // a compaction needs large writes.
+  // Two incidents run only on a store without a size limit:
+  //
+  // - `crashLoop`, because the store guarantees its extra protection against crashes of new holders only while it has
+  //   free capacity.
+  // - `crashInCompaction`, because triggering a compaction needs large writes.
   const hasRoom = maxBytes === undefined;
   if (!hasDisk) return { ...common, ...(hasRoom && { crashLoop }) };
   const onDisk = { crashSome, loseDisk, cutPower, stopAll, fillDisks, slowDisks, returnAfterDays };

@@ -225,8 +225,10 @@ export class LogTable {
   }
 
   /**
-   * Drops expired messages. Also drops each empty log whose last sequence number has been kept for the required time
-   * (`HEAD_KEPT_MS`, or `OWN_HEAD_KEPT_MS` for our own logs), unless a subscriber relies on that number.
+   * Drops expired messages, and then drops logs that have been empty for a long time.
+   *
+   * An empty log is kept so that its last sequence number is remembered. It is dropped `HEAD_KEPT_MS` after its last
+   * message expired (`OWN_HEAD_KEPT_MS` for our own logs), unless a subscriber still relies on that number.
    */
   trim(now: number): void {
     if (now < this.trimAtMs) return;
