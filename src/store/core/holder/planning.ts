@@ -19,8 +19,9 @@ import type { ShardReplicas } from "./shard-replicas.js";
 /** A store below this size is rebalanced at once, without waiting for the holders to stay unchanged for a minute. */
 const SMALL_STORE_BYTES = 1_024 * 1_024;
 /**
- * The minimum interval between two computations of the shard placement plan. It grows with the square of the number of
- * holders, because both the cost of a plan and the number of planning members grow with them.
+ * The minimum interval between two computations of the shard placement plan: `perPairMs` times the square of the number
+ * of holders, up to `mostMs`. It is quadratic because each additional holder both makes a plan more expensive and
+ * computes plans itself.
  */
 const PAUSE = { perPairMs: 15, mostMs: 5_000 };
 
@@ -104,8 +105,8 @@ export class Planning {
   }
 
   /**
-   * Returns a shard's state for planning. A move in progress counts as complete. For its own shards, this member uses
-   * local state, which is more recent than the registry.
+   * Returns a shard's holder and copies, as input for the placement plan. A hand-over in progress is treated as if it
+   * had already completed. For its own shards, this member uses local state, which is more recent than the registry.
    */
   stateOf(shard: number, { sites, own }: Survey): ShardState {
     const { directory } = this.#context;
@@ -167,7 +168,8 @@ export class Planning {
 
   #isValidForOwnShards(plan: Plan, survey: Survey): boolean {
     const changed = changedSites(plan.survey, survey);
-    // With few holders, a change of any holder affects nearly every shard.
+    // With few holders, discard the cached plan whenever any holder changes, because such a change affects nearly every
+    // shard.
     if (changed.size > 0 && survey.sites.size <= FEW_HOLDERS) return false;
     for (const [shard, { replicas }] of this.#parts.held) {
       if (replicas === undefined) continue;

@@ -15,7 +15,8 @@ import type { AdoptFrame, Summary, SummaryFrame } from "../model/store-frames.js
 
 type Stage =
   /**
-   * The states that carry no data. `refused` becomes `unadopted` at the next timer tick, so that the holder retries.
+   * The stages that need no fields besides their name. `refused` becomes `unadopted` at the next timer tick, so that
+   * the holder retries.
    */
   | { readonly name: "refused" | "unadopted" | "adopting" | "released" }
   | { readonly name: "differing"; readonly answer: SummaryFrame }
@@ -31,13 +32,13 @@ export class Replica {
   /** The sequence number of the latest `adopt` frame, with which this holder took control of the copy. */
   round = 0;
   /**
-   * The value of `round` when this holder last merged the copy. If no holder has taken control of the copy since, it
-   * has nothing new to merge.
+   * The sequence number (`round`) of the `adopt` frame under which this holder last merged the copy. If the copy has
+   * accepted no other `adopt` frame since, it has nothing new to merge.
    */
   mergedRound: number | undefined;
   /** True if the copy may have writes that the holder lacks. Calls wait until such a copy is merged. */
   mayHaveNewerWrites = false;
-  /** The latest registry entry for this copy from a time when a different holder controlled it. */
+  /** The copy's last registry entry from before this holder took control of it. */
   formerListing: Listing | undefined;
   #listedEpoch: number | undefined;
 
@@ -78,7 +79,10 @@ export class Replica {
     return previousRound !== undefined && previousRound === this.mergedRound;
   }
 
-  /** Treats the copy's state under its former holder as already merged. */
+  /**
+   * Marks the writes that the copy received from its former holder as already merged, so that this holder never fetches
+   * them.
+   */
   skipFormerWrites(): void {
     this.mergedRound = this.formerListing?.round;
   }

@@ -1,9 +1,10 @@
 // Streams a holder's writes to the backups of one shard, and resyncs those backups. A shard has one backup, and a
 // second one during a move.
 //
-// Invariant: writes go only to copies that the holder has merged. The holder numbers its requests to take control of a
-// copy (`round`), and each new backup has a higher number than every former backup. So of two in-sync copies, the copy
-// with the higher `round` has all acknowledged writes. A backup that is in sync has all of the holder's writes.
+// Invariant: writes go only to copies that the holder has merged. Each request with which the holder takes control of a
+// copy has a sequence number (`round`), and a new backup has a higher `round` than every former backup. So of two
+// in-sync copies, the copy with the higher `round` has all acknowledged writes. A backup that is in sync has all of the
+// holder's writes.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -83,8 +84,9 @@ export class ShardBackups {
   }
 
   /**
-   * Removes a backup, and all backups that were added before it. Copies are ranked by their sequence number (`round`),
-   * so the removed copy would otherwise look more recent than those backups.
+   * Removes a backup, and also all backups that were added before it. After a failover, the copy with the highest
+   * sequence number (`round`) counts as the most recent. If the earlier backups kept receiving writes, the removed copy
+   * would wrongly outrank them.
    */
   drop(replica: Replica): void {
     const dropped = this.#all.get(replica);
@@ -94,7 +96,8 @@ export class ShardBackups {
   }
 
   /**
-   * Removes all backups, and rolls back the unacknowledged writes. The next resync removes those writes from a backup.
+   * Removes all backups, and rolls back the unacknowledged writes. A backup that has already stored those writes drops
+   * them at its next resync.
    */
   rollBack(): void {
     this.#all.clear();

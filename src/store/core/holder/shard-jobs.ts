@@ -40,13 +40,16 @@ export interface JobsParts extends WaitParts {
 interface PendingJob extends Effect {
   readonly job: Job;
   /**
-   * True for a retried write, which is not executed again. The backup may lack the first attempt, so the current
-   * records are still replicated.
+   * True if this call is a retry of a write that has already been executed. The write is not executed again, but the
+   * key's current records are still replicated, because the backup may have missed the first attempt.
    */
   readonly isRepeat: boolean;
   /** The write's result, which is stored and replicated to deduplicate retries. Undefined for a read. */
   readonly receipt: Receipt | undefined;
-  /** The key's value before this write. It is the answer for the caller's earlier reads if they are retried. */
+  /**
+   * The key's value before this write, stored as the result of the caller's earlier unanswered reads of the key. If
+   * those reads are retried, they get this value instead of the newer one.
+   */
   readonly readReceipt: Receipt | undefined;
   /** For each backup, the frame that replicates this write's result. */
   batches: readonly Batch[];
@@ -110,8 +113,8 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * The copy's digest and version vector, for sending to a backup. They also cover the pending writes, which the backup
-   * has already been sent.
+   * The copy's digest and version vector, for sending to a backup. `openTerm` and `openStamp` also cover the
+   * unacknowledged writes, because those have already been sent to the backup.
    */
   get summary(): Summary {
     return { ...this.#copy.summary, openTerm: this.term, openStamp: this.#lastStamp };
@@ -145,8 +148,9 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Moves the waiting calls to `successor`. Used when a claim reopens with a different copy, because the callers are
-   * still waiting.
+   * Moves the queued calls to `successor`, another `ShardJobs` for the same shard. The holder needs this when it
+   * reopens a shard under the same claim but with a different copy. The callers do not resend their calls in that case,
+   * so the calls must not be lost.
    */
   moveTo(successor: ShardJobs): void {
     successor.#waiting.resume([...this.#waiting]);
@@ -187,8 +191,8 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Sets the backups, and sends the unacknowledged writes to each new backup. If the holder is alone, those writes are
-   * rolled back and run again instead, because their callers may have abandoned them.
+   * Sets the backups, and sends the unacknowledged writes to each new backup. If the holder has become the only holder
+   * (`isAlone`), it rolls those writes back and requeues them instead, because their callers may have abandoned them.
    */
   setBackups(backups: readonly Channel[], isAlone: boolean): void {
     const before = this.backups;
@@ -199,9 +203,9 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Rolls back the unacknowledged writes, and requeues their calls. A former backup may still have these writes, and
-   * the version vector must never count them as seen. So later writes get a new `term`, which is their key in the
-   * version vector.
+   * Rolls back the unacknowledged writes, and requeues their calls. Later writes get a new `term` (their entry in the
+   * version vector). A former backup may still have the rolled-back writes, and with the old term the version vector
+   * would wrongly count them as seen.
    */
   rollBack(): void {
     assert(this.backups.length === 0, "a shard has no backup during a rollback");
@@ -269,8 +273,8 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Whether the call has completed or timed out at its caller, or its link has closed, in which case the caller retries
-   * over another link.
+   * Whether the call need not run: its caller no longer waits for it, it has timed out, or its link has closed. After a
+   * link closes, the caller retries over another link.
    */
   #isAbandoned({ call, caller, channel, endsAtMs }: Job, now: number): boolean {
     const { receipts } = this.#copy;
@@ -314,8 +318,8 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Executes a write, and stores its result to deduplicate retries. A refused write's result is stored too. Otherwise
-   * its retry could succeed after the caller's later calls.
+   * Executes a write, and stores its result to deduplicate retries. The result of a refused write is stored too.
+   * Otherwise a retry of that write could succeed out of order, after the caller's later calls.
    */
   #write(job: Job, now: number): void {
     const { caller, call } = job;
@@ -354,8 +358,8 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Whether the answer must wait for a backup. A lone member below `minMembers` acknowledges no change, but still
-   * answers a refused write immediately.
+   * Whether the write's answer must wait for a backup. A member that is alone in a cluster below `minMembers`
+   * acknowledges no change, but still answers a refused write immediately.
    */
   #needsBackup({ records }: PendingJob): boolean {
     if (this.backups.length > 0 || this.isAlone) return !this.isAlone;
@@ -443,8 +447,9 @@ function withoutValue(record: StoreRecord): StoreRecord {
 }
 
 /**
- * Gives each read the `readId` of the same caller's next write to the key. Each such write stores the key's old value
- * under that id. If a merge brings a rolled-back write back, the earlier reads must be answered with that old value.
+ * Prepares rolled-back calls for running again: each read gets the `readId` of the same caller's next write to that
+ * key. That write stores the key's old value under the `readId`. If a merge restores the rolled-back write, the earlier
+ * reads are then answered with the old value, and do not see the later write.
  */
 function withReadIds(jobs: readonly Job[]): Job[] {
   const readIds = new Map<string, number>();
@@ -453,7 +458,8 @@ function withReadIds(jobs: readonly Job[]): Job[] {
     const callerAndKey = `${job.caller} ${operation.key}`;
     if (readId !== 0) readIds.set(callerAndKey, readId);
     const nextReadId = readIds.get(callerAndKey) ?? 0;
-    // A `readId` below this read's id belongs to an earlier write that was resent over another link.
+    // Leave the read unchanged if the write's `readId` is below the read's own id. That write was made before the read,
+    // and is queued behind it only because it was resent over another link.
     if (operation.name !== "get" || nextReadId < id) return job;
     return { ...job, call: { ...job.call, readId: nextReadId } };
   });

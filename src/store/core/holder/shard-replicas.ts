@@ -2,9 +2,9 @@
 // control of (adopts) and merges every copy that the registry lists, resyncs the backups, and then tells the remaining
 // members to drop (release) their copies.
 //
-// Invariant: calls run only while the shard is not waiting for absent journals, and each listed copy is either merged,
-// or silent and not needed. A copy is released only after it is merged, the holder's journal has synced the merge, and
-// the backups are in sync.
+// Invariant: calls run only if two conditions hold. The shard is not waiting for absent journals, and every listed copy
+// is merged, except unneeded copies at unresponsive members. A copy is released only after it is merged, the holder's
+// journal has synced the merge, and the backups are in sync.
 
 import { assert } from "../../../base/core/assert.js";
 import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
@@ -63,9 +63,10 @@ export class ShardReplicas {
   /** The registry entries of the copies that were in sync under an earlier holder, and that this holder has merged. */
   readonly #merged = new Set<Listing>();
   /**
-   * The registry entry for the copy of the holder that handed the shard over. That holder served without the members
-   * that are excluded as blocked, so their copies are not needed. This holds even if a crash or an older library
-   * version has made the copies' `holderEpoch` numbers incomparable.
+   * The registry entry for the copy of the previous holder, if that holder handed the shard over voluntarily. The
+   * previous holder was serving without the members that are excluded as blocked. So once its copy is merged, the
+   * blocked members' copies are not needed, even if a crash or an older library version has made the copies'
+   * `holderEpoch` numbers incomparable.
    */
   readonly #predecessor: Listing | undefined;
   #latestRound: number;
@@ -108,7 +109,10 @@ export class ShardReplicas {
     return this.#chosen ?? [];
   }
 
-  /** The chosen backups that are still receiving their copy. Backups that refuse it for lack of memory are excluded. */
+  /**
+   * The addresses of the chosen backups that are still receiving the shard's copy. Backups that refuse the copy for
+   * lack of memory are left out.
+   */
   get receivers(): string[] {
     const { directory } = this.#parts.context;
     return this.chosenBackups.filter(
@@ -155,7 +159,7 @@ export class ShardReplicas {
     return this.#replicas.has(address);
   }
 
-  /** Returns true if {@link update} has something to retry. */
+  /** Called at each timer tick. Returns true if {@link update} should run, because it has something to retry. */
   onTick(now: number): boolean {
     const refused = [...this.#replicas.values()].filter(({ stage }) => stage.name === "refused");
     for (const replica of refused) replica.restart(replica.channel);
@@ -175,8 +179,8 @@ export class ShardReplicas {
     for (const replica of chosen) if (this.#backups.needsAdoption(replica)) this.#restart(replica);
     for (const replica of all) this.#adopt(replica, now);
     const needed = all.filter((replica) => this.#mustWaitFor(replica));
-    // Fetch copies that were loaded from journals only after the wait for absent journals has ended, because shards
-    // move each time a member returns.
+    // Fetch copies that were loaded from journals only after the wait for absent journals has ended. An earlier fetch
+    // could be wasted, because shards move each time a member returns.
     const isGateOpen = needed.every(isUnpulledJournal) && this.#passesGate(now);
     this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
     this.isServing = isGateOpen && needed.length === 0;
@@ -204,8 +208,9 @@ export class ShardReplicas {
   }
 
   /**
-   * Removes the backups that are no longer chosen. Each must stop listing its copy as in sync in the registry, so it is
-   * either told to drop the copy, or sent a new `adopt` frame, which resets that state.
+   * Removes the backups that placement has stopped choosing. A removed backup must not keep listing its copy as in sync
+   * in the registry. So the holder either tells it to drop the copy, or sends it a new `adopt` frame, which clears the
+   * in-sync state.
    */
   #dropOtherBackups(chosen: readonly Replica[]): void {
     const replaced = [...this.#replicas.values()].filter(
@@ -232,8 +237,8 @@ export class ShardReplicas {
   }
 
   /**
-   * Stops replication because the shard closes at this holder. A partially received copy is listed in the registry now,
-   * so that the next holder can have it dropped.
+   * Stops replication because the shard closes at this holder. If this member has received only part of the shard, it
+   * lists that partial copy in the registry now, so that the next holder can tell it to drop the copy.
    */
   end(now: number): void {
     this.#parts.copies.announce(this.#parts.local, now);
@@ -242,8 +247,8 @@ export class ShardReplicas {
   }
 
   /**
-   * Whether this member lacks the memory to receive the shard. The shard then moves to a member that has memory, or
-   * already has a copy.
+   * Whether this member lacks the memory to receive the shard's data. If so, the shard moves to another member that has
+   * free memory or already has a copy.
    */
   get #lacksRoom(): boolean {
     const { directory, mesh } = this.#parts.context;
@@ -251,8 +256,8 @@ export class ShardReplicas {
   }
 
   /**
-   * Keeps one `Replica` for each listed copy and each chosen backup. A silent holder is kept too, so that its next
-   * answer is noticed.
+   * Keeps one `Replica` for each copy that the registry lists, and for each chosen backup. The `Replica` of an
+   * unresponsive holder is kept too, so that this holder notices when that member answers again.
    */
   #track(now: number): void {
     const { directory, mesh, silence, channelTo } = this.#parts.context;
@@ -293,8 +298,9 @@ export class ShardReplicas {
   }
 
   /**
-   * Stops serving until the other member's copy is merged, because it may have writes that this holder lacks. Pending
-   * writes that have no other backup were made without that copy's data, so they are rolled back instead of replicated.
+   * Stops serving until the other member's copy is merged, because that copy may have writes that this holder lacks. If
+   * the shard has no backup, or that member is a backup, the pending writes are rolled back, because they were made
+   * without that copy's data.
    */
   #expectNewerWrites(replica: Replica): void {
     replica.expectNewerWrites();
@@ -340,23 +346,25 @@ export class ShardReplicas {
     const { summary, receipts, previousRound } = replica.stage.answer;
     if (this.#hasOnlyUndoneWrites(replica) && previousRound === replica.formerListing?.round)
       return replica.onMerged(summary);
-    // Expiry times from a journal depend on the wall clock, so fetch a running process's copy to replace them.
+    // If the local copy was loaded from a journal, fetch a running process's copy even if the records are equal. Its
+    // expiry times are more reliable, because those from a journal depend on the wall clock.
     if (copy.isRecovered && !summary.isRecovered) return;
     if (receipts === undefined) return;
     const digest = summary.isRecovered && !copy.isRecovered ? undefined : summary.digest;
     const isIncluded = summary.isAllSeen && !copy.isDoubtful && copy.versions.includes(summary);
     if (!isIncluded && !copy.hasDigest(summary.digest)) return;
-    // Skip the stored write results (receipts) of an outdated copy that adds nothing. A disk does not store their ages,
-    // so a departed member's copy would restore expired receipts at every deploy.
+    // Merge the other copy's stored write results (receipts), unless that copy is outdated and has no new changes. A
+    // disk does not store the receipts' ages, so a departed member's copy would otherwise restore expired receipts at
+    // every deploy.
     if (!isIncluded || !summary.isOld || copy.versions.isOld) copy.receipts.merge(receipts, now);
     if (!isIncluded) copy.absorb(summary);
     this.#onMerged(replica, { ...summary, digest });
   }
 
   /**
-   * Fetches the next copy that differs from this holder's copy. Copies are fetched one at a time, because the rest
-   * often turn out to be equal afterwards. A former holder's copy is fetched first, because it has no unacknowledged
-   * writes.
+   * Fetches the next copy that differs from this holder's copy. Copies are fetched one at a time, because after one
+   * merge the remaining copies often equal the holder's. A former holder's copy is fetched first, because it has no
+   * unacknowledged writes.
    */
   #pullNext(all: readonly Replica[]): void {
     const { local, isSilent } = this.#parts;
@@ -372,8 +380,8 @@ export class ShardReplicas {
 
   #onPage(replica: Replica, page: PageFrame, now: number): void {
     if (replica.stage.name !== "pulling") return;
-    // Out of memory: abort the transfer, which a new `adopt` frame does. The version vector does not advance, and the
-    // sender keeps its copy.
+    // If this member is out of memory, abort the transfer by sending a new `adopt` frame. The local version vector does
+    // not advance, and the sender keeps its copy.
     if (this.#lacksRoom) return this.#restart(replica);
     const { merge } = replica.stage;
     if (page.isLast) this.#rollBackPending();
@@ -413,9 +421,9 @@ export class ShardReplicas {
   }
 
   /**
-   * Whether the shard must stop waiting for absent journals because a waiting call is close to its timeout. This
-   * applies only with the default `recoveryMs`. Calls made before this process started are ignored, because their time
-   * was spent on the outage.
+   * Whether the holder must stop waiting for absent journals because a waiting call is close to its timeout. This
+   * applies only with the default `recoveryMs`. Calls made before this process started are ignored, because they have
+   * used up their timeout during the outage.
    */
   #isOverdue(now: number): boolean {
     const { context, jobs } = this.#parts;
@@ -427,8 +435,8 @@ export class ShardReplicas {
   }
 
   /**
-   * Whether calls must wait for this member's copy to be merged. An unresponsive member's copy is not needed if this
-   * holder already serves, or has merged another copy that is at least as recent.
+   * Whether calls must wait until the given member's copy is merged. The copy of an unresponsive member is not needed
+   * if this holder already serves, or has merged another copy that is at least as recent.
    */
   #mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
     if (!mayHaveNewerWrites) return false;
@@ -449,15 +457,16 @@ export class ShardReplicas {
     if (local.copy.versions.isComplete) this.#parts.onTakenOver();
     losses.onServing(local.copy, this.#gate === "passed", now);
     copies.onServing(local, now);
-    // Never merge a silent backup's rolled-back writes. Merged later, they would be applied out of order.
+    // If an unresponsive former backup can have only writes that its holder rolled back, mark its copy as merged.
+    // Merging those writes later would apply them out of order.
     for (const replica of this.#replicas.values())
       if (replica.mayHaveNewerWrites && this.#hasOnlyUndoneWrites(replica))
         replica.skipFormerWrites();
   }
 
   /**
-   * Whether the member was an in-sync backup of a former holder whose copy this holder has merged. If so, any extra
-   * writes at that member were never acknowledged.
+   * Whether the given member was an in-sync backup of a former holder, and this holder has merged that former holder's
+   * copy. If so, any additional writes at the member were never acknowledged.
    */
   #hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
     return (

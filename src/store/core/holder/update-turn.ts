@@ -1,5 +1,5 @@
-// Prevents a distant member's `update` from starving. A nearer member that updates the key continuously would otherwise
-// change its version between each read and write.
+// Prevents a distant member's `update` from starving. Without this, a nearer member that updates the key continuously
+// would always change the key's version between the distant member's read and its write.
 //
 // Invariant: only the oldest update that has just lost a conflict takes priority over other updates of its key.
 
@@ -7,8 +7,9 @@ import type { Answer } from "../model/store-frames.js";
 import type { Job } from "./job-queue.js";
 
 /**
- * The maximum time for which an update keeps its priority. It must expire, because its member may have gone or have
- * nothing left to change, and it must cover two round trips.
+ * The maximum time for which an `update` that has lost a conflict has priority over other updates of its key. The
+ * priority must expire, because the updating member may have failed or decided not to write. It must last long enough
+ * for two round trips.
  */
 const LONGEST_TURN_MS = 2_000;
 

@@ -18,7 +18,10 @@ export class KeyIndex {
    */
   readonly #seed: number;
   #buckets = new Int32Array(MIN_BUCKETS);
-  /** Caches the hash of the last key, because a write looks its key up several times in a row. */
+  /**
+   * The most recently hashed key, whose hash is cached in `#lastHash`. A write looks up the same key several times in a
+   * row.
+   */
   #lastKey: string | undefined;
   #lastHash = 0;
 
@@ -93,7 +96,8 @@ export class KeyIndex {
     this.#slabs.setInteger(cell, BUCKET_HASH, hash);
     this.#link(cell);
     this.size += 1;
-    // Grow aggressively. Each step along a chain is a CPU cache miss, and extra buckets are cheap in comparison.
+    // Quadruple the number of buckets, to keep the chains short. Each step along a chain is a CPU cache miss, and extra
+    // buckets are cheap in comparison.
     if (this.size > this.#buckets.length) this.#resize(4 * this.#buckets.length);
   }
 

@@ -1,34 +1,38 @@
 // Prevents the stores of a process from exhausting its memory. It measures the process's actual usage, so queues,
 // indexes and unused space all count.
 //
-// Invariant: the guard acts only near a limit. First evicting stores shrink, then writes are refused, and then
-// transfers are refused. A limit that is shared with other programs only shrinks evicting stores.
+// Invariant: the guard acts only near a limit. As memory runs out, it first shrinks the evicting stores, then refuses
+// writes, and then refuses transfers. Near a limit that is shared with other programs, it only shrinks the evicting
+// stores.
 
 import type { HeapUse, Memory, MemoryLimit } from "../../../base/core/memory.js";
 import { nextTickMs } from "../../../base/core/timing/ticks.js";
 
 const MIB = 1_024 * 1_024;
 /**
- * Defines the unit in which free memory below the container's limit is measured: the smaller of a fraction of the limit
- * and a fraction of the stores' size, clamped to a range. Small stores need little headroom, however large the
- * container is.
+ * The size of one step, the unit in which `HEADROOM` measures free memory below the container's limit. A step is the
+ * smaller of `ofLimit` times the limit and `ofStores` times the stores' size, clamped between `leastBytes` and
+ * `mostBytes`. So small stores need little headroom, however large the container is.
  */
 const STEP = { ofLimit: 0.05, ofStores: 0.25, leastBytes: 8 * MIB, mostBytes: 64 * MIB };
 /** For each reaction to low memory, the headroom below which it starts, in units of `STEP`. */
 const HEADROOM = { announce: 5, evict: 3, refuseWrites: 2, refuseCopies: 1.5, refuseAll: 1 };
-/** Above this fraction of the heap limit, V8 aborts the process after a few garbage collections that free little. */
+/**
+ * The heap counts as nearly full above this fraction of its limit. Beyond that point, V8 aborts the process after a few
+ * garbage collections that free little.
+ */
 const SHORT_HEAP_SHARE = 0.8;
 /**
- * Pending calls are already on the heap. To complete, they need at most this fraction of their size in additional
- * memory.
+ * The additional heap that pending calls need in order to complete, as a fraction of their size. It is small because
+ * the calls themselves are already on the heap.
  */
 const CALL_RESERVE_SHARE = 0.25;
 /** Amounts below this size cannot endanger a process, so they are never refused. */
 export const HARMLESS_BYTES = 2 * MIB;
 const CHECK = { everyBytes: MIB, everyMs: 250 };
 /**
- * A memory check reads many files, so checks are less frequent when there is plenty of free memory. The interval is
- * multiplied by the number of `perBytes` that are free, up to a factor of `most`.
+ * Makes memory checks less frequent when there is plenty of free memory, because each check reads many files. The
+ * interval between checks is multiplied by the free memory divided by `perBytes`, up to a factor of `most`.
  */
 const SLACK = { perBytes: 256 * MIB, most: 8 };
 
@@ -77,7 +81,7 @@ export class MemoryGuard {
   isHeapShort = false;
   /** True when the process is about to be killed for exceeding its container's memory limit. */
   isExhausted = false;
-  /** The limit on `#callBytes`. It applies only while the heap is nearly full. */
+  /** The maximum total size of this peer's pending calls. It is enforced only while the heap is nearly full. */
   #maxCallBytes = Infinity;
   #unseenBytes = 0;
   #checkedAtMs = 0;
@@ -182,8 +186,8 @@ function freeOf({ limitBytes, usedBytes }: MemoryLimit): number {
 }
 
 /**
- * The factor by which the interval between memory checks grows with free memory. Infinite free memory gives the factor
- * 1, because it may only mean that the limits could not be read this time.
+ * Returns the factor by which the interval between memory checks is lengthened, given the free memory. Infinite free
+ * memory gives the factor 1, because it may only mean that the limits could not be read this time.
  */
 function slackOf(roomBytes: number): number {
   if (roomBytes === Infinity) return 1;
@@ -196,12 +200,13 @@ function stepOf({ limitBytes }: MemoryLimit, storeBytes: number): number {
 }
 
 /**
- * The maximum total size of pending calls. They need twice their size again in resident memory, for their frames and
- * their records.
+ * Returns the maximum total size of pending calls. Calls may use only half of the free resident memory, because their
+ * frames and their records each need as much memory as the calls themselves.
  */
 function maxCallBytesOf(heap: HeapUse, freeResidentBytes: number): number {
   const freeBytes = heap.limitBytes - heap.usedBytes;
-  // The young generation may be all calls or all garbage. Half of the free heap is safe in either case.
+  // It is unknown whether the young generation holds live calls or garbage. Allowing half of the free heap is safe in
+  // either case.
   const inHeap = Math.max(freeBytes / 2, (freeBytes - heap.youngBytes) / CALL_RESERVE_SHARE);
   return Math.max(HARMLESS_BYTES, Math.min(inHeap, freeResidentBytes / 2));
 }

@@ -22,7 +22,10 @@ const AT = {
   used: 46,
   key: 54,
 } as const;
-/** Half of the key limit, because a Latin-1 character takes up to two bytes in UTF-8. */
+/**
+ * The maximum length of a packed key, in characters. It is half of the limit in UTF-8 bytes, because a Latin-1
+ * character takes up to two bytes in UTF-8.
+ */
 const MAX_KEY_LENGTH = MAX_KEY_BYTES / 2;
 
 /**

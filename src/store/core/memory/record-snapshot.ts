@@ -1,6 +1,6 @@
-// The records that a table had when a resync began, grouped by the form in which they are sent. The snapshot stores
-// hashes instead of memory addresses, because compaction moves records. It stores few keys, because creating strings
-// costs more than the rest of a transfer.
+// A snapshot of the records that a table had when a resync began, grouped by the form in which they are sent. It
+// identifies records by hash and not by memory address, because compaction moves records. It avoids storing keys,
+// because creating the strings would cost more than the rest of the transfer.
 //
 // Invariant: each of those records is either sent as a hash (`names`), packed as raw bytes, listed in `keys`, or has
 // since been removed.
@@ -50,7 +50,10 @@ export class RecordSnapshot {
     else this.names.set(name.digest, name);
   }
 
-  /** Packs the next values in their current state, and stops after the value that reaches `maxBytes`. */
+  /**
+   * Packs the next values of the snapshot into bytes, using each value's current content. Stops as soon as the total
+   * reaches `maxBytes`.
+   */
   packNext(maxBytes: number): PackedValues {
     const cells: Address[] = [];
     let bytes = 0;

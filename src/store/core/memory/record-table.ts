@@ -37,7 +37,10 @@ export class RecordTable {
   readonly #index: KeyIndex;
   /** One list for each stored kind of record. */
   #lists: readonly CellList[];
-  /** The lengths of all cleared prefixes that have had a tombstone in this table. */
+  /**
+   * The length of every prefix for which `clear` has stored a tombstone in this table. `isCleared` checks only prefixes
+   * of these lengths.
+   */
   readonly #prefixLengths = new Set<number>();
   #digest = 0;
   /** A lower bound on the expiry times of all values. */
@@ -158,7 +161,7 @@ export class RecordTable {
     return cell === NOWHERE ? undefined : asOf(this.#recordIn(cell, key), clockMs);
   }
 
-  /** Whether a later `clear` covers the value. */
+  /** Whether the record is a value that a later `clear` of one of its key's prefixes has deleted. */
   isCleared({ kind, key, stamp }: StoreRecord): boolean {
     if (kind !== "value") return false;
     for (const length of this.#prefixLengths) {

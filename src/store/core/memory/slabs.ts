@@ -11,7 +11,10 @@ export const NOWHERE: Address = 0;
 
 const CELL_BITS = 12;
 const CELL_MASK = 2 ** CELL_BITS - 1;
-/** The index of each allocated block's first integer, which stores its owner's id, or 0 if the block is free. */
+/**
+ * The index, within each block (cell), of the 32-bit integer that stores the id of the block's owner. The id is 0 if
+ * the block is free.
+ */
 const OWNER = 0;
 /**
  * Compaction starts when free cells exceed `bytes` plus the fraction `share` of all cells. Until then they are kept for
@@ -87,7 +90,10 @@ export class Slabs {
     return address;
   }
 
-  /** Whether {@link allocate} would choose this cell's size for `bytes`, so that the cell can be reused. */
+  /**
+   * Whether the existing cell at `address` has the size that {@link allocate} would choose for `bytes`. If so, the cell
+   * can be reused.
+   */
   suits(address: Address, bytes: number): boolean {
     return this.slabOf(address).cellBytes === cellBytesFor(bytes);
   }

@@ -23,7 +23,7 @@ export interface ChangeLog {
   /** Called when the set of journals to wait for after a restart has changed. */
   onRosterChanged(): void;
   onClockStepped(): void;
-  /** Writes the changes so far atomically. No frame is sent before this has happened. */
+  /** Writes all changes so far to the journal, atomically. The store calls this before it sends any frame. */
   flush(): void;
   /** Calls back when the changes so far would survive a power cut, or when the disk has failed or is too slow. */
   whenSynced(call: () => void): void;

@@ -54,8 +54,8 @@ export interface Operation {
    */
   readonly ifVersion: number | undefined;
   /**
-   * The maximum age of an acceptable cached answer. A conditional touch may have extended the key's lifetime since the
-   * answer was cached.
+   * The maximum age of a near-cache entry that may answer this read. An older entry may report an outdated expiry time,
+   * because a conditional touch can extend a key's lifetime without invalidating near caches.
    */
   expiryLagMs?: number;
   /** The time since `update` was called. Present only on the `set` of an `update`, which keeps the key's expiry. */

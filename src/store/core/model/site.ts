@@ -23,8 +23,8 @@ export interface Site {
   readonly unreachable: readonly string[];
   readonly isOnProbation: boolean;
   /**
-   * True for an old holder when there are at least as many new holders as old holders. A deploy may kill all old
-   * holders together.
+   * True if a deploy may be about to kill this holder together with the other old holders. That is assumed when there
+   * are at least as many new holders as old holders.
    */
   readonly isOutgoing: boolean;
   /** Whether the holder is so low on memory that it accepts no further copies. */

@@ -6,11 +6,14 @@ import type { Operation } from "./operation.js";
 import type { StoreRecord } from "./store-record.js";
 
 export const MAX_VALUE_BYTES = 1_048_576;
-/** A hundred years. */
+/** The maximum lifetime of a value: a hundred years. */
 export const MAX_TTL_MS = 100 * 365 * 86_400_000;
 /** No more calls, answers or records are added to a frame after it has reached this size. */
 export const FRAME_BYTES = 60_000;
-/** A call with a shorter timeout could fail while it waits for a lease to expire. */
+/**
+ * If any member's call timeout is below this, the store allows no near caching, because a call could time out while it
+ * waits for a cache lease to expire.
+ */
 export const SHORT_TIMEOUT_MS = 1_000;
 /** The maximum number of keys in one `uses` frame, which reports reads for the eviction order. */
 export const MAX_USES = 512;
@@ -23,8 +26,8 @@ export interface Call {
   /** Increases with each call of one caller. */
   readonly id: number;
   /**
-   * The id of the holder's claim. If that claim has ended, the call is dropped, because the caller resends it to the
-   * next holder.
+   * The id of the shard claim under which the caller believes the holder to serve. If that claim has ended, the
+   * receiver drops the call, and the caller resends it to the next holder.
    */
   readonly claimId: number;
   /** The time left until the call's deadline. `ageMs` is the time since the call was made. */
@@ -33,8 +36,9 @@ export interface Call {
   /** The lowest id of the caller's pending calls to this shard. */
   readonly oldestId: number;
   /**
-   * If a write follows the caller's unanswered reads of its key, the id of the last such read, and otherwise 0. The
-   * write stores the key's old value under that id, and retries of those reads are answered with that value.
+   * Keeps a retried read from seeing the same caller's later write. It is set when the caller writes a key while its
+   * earlier reads of that key are unanswered, and is then the id of the last of those reads. Otherwise it is 0. The
+   * holder stores the key's old value under this id, and answers retries of those reads with that value.
    */
   readonly readId: number;
   /** Whether the caller requests permission to cache the answer. */
@@ -112,8 +116,8 @@ export interface Summary extends VectorSummary {
   readonly digest: number | undefined;
   readonly highestStamp: number;
   /**
-   * Set in a resync: the ID of the holder's current run of writes. `openStamp` is the timestamp of that run's latest
-   * change, whether acknowledged or not.
+   * The ID of the holder's current term (its uninterrupted run of writes). Set only in a resync. `openStamp` is the
+   * timestamp of the term's latest change, whether acknowledged or not.
    */
   readonly openTerm: number;
   readonly openStamp: number;
@@ -151,8 +155,8 @@ export interface CallsFrame {
   readonly from: Caller;
   readonly calls: Call[];
   /**
-   * Entries in the form of stored write results, but without a real answer. Each only lets one shard drop the results
-   * for which the caller no longer waits.
+   * Requests to drop stored write results, one for each shard. Each is encoded as a `Receipt` with a dummy answer, and
+   * its `oldestId` tells the holder which results the caller no longer waits for.
    */
   readonly releases: readonly Receipt[];
 }
@@ -237,9 +241,11 @@ export interface Page {
 }
 
 /**
- * A frame with one batch of a copy. `page` answers a holder's request for the copy, `resync` goes to a backup, `same`
- * is a resync without records for a copy that is already equal, and `keep` hands a leaving member's last copy to a
- * member that has not opened the store.
+ * A frame with one batch of a copy. Its kind is one of these:
+ * - `page`: answers a holder's request for the copy;
+ * - `resync`: sends the holder's copy to a backup;
+ * - `same`: a resync without records, for a backup whose copy is already equal;
+ * - `keep`: hands a leaving member's last copy to a member that has not opened the store.
  */
 export interface PageFrame extends Page {
   readonly kind: "page" | "resync" | "same" | "keep";

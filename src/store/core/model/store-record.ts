@@ -15,8 +15,8 @@ export type TombstoneKind = "deleted" | "expired";
 /** One version of a key. */
 export interface StoreRecord {
   /**
-   * `forgotten` and `touched` are never stored. `forgotten` makes a backup drop this version, and `touched` makes it
-   * keep its existing value.
+   * The record's kind. `forgotten` and `touched` are only replicated, and never stored. `forgotten` tells a backup to
+   * drop this version. `touched` tells a backup to update the expiry time and keep the value that it already has.
    */
   readonly kind: "value" | TombstoneKind | "forgotten" | "touched";
   readonly shard: number;
@@ -39,16 +39,16 @@ export interface StoreRecord {
    */
   readonly term: number;
   /**
-   * Nonzero if the write relied on data that may be wrong, so that a merge may undo it. If the write replaced a value
-   * in a copy that was serving although outdated, this is the timestamp at which that copy forked. If it relied on the
-   * key's absence, this is the timestamp at which its copy opened empty.
+   * Nonzero if the write relied on data that may be wrong, in which case a merge may undo the write. If the write
+   * replaced a value in an outdated copy, this is the timestamp at which that copy began to serve. If the write relied
+   * on the key's absence, this is the timestamp at which its copy opened empty.
    */
   readonly guessedSince: number;
   /** The value's bytes as a Latin-1 string. The first byte identifies the encoding. Set only if the kind is `value`. */
   readonly value: string | undefined;
   /**
-   * For a value, its expiry time, or 0 if it never expires. For a tombstone, the time at which it is
-   * {@link TOMBSTONE_MS} old.
+   * For a value, its expiry time, or 0 if it never expires. For a tombstone, the time of the delete or expiry plus
+   * {@link TOMBSTONE_MS}.
    */
   readonly expiresAtMs: number;
 }
@@ -74,7 +74,7 @@ export function asOf(record: StoreRecord, clockMs: number): StoreRecord {
   return { ...record, kind: "expired", value: undefined, expiresAtMs: expiresAtMs + TOMBSTONE_MS };
 }
 
-/** The record that makes another copy drop this version. */
+/** Returns a `forgotten` record, which tells a backup or the journal to drop this version of the key. */
 export function forgotten(record: StoreRecord): StoreRecord {
   return { ...record, kind: "forgotten", value: undefined, expiresAtMs: 0 };
 }

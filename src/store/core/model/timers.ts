@@ -14,7 +14,7 @@ const TIMER_NAMES = [
   // `succession` for a holder that has been replaced.
   "revocation",
   "succession",
-  // The wait for absent journals ends.
+  // Ends the wait for absent members' journals.
   "recovery",
   // Counts how long members have been silent, and retries waiting calls.
   "tick",

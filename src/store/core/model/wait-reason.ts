@@ -8,8 +8,8 @@ export const WAIT_REASONS = [
   "link",
   // Earlier calls fill the flow-control window to the holder, or are waiting for the holder's backups.
   "queue",
-  // The holder lacks the shard's data, which is still being transferred, is on the disks of absent members, or does not
-  // fit in memory.
+  // The next three reasons mean that the holder lacks the shard's data. `transfer`: the data is still being
+  // transferred. `journals`: it is on the disks of absent members. `memory`: it does not fit in the holder's memory.
   "transfer",
   "journals",
   "memory",
@@ -19,10 +19,11 @@ export const WAIT_REASONS = [
   "readers",
   // The results of earlier writes, which are stored to deduplicate retries, use too much memory.
   "receipts",
-  // A write is waiting for the backup's acknowledgement, or for the cluster to reach `minMembers`.
+  // `backup`: a write is waiting for the backup's acknowledgement. `members`: a write is waiting for the cluster to
+  // reach `minMembers`.
   "backup",
   "members",
-  // The caller has sent the call and is waiting for the answer, with no further information.
+  // The caller has sent the call and is waiting for the answer, but does not know why the holder is delayed.
   "answer",
 ] as const;
 

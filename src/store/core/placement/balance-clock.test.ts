@@ -26,7 +26,7 @@ test.each([
   expect([dueMs - 1, dueMs].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
 });
 
-test("rebalancing is not postponed by reordered holders, or by a holder that stays silent", () => {
+test("rebalancing is not postponed when the holders are merely listed in another order, or when a holder stays silent", () => {
   const clock = new BalanceClock();
   const sites = Array.from({ length: 9 }, (_, address) => ({ address, unreachable: [0] }));
   clock.onSites(sites, 0);

@@ -40,8 +40,8 @@ export class BalanceClock {
     if (now >= this.#firstChangedAtMs + LONGEST_WAIT_MS) return "copies";
     if (now < this.#pausedUntilMs) return "nothing";
     if (isEager) return "copies";
-    // While a deploy may be about to kill the older holders, only half of the copies could move, and the next
-    // rebalancing would move them again.
+    // Do not rebalance copies while a deploy may be about to kill the older holders. Only half of the copies could move
+    // then, and the next rebalancing would move them again.
     return now >= this.#dueAtMs && !this.#hasOutgoing ? "copies" : "holders";
   }
 
@@ -50,14 +50,14 @@ export class BalanceClock {
   }
 
   /**
-   * Records the current holders. A holder ceasing to count as new (`isOnProbation`) is a change too, because it allows
-   * more copies to move.
+   * Records the current holders, and postpones rebalancing if they have changed. It also counts as a change when a
+   * holder stops being new (`isOnProbation`), because more copies may move then.
    */
   onSites(sites: readonly Site[], now: number): void {
     const silent = new Set(
       sites.flatMap((site) => (site.isSilent ? site.address : site.unreachable)),
     );
-    // A silent member that answers again was only slow, which indicates overload.
+    // Pause rebalancing when a silent member answers again. That member was only slow, which indicates overload.
     if (sites.some(({ address }) => this.#silent.has(address) && !silent.has(address)))
       this.#pausedUntilMs = Math.max(this.#pausedUntilMs, now + AFTER_SILENCE_MS);
     this.#silent = silent;

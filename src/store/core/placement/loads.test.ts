@@ -9,7 +9,7 @@ test.each([
   [25, 50, false, LIGHT],
   [25, 51, false, HEAVY],
 ])(
-  "members' copy counts are compared relative to their weights, with a tolerance: %i copies at weight 1 and %i at weight 2",
+  "placement compares two members' copy counts relative to their weights, and tolerates a small imbalance (%i copies at weight 1, %i at weight 2)",
   (light, heavy, isUneven, fullest) => {
     const loads = new Loads();
     loads.add(LIGHT, light);

@@ -20,13 +20,17 @@ export class Loads {
   }
 
   /**
-   * Whether moving one copy or shard from `from` to `to` would improve the balance. If so, moving it back would not.
+   * Whether moving one copy or shard from `from` to `to` would improve the balance. If this is true, it is false for
+   * the reverse move afterwards, so moves cannot oscillate.
    */
   isUneven(from: Weighted, to: Weighted): boolean {
     return (this.of(to) + 1) / to.weight < ((1 - TOLERANCE) * this.of(from)) / from.weight;
   }
 
-  /** Negative if `a` should get that shard rather than `b`. */
+  /**
+   * Compares two members as candidates for `shard`, by their weighted load. The result is negative if `a` is the better
+   * choice.
+   */
   compare(a: Weighted, b: Weighted, shard: number): number {
     const order = (this.of(a) + 1) / a.weight - (this.of(b) + 1) / b.weight;
     return order || tieBreakerOf(a, shard) - tieBreakerOf(b, shard);

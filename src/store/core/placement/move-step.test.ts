@@ -65,17 +65,17 @@ test.each([
     "bx",
   ],
   [
-    "a transfer to a new backup continues even if that backup is no longer planned",
+    "a running transfer to a new backup continues even if the placement plan has dropped that backup",
     { plan: "hb", backups: "bx" },
     "bx",
   ],
   [
-    "a transfer that is no longer planned is aborted if its receiver has no free memory",
+    "a running transfer that the placement plan has dropped is aborted if its receiver has no free memory",
     { plan: "hb", backups: "bx", x: FULL },
     "b",
   ],
   [
-    "a transfer that is no longer planned is aborted if its receiver takes no work",
+    "a running transfer that the placement plan has dropped is aborted if its receiver takes no work",
     { plan: "hb", backups: "bx", x: { status: "idle" } },
     "b",
   ],
@@ -100,7 +100,7 @@ test.each([
     "b",
   ],
   [
-    "a shard without a backup sends its first copy to the planned holder",
+    "the first backup of a shard is the member that is planned to become its holder",
     { plan: "xy", backups: "", inSync: "" },
     "x",
   ],
@@ -110,7 +110,11 @@ test.each([
     "b",
     "b",
   ],
-  ["a hand-over waits until the second planned copy is in sync", { plan: "bx" }, "bx"],
+  [
+    "a holder does not hand a shard over until the next holder's planned backup is in sync too",
+    { plan: "bx" },
+    "bx",
+  ],
   [
     "a leaving holder sends a new copy only to the shard's next holder, and not to the next backup",
     { plan: "xy", h: GOING },

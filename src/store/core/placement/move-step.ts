@@ -30,8 +30,8 @@ export function nextStep(plan: ShardPlan, progress: Progress): Step {
   const { own, copies, isInSync, mayCopy } = progress;
   const planned = plan.sites.filter((site) => site !== own);
   if (planned.length === 0) return { backups: [] };
-  // Finish a copy in progress even if the plan has changed. Otherwise a constantly changing cluster would never finish
-  // any copy.
+  // Let a running transfer finish even if the plan has changed. Otherwise no transfer would ever finish in a constantly
+  // changing cluster.
   const kept = progress.backups.filter(
     (site) => !site.isSilent && (isInSync(site) || planned.includes(site) || canFinish(site)),
   );
@@ -50,7 +50,8 @@ export function nextStep(plan: ShardPlan, progress: Progress): Step {
 }
 
 /**
- * Chooses the backup for a shard that has none in sync: the member that will be in sync soonest, even if it is leaving.
+ * Chooses a backup for a shard that has no backup in sync. It picks the member that will be in sync soonest, even if
+ * that member is leaving.
  */
 function firstBackup(
   plan: ShardPlan,

@@ -27,7 +27,7 @@ test.each([
     "012",
   ],
   [
-    "a holder in the older half counts as about to be killed by a deploy even if it has restarted recently",
+    "a recently restarted holder counts as about to be killed by a deploy if it is in the older half of the holders",
     "eerppp",
     "012",
   ],

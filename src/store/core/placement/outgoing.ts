@@ -28,12 +28,12 @@ export const NO_EXPOSURE: Exposure = { shardCount: 0, canShrink: false };
 
 /**
  * Returns the addresses of the outgoing holders: the older holders that a deploy may be about to kill together. There
- * are none until at least half of the holders are new (on probation).
+ * are none until at least half of the holders are new (on probation). From then on, there are two cases:
  *
- * A holder from the previous deploy may still count as new, after a recent deploy or restart. So if the younger half
- * has joined without replacing any holder, the entire older half is outgoing. In a rolling deploy the younger half has
- * replaced other holders, and only holders that are not new are outgoing. Otherwise the first new holders would count
- * as outgoing, and their copies would move again.
+ * - If no holder in the younger half has replaced another holder, the entire older half is outgoing. That includes
+ *   holders that still count as new after a recent deploy or restart.
+ * - Otherwise this is a rolling deploy, and only the holders that are not new are outgoing. If the deploy's first new
+ *   holders counted as outgoing too, their copies would move again.
  */
 export function outgoingOf(workers: readonly Worker[]): Set<string> {
   const half = Math.floor(workers.length / 2);

@@ -6,7 +6,7 @@ const MIB = 2 ** 20;
 test.each([
   ["unlimited if its own copies suggest a store only 5 % above maxBytes", 1.05, Infinity],
   ["limited if its own copies suggest a store 30 % above maxBytes", 1.3, 44],
-])("a member estimates the number of copies that it can keep as %s", (_, size, count) => {
+])("a member's estimated capacity for copies is %s", (_, size, count) => {
   const shortage = { allowance: { roomBytes: Infinity } };
   const room = new OwnRoom({ shardCount: 64, rules: { maxBytes: 64 }, shortage });
   expect(room.measure(Array(43).fill(size), 0).inMaxBytes).toBe(count);

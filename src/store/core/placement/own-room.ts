@@ -38,19 +38,21 @@ export class OwnRoom {
     if (sizes.length > 0) this.storeBytes = (shardCount * ownBytes) / sizes.length;
     const countIn = (bytes: number): number =>
       Math.floor((USABLE_SHARE * bytes * shardCount) / this.storeBytes);
-    // The memory guard allows `HARMLESS_BYTES` even when there is no free memory, so treat that much as zero.
+    // Treat an allowance of at most `HARMLESS_BYTES` as no capacity, because the memory guard allows that much even
+    // when there is no free memory.
     const inMemory = roomBytes > HARMLESS_BYTES ? countIn(roomBytes) : 0;
     const fitsMemory = this.storeBytes <= USABLE_SHARE * roomBytes;
-    // Count the copies that this member lacks at half their estimated size, because they may be much smaller. While all
-    // other holders are new, an older member needs capacity for a copy of every shard, even in a full store.
+    // To decide whether the whole store fits in `maxBytes`, count the shards that this member lacks at half their
+    // estimated size, because they may be much smaller. The estimate is lenient because an older member must keep a
+    // copy of every shard while all other holders are new, even if the store is full.
     const fitsMaxBytes = ownBytes + (this.storeBytes - ownBytes) / 2 <= rules.maxBytes;
     const measured = {
       inMemory: fitsMemory ? Infinity : inMemory,
       inMaxBytes: fitsMaxBytes ? Infinity : countIn(rules.maxBytes),
     };
     const room = now < this.#mayRiseAtMs ? lesserOf(measured, this.#room) : measured;
-    // Restart the one-minute delay before the estimate may rise, unless the estimate is unchanged and below the
-    // measured capacity.
+    // Restart the one-minute delay before the estimate may rise. The delay keeps running only while the estimate stays
+    // unchanged at a value below the measured capacity.
     if (isSame(room, measured) || !isSame(room, this.#room)) this.#mayRiseAtMs = now + QUIET_MS;
     this.#room = room;
     return room;

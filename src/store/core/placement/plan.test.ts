@@ -134,7 +134,7 @@ test.each([
     "1 of 1 leaving, 1 of 1",
   ],
   [
-    "the last member that is not leaving becomes a backup if it cannot be a holder",
+    "the last member that is not leaving is planned as the backup if it cannot be a holder",
     [LEAVING, IDLE],
     "0",
     {},
@@ -157,21 +157,21 @@ test.each([
     "0 of 01, 0 of 01 missing",
   ],
   [
-    "the plan for a shard with several reasons to move reports the first reason",
+    "the placement plan reports only the first reason if a shard has several reasons to move",
     [LEAVING, {}, QUIET],
     "0",
     {},
     "1 of 12 missing",
   ],
   [
-    "a member without free memory loses its partial copy, but keeps its complete copy",
+    "the placement plan moves a partial copy away from a member without free memory, but leaves a complete copy there",
     [{}, FULL, IDLE],
     "01~ 01",
     {},
     "0 of 02 no-memory, 0 of 01",
   ],
   [
-    "a shard's copy moves if neither of its two members is able to be the holder",
+    "the placement plan moves a shard's copy if neither member with a copy can be the holder",
     [IDLE, QUIET, NO_MEMORY],
     "01",
     {},
@@ -192,7 +192,7 @@ test.each([
     "0 of 02 unfit, 0 of 01",
   ],
   [
-    "dropping a shard's third copy does not change its holder unless rebalancing is allowed",
+    "the placement plan keeps the holder's copy when it drops a shard's third copy, unless rebalancing is allowed",
     [{}, { weight: 2 }, HEAVY],
     "012",
     {},
@@ -220,7 +220,7 @@ test.each([
     "1 of 12 leaving",
   ],
   [
-    "a holder chosen by hash, as older versions require, keeps its copy in the placement plan",
+    "the placement plan never moves the holder's copy while older library versions choose the holders by hash",
     [IDLE, {}, HEAVY],
     "012 01",
     FIXED,

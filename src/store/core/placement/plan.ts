@@ -85,8 +85,8 @@ class Planner {
   }
 
   /**
-   * Assigns the shard to the only member that is not leaving. Leaving members would otherwise wait for a second member
-   * that does not exist.
+   * Plans the shard's only copy at `sole`, the only member that is not leaving. If two copies were planned, the leaving
+   * members would wait for a second recipient that does not exist.
    */
   #leaveTo(sole: Site, draft: Draft): void {
     this.#assign(draft, [sole]);
@@ -94,8 +94,8 @@ class Planner {
   }
 
   /**
-   * Keeps the best two of a shard's three or more copies. An extra copy comes from a move or from a member that has
-   * returned, and choosing it costs almost no transfer.
+   * Keeps the best two of a shard's three or more copies. An extra copy is left over from a move, or belongs to a
+   * member that has returned. Any of the copies may be kept, because an existing copy needs almost no transfer.
    */
   #dropSurplus(draft: Draft): void {
     if (draft.sites.length <= 2) return;
@@ -140,7 +140,10 @@ class Planner {
     return true;
   }
 
-  /** Evens out the load. The most loaded member gives up copies first, so that no member both gives and receives. */
+  /**
+   * Evens out the members' copy counts. Copies are moved away from the most loaded member first, so that no member both
+   * loses and receives copies.
+   */
   #balance(): void {
     const loads = this.#loads;
     const givers = new Set(this.#drafts.flatMap(({ sites }) => sites));
@@ -150,15 +153,15 @@ class Planner {
   }
 
   /**
-   * Moves one copy from `from` to the least loaded member that can take it. Copies that are only planned go first,
-   * because moving them costs nothing.
+   * Moves one copy in the plan from `from` to the least loaded member that can take it. It prefers copies that are
+   * planned but do not exist yet, because reassigning those costs nothing. Returns whether it moved a copy.
    */
   #moveOneCopyFrom(from: Site): boolean {
     const takers = this.#staying.filter((to) => this.#loads.isUneven(from, to));
     if (takers.length === 0) return false;
     const own = this.#drafts.filter(({ sites }) => sites.includes(from));
-    // Shuffle the shards. In shard order, a member would share all its shards with a single other member, which would
-    // inherit them all after a crash.
+    // Consider the shards in pseudo-random order. In numerical order, a member would share all its shards with a single
+    // other member, which would have to take them all over after a crash.
     own.sort((a, b) => tieBreakerOf(from, a.shard) - tieBreakerOf(from, b.shard));
     const planned = own.filter(({ copies }) => !copies.has(from));
     const movable = this.#situation.balances === "copies" ? [...planned, ...own] : planned;
@@ -181,8 +184,8 @@ class Planner {
   }
 
   /**
-   * Chooses each shard's holder. When no copy has to move, holders are also balanced: a shard goes to whichever of its
-   * two members holds fewer shards.
+   * Chooses each shard's holder. If no copy has to move, it also balances the holders: a shard moves to its backup if
+   * the backup holds notably fewer shards.
    */
   #chooseHolders(): void {
     const drafts = this.#drafts;

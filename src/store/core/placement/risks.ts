@@ -17,17 +17,17 @@ export interface Option {
  * capability (see `Dialect`).
  */
 const RISKS = [
-  // A member does not answer. Without this rule, an unresponsive backup would be kept unless a working member with free
-  // capacity could replace it.
+  // A member does not answer. This is a separate risk so that an unresponsive backup is replaced even if no working
+  // member has free capacity.
   { name: "silent", of: each(({ site }) => site.isSilent) },
   // A member refuses copies and has no complete one. Without this rule, a copy would be sent to a member that has no
   // memory to complete it.
   { name: "no-memory", of: each(({ site, copy }) => site.refusesCopies && copy !== "whole") },
-  // A member is leaving. Without this rule, it would keep its copies unless a working member with free capacity could
-  // take them.
+  // A member is leaving. This is a separate risk so that the member's copies move away even if no working member has
+  // free capacity.
   { name: "leaving", of: each(({ site }) => site.status === "leaving") },
-  // The two members cannot reach each other. Without this rule, other holders would still plan a shard's two copies at
-  // such a pair.
+  // The two members cannot reach each other. Without this rule, holders that can reach both members would still plan a
+  // shard's two copies at those two members.
   {
     name: "cut",
     of: both((a, b) => a.unreachable.includes(b.address) || b.unreachable.includes(a.address)),
@@ -42,8 +42,8 @@ const RISKS = [
   { name: "zone", of: both((a, b) => a.zone === b.zone) },
   // With both copies on one machine, losing that machine loses keys.
   { name: "machine", of: both((a, b) => a.machine === b.machine) },
-  // A member would exceed its `maxBytes`. This outranks the rule against two copies at new members, which would
-  // otherwise overfill the last older member.
+  // A member would exceed its `maxBytes`. This risk outranks `probation` (both copies at new members). Otherwise
+  // avoiding `probation` would overfill the last older member.
   { name: "max-bytes", of: each(({ site, load }) => Math.max(0, load - site.room.inMaxBytes)) },
   // With both copies at members that have only just started, keys are lost if those members crash together.
   { name: "probation", of: both((a, b) => a.isOnProbation && b.isOnProbation) },

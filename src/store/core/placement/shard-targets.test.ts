@@ -37,7 +37,7 @@ test.each([
   ["a shard gets no target if no member takes work", { ...SERVING, takers: "" }, undefined],
   ["a shard gets no target while a holder runs an older version", { isOlder: true }, undefined],
   [
-    "a serving shard stays at a holder that takes no work, until it names the next holder",
+    "a serving holder that takes no work keeps its shard until it names a successor",
     { ...SERVING, takers: "bc" },
     "a",
   ],
@@ -46,14 +46,18 @@ test.each([
     { ...SERVING, successor: "b" },
     "b",
   ],
-  ["a shard stays if the named next holder takes no work", { ...SERVING, successor: "x" }, "a"],
+  [
+    "a shard stays at its holder if the named successor takes no work",
+    { ...SERVING, successor: "x" },
+    "a",
+  ],
   [
     "a shard goes to its backup if its holder is excluded as blocked",
     { ...SERVING, excluded: "a", claims: { a: "open" } },
     "b",
   ],
   [
-    "a shard stays at a holder that is opening it with a complete copy",
+    "a holder that has a complete copy keeps its shard while it is still opening that shard",
     { holder: "a", copies: { a: WHOLE, b: BACKUP } },
     "a",
   ],
@@ -89,7 +93,7 @@ test.each([
   ],
   ["a new shard stays at the member that is opening it", { ...OPENING, copies: {} }, "c"],
   [
-    "a new shard stays at the member that is opening it, even if its backup's copy is listed first",
+    "a new shard stays at the member that is opening it, even if the registry lists the backup's copy before that member's own",
     OPENING,
     "c",
   ],
@@ -99,7 +103,7 @@ test.each([
     "b",
   ],
   [
-    "a shard goes to a member with an earlier complete copy rather than to the member that is opening it",
+    "a shard goes to a member with a complete but outdated copy, rather than to a claimant without a copy",
     { ...OPENING, copies: { b: WHOLE } },
     "b",
   ],
@@ -121,7 +125,7 @@ test("ties between equally suitable holders for a shard are broken in a fixed wa
   expect(dealtWith({ a: WHOLE, b: WHOLE })).toBe("abbababbabaa");
 });
 
-test("a shard's cached target holder is recomputed when the shard, the members that take work or their memory shortages change, and whenever the shard has two claims", () => {
+test("a shard's target holder is cached until the shard, the willing members or their memory shortages change, but is not cached while the shard has two claims", () => {
   const facts = { claims: { a: "wanted" } };
   const { targets, directory } = targetsOf(facts);
   const targetWith = (holder) => {
@@ -156,7 +160,7 @@ test.each([
   },
 );
 
-test("a shard counts as still arriving at its holder until setArriving() marks it as arrived", () => {
+test("ShardTargets lists a shard as arriving until setArriving(shard, false) is called", () => {
   const { targets } = targetsOf({});
   for (const shard of [1, 2]) targets.setArriving(shard, true);
   targets.setArriving(1, false);

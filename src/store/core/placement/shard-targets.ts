@@ -77,7 +77,8 @@ export class ShardTargets implements Placement {
     const whole = [...copies].filter(([at, { state }]) => state !== "partial" && takers.has(at));
     if (whole.some(([address]) => address === claimant)) return claimant;
     const [best, listing] = leastOf(whole, (a, b) => this.#compare(a, b, shard)) ?? [];
-    // The registry may list the first backup's copy of a new shard before it lists the holder's own copy.
+    // Leave a new shard at the member that is opening it, even if only its backup's copy is listed. The registry may
+    // list the backup's copy before the holder's own.
     const opener = this.#dealtTo(shard) ?? "";
     const isOpening = !copies.has(opener) && directory.claimOf(shard, opener) !== undefined;
     if (isOpening && listing?.state === "current" && !directory.lacksRoom(opener, shard))

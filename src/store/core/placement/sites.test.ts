@@ -35,9 +35,14 @@ test.each([
   ["young members that joined an old holder count as new", [600, 179, 179], 1, ["other", "own"]],
   ["a member stops counting as new after three minutes", [600, 1, 181], 1, ["other"]],
   ["no member counts as new if all have started together", [20, 12, 11], 1, []],
-  ["the oldest member is ignored if it takes no work", [600, 60, 1], 0, ["own"]],
+  [
+    "a long-running member that takes no work does not make the younger members count as new",
+    [600, 60, 1],
+    0,
+    ["own"],
+  ],
 ])(
-  "placement identifies new holders regardless of clock errors: %s",
+  "placement decides which holders are new even if the local clock is an hour off: %s",
   (_, [old, other, own], weight, expected) => {
     const members = { old: { age: old, weight }, other: { age: other }, own: { age: own } };
     for (const clockErrorMs of [-3_600_000, 0, 3_600_000]) {
@@ -95,7 +100,7 @@ test.each([
   [{ isSilent: true }, { isSilent: true }, ["other"]],
   [{ isExcluded: true }, { isSilent: true }, ["other"]],
 ])(
-  "when a working holder's state changes to %j, placement describes that holder with %j",
+  "the placement snapshot reflects a holder's state: %j is described as %j",
   (traits, site, changed) => {
     const before = surveyOf(contextOf(), undefined, 2_000);
     const after = surveyOf(contextOf(traits), before, 2_000);
@@ -104,7 +109,7 @@ test.each([
   },
 );
 
-test("placement leaves out a holder that is excluded and has announced that it is blocked, unless it is the local member", () => {
+test("the placement snapshot omits an excluded holder that has announced that it is blocked, unless that holder is the local member", () => {
   const blocked = { isExcluded: true, isBlocked: true };
   const without = surveyOf(contextOf(blocked, blocked), undefined, 0);
   const back = surveyOf(contextOf(), without, 0);
@@ -115,7 +120,7 @@ test("placement leaves out a holder that is excluded and has announced that it i
   ]);
 });
 
-test("a member that takes no work counts as starting for one minute, and as new for three minutes", () => {
+test("placement treats a member that takes no work as starting for its first minute, and as new for its first three minutes", () => {
   const context = contextOf({ weight: 0 });
   const surveys = [60_999, 61_000].map((now) => surveyOf(context, undefined, now));
   expect(surveys.map(({ sites }) => sites.get("other").status)).toEqual(["starting", "idle"]);
@@ -136,7 +141,7 @@ test.each([
   [199_999, true],
   [200_000, false],
 ])(
-  "placement estimates the capacity of a holder with an older library version, and whether it is still new, at %i ms",
+  "placement guesses the capacity of a holder with an older library version, and counts it as new for three minutes (checked at %i ms)",
   (now, isOnProbation) => {
     const context = contextOf(
       { startMs: 20_000, room: { inMemory: 3 } },
