@@ -3,8 +3,8 @@
 // A crash closes the holder's links before the holder is declared failed, and also closes its port. The port is probed
 // as soon as the links close, so the result is ready before the take-over needs it.
 //
-// A false positive would allow a stale read. So the longer port probe that shards use is not suitable, because a live
-// TLS server closes that probe's connection too.
+// Mistaking a live holder for a crashed one would allow a stale read. So this file does not use the longer port probe
+// of the shards feature: a live TLS server also closes that probe's connection, and would look crashed.
 
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import { FIRST_TUNNEL_ID } from "../mesh/core/ready-links.js";
@@ -40,8 +40,8 @@ export class CrashedHolders {
   }
 
   /**
-   * Called when a member is declared dead. If a link to it is still open, records that it has not crashed: a closed
-   * port would then only indicate a firewall.
+   * Called when a member is declared dead. If a link to the member is still open, records that the member has not
+   * crashed. If its port later appears closed, the cause can then only be a firewall.
    */
   onDead(address: string, now: number): void {
     if (this.#context.mesh.context.links.to(address) !== undefined) this.#note(address, now);

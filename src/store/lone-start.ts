@@ -1,5 +1,5 @@
-// Lets a member open its store alone when its seeds do not answer. The member that was the last to run has every write
-// in its journal, so it only waits for a limited time.
+// Lets a member open its store alone when its seeds do not answer. This applies only to the member that was the store's
+// last holder. Its journal has every write, so it waits for the seeds only for a limited time.
 
 import { DEFAULT_RECOVERY_MS } from "./core/cluster/recovery-gate.js";
 import type { StoreState } from "./store-state.js";
@@ -8,7 +8,8 @@ import type { StoresContext } from "./stores-context.js";
 type Context = Pick<StoresContext, "join" | "standing">;
 
 /**
- * Waits for the cluster to be found. Resolves with true, and reports the possible loss, if the store should open alone.
+ * Waits up to `recoveryMs` for this peer to join its cluster. Resolves with true if the store should open alone, and in
+ * that case reports a possible data loss.
  */
 export async function waitForSeeds(store: StoreState, context: Context): Promise<boolean> {
   const { join, standing } = context;

@@ -120,7 +120,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       this.#context.blockedMembers.onLinkOver(link.address);
       this.#onLinkChanged(link);
     },
-    // Notify this peer's stores of the death too, because too few members may be left to allow writes without a backup.
+    // Also notify the holders of this peer's stores of the dead member. The cluster may have dropped below
+    // `minMembers`, which forbids writes without a backup.
     "member-dead": ({ address }, now) => {
       this.#context.blockedMembers.unwatch(address, now);
       this.#context.crashedHolders.onDead(address, now);
@@ -182,8 +183,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     context.registry.core.observe(JOURNALS_TABLE, (name, owner, value, now) => {
       const member = this.members.get(name);
       member?.core.gate.onAnnouncement(owner, now);
-      // A member that only keeps a departed holder's copies starts to journal them when the member that journaled them
-      // has gone.
+      // If this member only keeps copies of a store that it has not opened, it starts its own journal when another
+      // member's journal disappears from the registry. That other member may have had the only copies on disk.
       if (value === undefined && member?.role === "heir" && hasShare(member)) void member.load();
       void this.#offerJournal(name);
     });
@@ -296,8 +297,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   /**
-   * The members that calls made at or before `atMs` are waiting for. If exactly one member has yet to confirm a claim,
-   * it is included too.
+   * Returns the members from which calls made at or before `atMs` are awaiting an answer. If exactly one member has not
+   * yet confirmed this peer's shard claims, that member is included too.
    */
   #awaitedSince(atMs: number): string[] {
     if (this.#oldestCallAtMs > atMs) return [];
@@ -345,8 +346,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   /**
-   * Loads a store's journal even if the application has not opened the store. The application may open it only at first
-   * use, but other members need the journal now.
+   * Loads a store's journal even if the application has not opened the store. The application may open the store only
+   * when it first uses it, but other members may be waiting for the journal now.
    */
   async #offerJournal(name: string): Promise<void> {
     const { storeFolder } = this.#context;

@@ -20,12 +20,15 @@ import { timeoutError, timeoutReason } from "./store-timeouts.js";
 import { type Change, StoreUpdates } from "./store-updates.js";
 import type { MemberContext } from "./stores-context.js";
 
-/** A loop of locally answered reads yields to the event loop after this many reads, or after this much time. */
+/**
+ * Limits how long locally answered reads may keep the event loop busy. After `reads` reads or `ms` milliseconds,
+ * further results are delivered in a later event-loop iteration.
+ */
 const AT_ONCE = { reads: 4_096, ms: 5 };
 
 /**
- * A placeholder for any key that cannot exist. A call with this key is answered locally as absent, because no holder
- * would accept it.
+ * Stands in for an application's key that no holder would accept, and that therefore cannot exist. A call with this
+ * placeholder is answered locally as absent.
  */
 export const IMPOSSIBLE_KEY = "";
 
@@ -43,8 +46,8 @@ export class StoreCaller {
    */
   #refusal: Promise<never> | undefined;
   /**
-   * The calls whose timeout has been counted in the statistics. A call that is queued behind an `update` has one
-   * deadline in that queue and another after it is sent, but must count as a single failure.
+   * The calls whose timeout has already been counted in the statistics. A call that is queued behind an `update` can
+   * time out twice, in that queue and after it is sent, but must count as a single failure.
    */
   readonly #timedOutCalls = new WeakSet<Operation>();
 
@@ -89,8 +92,8 @@ export class StoreCaller {
   }
 
   /**
-   * Runs a validation of the application's input. An error is logged as well as thrown, because the application may not
-   * await the call.
+   * Runs `check`, which validates the application's input, and returns its result. If `check` throws, the error is
+   * logged and rethrown, because the application may not await the call.
    */
   warnIfRefused<Result>(check: () => Result): Result {
     try {

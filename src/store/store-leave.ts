@@ -26,8 +26,8 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
   await new Promise<void>((resolve) =>
     context.mesh.run(() => store.core.handOffLastCopies(candidates, resolve)),
   );
-  // Wait for the copies to be taken over again, because one of the recipients may have opened the store during the
-  // handoff.
+  // Wait once more for holders to take over this member's copies, because one of the recipients may have opened the
+  // store during the handoff.
   await drain(store, context);
 }
 
@@ -47,8 +47,8 @@ export function dependsOnLeave(
 }
 
 /**
- * Reports the keys of which this member had the last copy, after it has left or stopped. `areSaved` is true if its data
- * directory has those copies.
+ * Called after this member has left or stopped. Reports a loss or a warning if this member had the last copy of any
+ * keys. `areSaved` is true if its data directory has those copies.
  */
 export function reportLastCopies(
   store: StoreState,
@@ -64,8 +64,8 @@ export function reportLastCopies(
     ({ address, reason }) => address !== own && reason !== SHUTDOWN_REASON,
   );
   if (areSaved) {
-    // In development, this process restarts each time a source file is saved, and no other application needs its keys
-    // during the restart.
+    // Do not warn in development if the other members are only observers. This process then restarts each time a source
+    // file is saved, and no other application needs its keys during the restart.
     if (context.isDev && areOthersObservers(members(), own)) return;
     const warning = `${subject}: this member has left with the last copies of ${lost.length} shards. Their keys are absent until a member starts with its dataDir`;
     // Warn only if a remaining member has no journal. A member with a journal would have taken the copies, unless it is
@@ -106,8 +106,9 @@ function copiesWithKeys({ core }: StoreState): Copy[] {
 }
 
 /**
- * Returns the members that could keep this member's last copies, starting with the oldest and the youngest. The oldest
- * is most likely to survive a bad application release, and the youngest to survive a deploy.
+ * Returns the members that could keep this member's last copies: first the oldest member, and then the rest from
+ * youngest to oldest. The oldest is most likely to survive a bad application release, and the youngest to survive a
+ * deploy.
  */
 function heirCandidates(context: Pick<Context, "mesh" | "members">): string[] {
   const { membership } = context.mesh.context;
@@ -122,8 +123,8 @@ function heirCandidates(context: Pick<Context, "mesh" | "members">): string[] {
 }
 
 /**
- * Waits for this member's own calls to complete, and for new holders to take over its copies, as long as there is
- * progress.
+ * Waits until this member's own calls have completed, and new holders have taken over its copies. It gives up if there
+ * is no progress for `leaveTimeoutMs`.
  */
 async function drain(
   store: StoreState,
@@ -139,8 +140,8 @@ async function drain(
     try {
       await store.waits.until(() => left() < before, { timeoutMs }, String);
     } catch {
-      // Keep waiting if any copy of any store has got in sync, because this member's transfers may be queued behind
-      // others. Otherwise give up, and let the stop report the copies that are left.
+      // The wait has timed out. Keep waiting if some copy of any store has newly become in sync, because this member's
+      // transfers may be queued behind other transfers. Otherwise give up; the stop then reports the remaining copies.
       const { size } = seen;
       for (const copy of allCopies()) seen.add(copy);
       if (seen.size === size) return;
@@ -149,8 +150,8 @@ async function drain(
 }
 
 /**
- * Yields an id for each in-sync copy, made of its shard, member and store. A copy that is resynced repeatedly keeps its
- * id, so it cannot prolong a leave.
+ * Yields an id for each in-sync copy, made of its shard, member and store. A leave counts each new id as progress. A
+ * copy that is resynced repeatedly keeps its id, so it cannot prolong the leave.
  */
 function* currentCopies({ directory, shardCount }: StoreState): Generator<string> {
   for (let shard = 0; shard < shardCount; shard += 1) {

@@ -1,6 +1,6 @@
 // Implements `getOrSet`. This process's calls for a key queue up, and ask the holder for a token, which is the
 // permission to load the key. Only one loader runs at a time until a loader fails. A loader's error is not shared with
-// other calls, so each call must then run its own loader.
+// the waiting calls, so after a failure they run their own loaders.
 
 import { LinkedQueue } from "../base/core/collections/linked-queue.js";
 import { GossipError, stopped } from "../base/core/errors.js";
@@ -17,8 +17,8 @@ import type { StoreValues } from "./store-values.js";
 /** While another member loads the key, the holder is polled again after this fraction of the time waited so far. */
 const ASK_AGAIN = { share: 0.2, leastMs: 2, mostMs: 100 };
 /**
- * A `getOrSet` call gives up waiting for other calls' loaders after this many times its load timeout, plus the store's
- * call timeout.
+ * Limits how long a `getOrSet` call waits for other calls' loaders. The limit is this number times the call's load
+ * timeout, plus the store's call timeout.
  */
 const AWAITED_LOADS = 3;
 
@@ -45,7 +45,10 @@ export interface Load {
   readonly timeoutMs: number;
   /** The caller's schema and codec. */
   readonly values: StoreValues;
-  /** Whether the call's loader may return no value. Only such a call accepts another call's empty result. */
+  /**
+   * Whether the call's loader is allowed to return no value. If another call's loader finds nothing, that result is
+   * shared with this call only if this is true.
+   */
   readonly mayFindNothing?: boolean;
   run(signal: AbortSignal): Promise<Loaded | undefined>;
 }
@@ -55,8 +58,8 @@ interface Waiter extends Load {
   readonly id: number;
   readonly deadlineMs: number;
   /**
-   * Asks the holder for the value, or for permission to load it. This function is bound to the call's own async
-   * context, which its loader and traces need even when another call triggers it.
+   * Asks the holder for the key's value, or for permission to load the key. The function is bound to this call's async
+   * context, so that the call's loader and traces run in that context even when another call triggers the request.
    */
   ask(): Promise<boolean>;
   resolve(result: LoadResult): void;
@@ -79,12 +82,12 @@ interface LoadPermit {
   /** Stores the loaded value. */
   readonly write: Operation;
   /**
-   * A `fill` operation without a value, which returns the permission to load to the holder. Undefined if the holder's
-   * library version grants no such permissions.
+   * A `fill` operation without a value, which tells the holder that this call gives up its permission to load.
+   * Undefined if the holder's library version grants no such permissions.
    */
   readonly release: Operation | undefined;
   /**
-   * True if the write replaces an entry that failed validation. Such a write does not return the permission to load, so
+   * True if the write replaces an entry that failed validation. Such a write does not end the permission to load, so
    * `release` must be sent too.
    */
   readonly isReplacing: boolean;
@@ -147,8 +150,9 @@ export class StoreLoads {
   }
 
   /**
-   * Serves the `getOrSet` calls that wait for one key. The number of calls that ask the holder in parallel doubles
-   * while the holder refuses none, so that the round-trip time does not limit their rate.
+   * Serves the `getOrSet` calls that wait for one key. As long as the holder tells no call to wait, each round asks the
+   * holder for twice as many calls in parallel as the round before. This keeps the round-trip time from limiting the
+   * rate of calls.
    */
   async #serve(calls: KeyCalls): Promise<void> {
     if (calls.isAsking) return;
@@ -203,9 +207,9 @@ export class StoreLoads {
   }
 
   /**
-   * Like `#reserve`, but for a key whose entry fails validation. Until the loader succeeds, the entry stays for the
-   * members that can decode it. Holders grant permission to load only for absent keys, so members compete for the
-   * permission on a placeholder key that is never written.
+   * Like `#reserve`, but for a key whose stored entry fails validation. The entry is not deleted before the loader
+   * succeeds, because other members may be able to decode it. Holders grant permission to load only for absent keys, so
+   * the members compete for that permission on a placeholder key that is never written.
    */
   async #reserveInvalid(waiter: Waiter, version: number): Promise<string | LoadPermit | undefined> {
     const { operation } = waiter;
@@ -235,7 +239,10 @@ export class StoreLoads {
     return answer === undefined ? [] : [answer, fill];
   }
 
-  /** Returns the permission to load a key to its holder. Errors are ignored, because the permission expires anyway. */
+  /**
+   * Tells the key's holder that this member gives up its permission to load the key. Errors are ignored, because the
+   * permission expires anyway.
+   */
   #release(fill: Operation | undefined): void {
     if (fill !== undefined) this.#send(fill).catch(() => {});
   }
@@ -249,8 +256,8 @@ export class StoreLoads {
   }
 
   /**
-   * Resolves the call, and shares its result with waiting calls up to `lastId`, the last call that started before the
-   * value was known to be current.
+   * Resolves the call, and gives the same result to the waiting calls whose id is at most `lastId`. Calls with a higher
+   * id started after the value was last known to be current, so the value might be stale for them.
    */
   #share(result: LoadResult, waiter: Waiter, calls: KeyCalls, lastId: number): void {
     const { text } = result;
@@ -285,8 +292,8 @@ export class StoreLoads {
       const lastIdAfter = this.#lastId;
       if (loaded === undefined) this.#release(release);
       const isStored = loaded !== undefined && (await this.#write(write, loaded, calls));
-      // Reset the failure count only if no other loader is running. A reset allows only one loader at a time, and that
-      // other loader may hang.
+      // Reset the failure count only if no other loader is running. After a reset, only one loader may run at a time,
+      // so another loader that hangs would block all waiting calls.
       if (calls.runningLoads === 1) calls.failures = 0;
       // If a concurrent write prevented storing the value, share it only with the calls that started before the load.
       this.#share(
@@ -360,7 +367,8 @@ export class StoreLoads {
 }
 
 /**
- * Removes and returns the oldest waiting `getOrSet` calls: at most `most`, and no more than could start a loader now.
+ * Removes and returns the oldest waiting `getOrSet` calls. It takes at most `most` calls, and no more than the number
+ * of additional loaders that may run now.
  */
 function takeAskers({ waiters, failures, runningLoads }: KeyCalls, most: number): Waiter[] {
   const length = Math.min(most, parallelLoadsAfter(failures) - runningLoads);

@@ -10,8 +10,8 @@ import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 
 /**
- * How long a newly deployed member waits to receive its copies if `ready()` has no `timeoutMs`. The wait is bounded
- * because a deployment platform kills a process that never starts to listen.
+ * The longest time for which `ready()` waits for a newly deployed member to receive its copies, if the caller gives no
+ * `timeoutMs`. The wait is bounded because a deployment platform kills a process that never starts to listen.
  */
 const DEPLOY_WAIT_MS = 60_000;
 
@@ -43,9 +43,9 @@ export async function whenReady(
   }, DEPLOY_WAIT_MS);
   const awaitsCopies = (): boolean => exposureAt(store, environment.now()).canShrink;
 
-  // When true, a timeout resolves `ready()` instead of rejecting it. That applies if shards are merely moving, because
-  // calls still succeed. It also applies while shards wait for journals under the default `recoveryMs`, because the
-  // calls then do the waiting.
+  // When true, a timeout resolves `ready()` instead of rejecting it. It becomes true in two cases. In the first, every
+  // shard has its copies and shards are merely moving, so calls already succeed. In the second, shards wait for absent
+  // journals under the default `recoveryMs`, so later calls simply wait for the shards themselves.
   let resolvesOnTimeout = false;
   const isReady = (): boolean => {
     const { directory, shardCount } = store;
@@ -55,8 +55,8 @@ export async function whenReady(
     resolvesOnTimeout ||= store.awaitedJournals > 0 && store.rules.recoveryMs === undefined;
     if (!directory.hasAllCopies(shardCount)) return false;
     resolvesOnTimeout = true;
-    // The holders announce no shard moves until they have planned for a new member, so this member also checks for
-    // itself whether it still needs copies.
+    // Even if no holder announces a shard move, check whether this member still needs copies. The holders may not have
+    // included this new member in their plans yet.
     if (directory.isAtRest(shardCount)) return isDeployWaitOver || !awaitsCopies();
     return isDeployWaitOver && awaitsCopies();
   };
@@ -74,8 +74,8 @@ export async function whenReady(
 }
 
 /**
- * Warns if killing all older members now, as a deploy may do, would lose keys, although as many new members are
- * running.
+ * Warns if a deploy would lose keys by killing all older members now. This is checked only when there are at least as
+ * many new members as older members.
  */
 export function warnOfExposure(store: StoreState, { environment, logger }: Context): void {
   const { shardCount, canShrink } = exposureAt(store, environment.now());

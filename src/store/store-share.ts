@@ -3,8 +3,8 @@
 import type { StoreMember } from "./store-member.js";
 
 /**
- * The fraction of its memory allowance above which a store reports a memory shortage. It is less than 1 because a cache
- * that the memory guard limits stays slightly below its limit.
+ * A store reports a memory shortage when it uses more than this fraction of its memory allowance. The fraction is below
+ * 1 because the memory guard keeps an evicting store slightly below its allowance.
  */
 const NEARLY_FULL = 0.9;
 

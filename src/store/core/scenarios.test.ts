@@ -29,8 +29,8 @@ scenario("a repeated call", [
   // The answer is lost with its link, so the client sends the call again.
   ({ net, client }) => net.relink(client),
   "client -> holder: calls",
-  // The holder finds the call's stored result, and does not increment again. It only makes sure that the backup has the
-  // write.
+  // The holder finds the call's stored result, and does not increment again. It only replicates the write once more, to
+  // make sure that the backup has it.
   "holder -> backup: writes",
   "backup -> holder: ack",
   "holder -> client: answers",
@@ -104,6 +104,7 @@ scenario(
     "spare -> client: answers",
     copiesAre({ backup: 2, spare: 2 }),
   ],
-  // The backup has the last copy, so the spare is the only other member that may crash.
+  // The members that the scenario may additionally crash. Only the spare is allowed, because the backup has the last
+  // copy.
   ["spare"],
 );

@@ -32,13 +32,13 @@ import { Timers } from "./model/timers.js";
 import { Sweep } from "./sweep.js";
 
 /**
- * Write timestamps more than this far ahead of the wall clock (35 years, in microseconds) are rejected. A holder can
- * therefore always generate a timestamp above a forged one.
+ * Frames with a write timestamp more than this far ahead of the wall clock (35 years, in microseconds) are rejected.
+ * The limit ensures that a holder can still generate a timestamp above any forged timestamp that it has accepted.
  */
 const STAMP_HEADROOM = 2 ** 50;
 /**
- * With more than this many frames queued for a member, that member is not reading its replies, and its channel is
- * closed.
+ * If more than this many frames are queued for a member, the member is assumed not to be reading its replies, and its
+ * channel is closed.
  */
 const MAX_UNREAD_FRAMES = 65_536;
 
@@ -259,8 +259,9 @@ export class StoreCore {
   }
 
   /**
-   * Handles a new holder's request to take control of this member's copy. A former holder refuses the request until
-   * near caches have dropped the entries that they got from it, so that the new holder cannot write before then.
+   * Handles a new holder's request to take control of this member's copy. If this member was the previous holder, it
+   * refuses until all near caches have dropped the entries that it gave them. That keeps the new holder from writing
+   * while those entries are still in use.
    */
   #onAdopt(channel: Channel, frame: AdoptFrame, now: number): void {
     const { shard, round } = frame;

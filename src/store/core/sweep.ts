@@ -18,8 +18,8 @@ export class Sweep {
   readonly #context: Context;
   readonly #copies: LocalCopies;
   /**
-   * The position of the periodic cleanup. Each shard takes two steps: one expires its values, and the next drops its
-   * tombstones.
+   * The number of steps that the periodic cleanup has taken, which determines the shard that it visits next. Each shard
+   * takes two steps: one expires its values, and the next drops its tombstones.
    */
   #steps = 0;
 

@@ -9,8 +9,9 @@
 const UNUSABLE = { ms: 200, count: 3 };
 const SLOW = { ms: 100, bytesPerMs: 20_000 };
 /**
- * Slow appends may block the process for the fraction `share` of the time, plus a burst allowance of `spareMs`. The
- * allowance gives other members time to announce that their disks are slow too.
+ * How long slow appends may block the process before the disk counts as hindering other members: the fraction `share`
+ * of the elapsed time, plus a burst allowance of `spareMs`. The allowance gives other members time to announce that
+ * their disks are slow too.
  */
 const ALLOWED = { share: 0.1, spareMs: 1_500 };
 
@@ -25,7 +26,10 @@ export class AppendPace {
     return this.#slowCount < 2;
   }
 
-  /** Whether this disk is delaying the members with fast disks. It stays true until an append is fast. */
+  /**
+   * Whether slow appends have blocked this process for longer than `ALLOWED` permits, and so delay other members'
+   * writes. It stays true until an append is fast.
+   */
   get isHindering(): boolean {
     return this.#blockedMs > ALLOWED.spareMs;
   }

@@ -3,13 +3,14 @@
 import { createHash } from "node:crypto";
 
 /**
- * The prefix for files that must not survive a rollback. Earlier library versions treat a file with this prefix as
- * temporary, and remove it when they start.
+ * The name prefix for files that must not survive a rollback to an earlier library version. Those versions treat a file
+ * with this prefix as temporary, and remove it when they start.
  */
 const UNTIL_ROLLBACK = "snapshot.json.";
 /**
- * The file that contains the data directory's id. Library version 0.3.0 removes it, so a journal with a different id
- * may have missed writes made by that version.
+ * The name of the file that contains the data directory's id. Library version 0.3.0 removes this file when it starts,
+ * so the directory later gets a new id. A journal that has a different id may therefore lack writes made by that
+ * version.
  */
 export const DIRECTORY_ID_NAME = `${UNTIL_ROLLBACK}directory-id`;
 const NUMBER_DIGITS = 10;
@@ -24,16 +25,16 @@ export function stemOf(cluster: string, store: string): string {
 }
 
 /**
- * The name of the journal's manifest, which records its newest segment. Library versions 0.3.0 and 0.4.0 remove this
- * file, so it never describes files that they have changed.
+ * The name of the journal's manifest, which records the journal's newest segment. Library versions 0.3.0 and 0.4.0
+ * remove the manifest when they start, so it never describes journal files that those versions have changed.
  */
 export function manifestName(stem: string): string {
   return UNTIL_ROLLBACK + stem;
 }
 
 /**
- * The new name for a snapshot that was saved when the member stopped, and has since become outdated. Earlier library
- * versions remove a file with this name.
+ * The name to which a store's snapshot file is renamed when it has become outdated. Earlier library versions remove a
+ * file with this name.
  */
 export function oldSavedName(stem: string): string {
   return `${UNTIL_ROLLBACK}${stem}.old`;
@@ -57,7 +58,10 @@ export function isSegment(name: string): boolean {
   return /\.\d+\.(journal|old)$/.test(name);
 }
 
-/** The new name for a journal segment that has missed changes. Earlier library versions ignore files with that name. */
+/**
+ * Returns the name to which a journal segment is renamed when it lacks later changes. Earlier library versions ignore
+ * files with that name.
+ */
 export function oldNameOf(segment: string): string {
   return segment.replace(/journal$/, "old");
 }

@@ -36,8 +36,9 @@ export interface Roster {
 export type JournalEntry =
   | CopyChange
   /**
-   * The member has dropped a copy from memory, but the next start should still load it from the journal, marked as
-   * outdated. This entry is encoded as a `release` with an extra field, so library version 0.4.0 drops the copy.
+   * Records that the member has dropped a copy from memory, but that the next start should still load the copy from the
+   * journal, marked as outdated. The entry is encoded as a `release` with an extra field, so library version 0.4.0
+   * reads it as a plain `release` and drops the copy.
    */
   | { readonly type: "keep"; readonly shard: number }
   /**
@@ -178,14 +179,14 @@ export class SegmentReader {
   #bytes = 0;
   #neededBytes = SEGMENT_HEADER.length;
   /**
-   * Set after a corrupt block. From then on the reader only checks whether a valid block follows, which would mean
-   * damage instead of a torn write.
+   * True after a corrupt block. From then on the reader only checks whether a valid block follows. If one does, the
+   * file is damaged in the middle, and does not merely end in a torn write.
    */
   #isTorn = false;
 
   /**
-   * Yields the content of each complete block. Throws if the segment is damaged, with a message that is meant to follow
-   * the file's name.
+   * Adds a chunk of the file, and yields the content of each block that is now complete. Throws if the segment is
+   * damaged. The error message is a predicate, such as "is not a journal", which the caller appends to the file's name.
    */
   *add(chunk: Uint8Array): Generator<Uint8Array> {
     this.#chunks.push(chunk);

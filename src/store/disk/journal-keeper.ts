@@ -35,8 +35,8 @@ export class JournalKeeper {
   }
 
   /**
-   * Returns the files to load. If a backup of the data directory has been restored over it, files that are newer than
-   * that backup are set aside.
+   * Returns the files to load. If a backup of the data directory has been copied over the directory, files that are
+   * newer than that backup are renamed and not loaded.
    */
   async findFiles(): Promise<StoreFileNames> {
     await this.manifest.read();
@@ -46,8 +46,8 @@ export class JournalKeeper {
     if (!isStopped || !hasBackup) return files;
     const later = files.segments.filter((name) => numberOf(name) > newestNumber || isOldFile(name));
     if (later.length === 0) return files;
-    // Set aside the snapshots saved at earlier stops too. They may date from the restored directory backup or from
-    // later, and that backup's journal has all of its keys.
+    // Set aside the snapshot files too. A snapshot may be newer than the restored backup, and the backup does not need
+    // it, because the backup's journal has all keys.
     const places = await this.#keepAside([...files.saved, ...later]);
     this.#report(
       `a backup has been copied over later files, which are kept as ${places}. It opens the backup, but other members may have the later changes`,
@@ -82,8 +82,8 @@ export class JournalKeeper {
   }
 
   /**
-   * Closes the journal. Copies that are known to be outdated are first marked as dropped in it, because earlier library
-   * versions would mistake them for up-to-date copies.
+   * Closes the journal. Before that, it records each outdated copy in the journal with a `keep` entry. Earlier library
+   * versions then drop the copy, instead of mistaking it for an up-to-date copy.
    */
   close(): void {
     this.#isClosed = true;

@@ -89,14 +89,14 @@ test.each([
     undefined,
   ],
   [
-    "a stale segment precedes an unconnected one",
+    "a stale segment is followed by a segment that does not continue it",
     { "first.old": COMPACTED, second: [UNCONNECTED] },
     "old a",
     undefined,
   ],
   ["its compaction is unfinished", { first: [START, put("a"), WHOLE] }, "partial a", undefined],
   [
-    "the copy was dropped before the compaction finished",
+    "a copy was dropped before the compaction finished",
     { first: [START, put("a"), WHOLE, KEEP, KEEP] },
     "partial a",
     undefined,
@@ -137,7 +137,7 @@ test("journal segments from another data directory, and empty segments, are not 
   expect(replay.roster).toEqual({ ownId: 0, ids: [], missing: [] });
 });
 
-test("replaying a journal entry with a copy's version vector drops the write results stored before it", async () => {
+test("replaying a copy's summary from the journal drops the write results that were journaled before it", async () => {
   const [early, late] = [1, 2].map((id) => ({ type: "receipt", receipt: receipt(id) }));
   const { copy } = await replayed({ first: [...COMPACTED, early, WHOLE, late] });
   expect(copy.receipts.all().map(({ answer }) => answer.id)).toEqual([2]);
@@ -148,7 +148,7 @@ test.each([
   [-1_000, 11_000, 100, false],
   [-1_001, 10_000, 100, true],
 ])(
-  "after %i ms offline, a key replayed from the journal has %i ms of its ten-second lifetime left",
+  "a replayed key's lifetime shrinks by the time offline, unless the clock was set back by over a second (%i ms offline leaves %i ms of ten seconds)",
   async (ageMs, leftMs, missingForMs, isSetBack) => {
     const roster = {
       type: "roster",
@@ -170,7 +170,7 @@ test.each([
   },
 );
 
-test("a copy that was loaded as outdated is marked as outdated in the journal again before the journal closes", async () => {
+test("closing a journal first records which copies are still outdated", async () => {
   const { copies } = await replayed({ first: [...COMPACTED, KEEP, { ...WHOLE, shard: 1 }] });
   const all = new Map(Array.from(copies.all, ([shard, copy]) => [shard, { copy }]));
   const keeper = new JournalKeeper(

@@ -1,7 +1,7 @@
 // Rebuilds a member's copies from its journal, segment by segment.
 //
-// Invariant: a copy counts as up to date only if no change is missing between a complete state of it and the end of the
-// journal. Anything before a missing part of the journal is loaded as an outdated copy.
+// Invariant: a copy counts as up to date only if the journal contains a complete state of the copy and every later
+// change. Data that precedes a missing part of the journal is loaded as an outdated copy.
 
 import { thrownText } from "../../base/core/thrown.js";
 import type { CopyChange } from "../core/model/change-log.js";
@@ -60,8 +60,8 @@ export class JournalReplay {
     // A negative age means that the clock was set back. In that case, treat the time offline as zero.
     if (this.#blockAgeMs >= -CLOCK_SLACK_MS) return;
     this.#copies.shiftExpiries(this.#blockAgeMs);
-    // Some blocks may have had the correct time, so mark the expiry times as unreliable and prefer those of any other
-    // copy.
+    // Some blocks may have been written with a correct clock, so the shifted expiry times may be wrong. Mark them as
+    // unreliable, so that a merge prefers any other copy's expiry times.
     for (const copy of this.#copies.all.values()) copy.onClockStepped();
     this.differs = true;
   }
@@ -100,7 +100,8 @@ export class JournalReplay {
 
   #onGap(): void {
     for (const [shard, copy] of this.#copies.all) {
-      // The copy may be incomplete, so a record's absence must not count as a delete.
+      // If the compaction had not finished, the copy may be incomplete. Clear its version vector, so that a record's
+      // absence does not count as a delete.
       if (!this.isComplete) copy.resetVersions();
       this.#copies.setAsOld(shard, this.#folder.clock.now());
     }

@@ -114,7 +114,7 @@ export class JournalSegments {
   async removeOlder(): Promise<void> {
     for (const name of [...this.#old.keys(), ...this.names.slice(0, -1)]) {
       if (!this.isOpen) return;
-      // The file is no longer needed, even if it cannot be removed.
+      // Stop counting the file as a segment before removing it, because it is obsolete even if the removal fails.
       this.#segments = this.#segments.filter((segment) => segment.name !== name);
       this.addOld(name, 0);
       await this.#disk.remove(name).catch(rethrowUnlessMissing);
@@ -134,8 +134,8 @@ export class JournalSegments {
   }
 
   /**
-   * Renames all segments to mark them as outdated, which needs no free space. The oldest is renamed first, so that a
-   * crash cannot make an earlier state look like the latest. Never throws.
+   * Renames all segments to mark them as outdated. Renaming works even on a full disk. The oldest segment is renamed
+   * first, so that a crash in between cannot make an earlier state look like the latest. Never throws.
    */
   markAsOld(): void {
     for (const { name, bytes } of this.#segments.splice(0)) {
@@ -154,7 +154,8 @@ export class JournalSegments {
       this.removeOld();
       this.markAsOld();
     } else this.#obsoleteNames.push(...this.#segments.splice(0).map(({ name }) => name));
-    // Leave an empty segment. Library version 0.4.0 sees only that segment, and reports the loss.
+    // Create an empty segment. Library version 0.4.0 ignores the outdated files, so it finds only this empty segment,
+    // and reports the data loss.
     succeeds(() => this.#create());
     this.close();
     void this.#disk.sync();

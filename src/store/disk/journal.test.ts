@@ -240,7 +240,7 @@ describe("a sync", () => {
     expect(calls).toEqual([[...HEAD, "k"]]);
   });
 
-  test("a journal sync that a caller awaits replaces the periodic sync", async () => {
+  test("an explicitly awaited journal sync cancels the pending periodic sync", async () => {
     const rig = await opened();
     for (const key of ["a", "b"]) {
       rig.write(key);
@@ -255,7 +255,7 @@ describe("a sync", () => {
     expect(rig.clock.hasTimers).toBe(false);
   });
 
-  test("a journal sync in progress does not satisfy a wait for a later change", async () => {
+  test("a caller that awaits a journal sync for a new change waits for the next sync, not for the one already in progress", async () => {
     const rig = await opened();
     rig.write("a");
     const first = rig.awaitSync();
@@ -300,7 +300,7 @@ describe("a sync", () => {
     expect([first, second, rig.awaitSync()]).toEqual([[HEAD], [HEAD], [HEAD]]);
   });
 
-  test("slow journal syncs log one warning, and set the journal's fault until a fast sync follows", async () => {
+  test("slow journal syncs log a single warning, and the journal reports a fault until a sync is fast again", async () => {
     const rig = await opened();
     rig.drive.syncMs = 5_000;
     for (const key of ["a", "b"]) {
@@ -361,7 +361,7 @@ describe("a compaction", () => {
     [2_001, 1],
     [-2_001, 1],
   ])(
-    "after the wall clock jumps by %i ms, the journal is compacted %i times",
+    "a journal is compacted if the wall clock jumps by more than two seconds (jump: %i ms, compactions: %i)",
     async (stepMs, count) => {
       const rig = await opened();
       rig.create.mockClear();
@@ -398,7 +398,7 @@ describe("a compaction", () => {
     },
   );
 
-  test("a journal compaction is aborted when a member that takes no work hands over a copy, and runs when the member takes work again", async () => {
+  test("a journal compaction is aborted when its member hands a copy over, and runs again when the member resumes taking work", async () => {
     const rig = await opened("a", "b", "c");
     rig.stepClock();
     await rig.clock.step();
@@ -411,7 +411,7 @@ describe("a compaction", () => {
     expect(await rig.compactsAt(0)).toBe(true);
   });
 
-  test("a journal compaction drops handed-over copies only after no copy has been handed over for a minute, and logs a warning", async () => {
+  test("a journal keeps handed-over copies for a minute after the last hand-over, and logs a warning when a compaction then drops them", async () => {
     const rig = await opened("a");
     rig.isRetiring = true;
     rig.copy.discard();
@@ -469,7 +469,7 @@ describe("a compaction", () => {
 });
 
 describe("when the disk fails", () => {
-  test("when a journal write fails, the files are marked as outdated before the flush returns, and sync waiters are released", async () => {
+  test("a failed journal write marks the files as outdated before the flush returns, and releases the callers that await a sync", async () => {
     const rig = await opened("a");
     const calls = rig.awaitSync();
     rig.failWrite("b");
@@ -526,7 +526,7 @@ describe("when the disk fails", () => {
     expect(rig.journal.bytes).toBe(bytes);
   });
 
-  test("a journal sync that started before a disk failure does not complete the compaction that the retry starts", async () => {
+  test("a journal sync from before a disk failure does not count as completing the compaction that follows the failure", async () => {
     const rig = await opened("a");
     rig.drive.syncMs = 1_200;
     rig.stepClock();
@@ -541,7 +541,7 @@ describe("when the disk fails", () => {
     expect(rig.files).toEqual([compacted("a")]);
   });
 
-  test("a disk failure during the removal of older journal files starts no compaction before the next retry", async () => {
+  test("a journal starts no compaction until its next retry if the disk fails while older files are being removed", async () => {
     const rig = await opened();
     rig.remove.mockImplementationOnce(async () => {
       rig.stepClock();
@@ -552,7 +552,7 @@ describe("when the disk fails", () => {
     expect(rig.files).toEqual([[]]);
   });
 
-  test("running out of file descriptors fails the journal if no segment is open", async () => {
+  test("a journal reports a fault if it cannot open its first segment because no file descriptor is free", async () => {
     const { journal, create } = new Rig();
     create.mockImplementationOnce(failWith("EMFILE"));
     await journal.open();
@@ -578,7 +578,7 @@ describe("when the disk fails", () => {
     },
   );
 
-  test("a journal that was suspended for being slower than the other holders' journals resumes when those are no longer fast", async () => {
+  test("a journal that was suspended for being slow resumes when the other holders' journals become slow too", async () => {
     const rig = await opened();
     rig.appendMs = 150;
     while (rig.journal.isWhole) rig.write("a");
@@ -588,7 +588,7 @@ describe("when the disk fails", () => {
     expect(rig.journal.isWhole).toBe(true);
   });
 
-  test("while a member hands its shards over, a failed journal's retry does not replace the files that contain the handed-over copies", async () => {
+  test("a failed journal keeps the files with handed-over copies, instead of rewriting them, while its member hands its shards over", async () => {
     const rig = await opened("a");
     rig.failWrite("b");
     rig.isRetiring = true;
@@ -611,7 +611,7 @@ describe("when the disk fails", () => {
     expect(rig.onFailed).toHaveBeenCalledOnce();
   });
 
-  test("a journal rewrites all copies when its disk works again, and reports and retries the next failure as a new one", async () => {
+  test("a journal rewrites all copies when its disk works again, and treats a later failure as a new failure", async () => {
     const rig = await opened();
     for (const key of ["a", "b"]) {
       rig.failWrite(key);

@@ -24,19 +24,21 @@ const SYNC_PERIOD_MS = 1_000;
 const CLOCK_STEP_MS = 2_000;
 const SLOW_SYNC_MS = 3_000;
 /**
- * Compactions are delayed while this member hands its shards over. If it has handed over no copy for this long, the
- * hand-over has finished or is stuck, and stops delaying them.
+ * How long compactions are postponed after this member has handed a copy over. If no further copy is handed over in
+ * this time, the hand-over has finished or is stuck, and compactions may run again.
  */
 const HAND_OVER_MS = 60_000;
 const RETRY_BACKOFF = { baseMs: 2_000, maxMs: 60_000 };
 /**
- * A compaction starts when the files exceed `timesData` times the data plus `spareBytes`, or when a start finds
- * `segments` segments. Including the compaction's own segment, the files stay below about three times the data.
+ * When a compaction starts: if the journal's files exceed `timesData` times the size of the data plus `spareBytes`, or
+ * if the journal has at least `segments` segments when it is opened. Including the compaction's own segment, the files
+ * stay below about three times the data.
  */
 const COMPACTED_AT = { timesData: 1.5, spareBytes: 8 * 1_024 * 1_024, segments: 5 };
 /**
- * How much a compaction writes in one event-loop iteration: `bytes` (`bytesAtStart` while opening the journal waits for
- * it), or `timesWritten` times what the store has written since the previous iteration if that is more.
+ * How much a compaction writes in one event-loop iteration. It writes at least `bytes`, or `bytesAtStart` while the
+ * opening of the journal waits for the compaction. To keep up with a busy store, it also writes at least `timesWritten`
+ * times what the store has written since the previous iteration.
  */
 const PAGE = { bytes: 64 * 1_024, bytesAtStart: 512 * 1_024, timesWritten: 4 };
 
@@ -70,12 +72,15 @@ export class Journal implements ChangeLog {
   readonly #parts: JournalParts;
   readonly #block = new BlockWriter();
   readonly #timers: JournalTimers;
-  /** Why the files are missing changes. It is cleared when they have been rewritten. */
+  /**
+   * The description of the disk failure because of which the files lack changes. It is cleared when the files have been
+   * rewritten.
+   */
   #failure: string | undefined;
   #isSlow = false;
   /**
-   * `partial` files lack some copies. `outdated` files have all copies, possibly from before a failure, and are being
-   * rewritten.
+   * The state of the journal's files. `complete`: they have all copies. `partial`: they lack some copies. `outdated`:
+   * they have all copies, but possibly as of before a failure, and are being rewritten.
    */
   #files: "partial" | "outdated" | "complete";
   /** Whether a record has changed since the last flush. */
@@ -130,8 +135,9 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * Opens the journal for writing. Pass `differs` if the copies differ from what the files would replay to. No change
-   * may then be made until all copies are rewritten, which this method awaits. Never rejects.
+   * Opens the journal for writing. Pass true for `differs` if the copies in memory differ from what a replay of the
+   * files would produce. The promise then resolves only after all copies are rewritten, and the caller must make no
+   * change before that. Never rejects.
    */
   async open(differs = false): Promise<void> {
     const written = new Promise<void>((resolve) => {
@@ -144,8 +150,8 @@ export class Journal implements ChangeLog {
       return this.#onError(error);
     }
     if (this.#isClosed) return;
-    // Each start adds a segment, so wait for a compaction if there are many. A process that keeps crashing would
-    // otherwise never finish one.
+    // Each start adds a segment. If there are many segments, opening waits until a compaction has finished. A process
+    // that keeps crashing would otherwise never finish a compaction.
     const hasManySegments = this.#parts.segments.count >= COMPACTED_AT.segments;
     const mustRewrite = this.#failure !== undefined || hasManySegments || differs;
     if (mustRewrite && this.#files === "complete") this.#files = "outdated";
@@ -179,8 +185,8 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * Frees disk space by removing the outdated journal files, but only if the copies in memory could then be written
-   * instead. Returns true if it removed them.
+   * Frees disk space by removing the outdated journal files. It does so only if the freed space would be enough to
+   * write the copies that are in memory. Returns true if it removed the files.
    */
   makeRoom(): boolean {
     const { segments, spare } = this.#parts;
@@ -308,8 +314,8 @@ export class Journal implements ChangeLog {
     const isLarge =
       segments.bytes > COMPACTED_AT.timesData * this.#dataBytes + COMPACTED_AT.spareBytes;
     if (this.#hasOldCopies) return isLarge || !isRetiring();
-    // Compact after the wall clock has jumped. A replay would treat the jump as elapsed time for the key lifetimes that
-    // were written before it.
+    // Compact after the wall clock has jumped. Otherwise a replay would treat the jump as elapsed time, and
+    // miscalculate the lifetimes of the keys that were written before the jump.
     const hasClockStepped = Math.abs(offsetOf(clock) - this.#clockOffsetMs) > CLOCK_STEP_MS;
     return isLarge || hasClockStepped;
   }
@@ -341,8 +347,8 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * Writes all records of `copies`, and yields after each. A copy that is created during the compaction already has all
-   * its changes in the new segment.
+   * Writes all records of `copies` to the new segment, and yields after each record. Copies that are created during the
+   * compaction need no rewriting, because all their changes go to the new segment anyway.
    */
   *#rewrite(copies: readonly Copy[]): Generator<void> {
     let [writtenBytes, countedBytes] = [0, 1];
@@ -432,9 +438,9 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * Handles a disk error. Outdated files are removed to make space only after a failed retry. By then, another program
-   * that is filling the disk has had time to take the space that this journal had reserved, which shows that removing
-   * them would not help.
+   * Handles a disk error. If the disk is full, outdated files are removed to make space, but only after a retry has
+   * failed too. The delay reveals whether another program is filling the disk: that program would by then have taken
+   * the spare space that this journal released, and removing the files would not help.
    */
   #onError(error: unknown): void {
     const isRetry = this.#failure !== undefined && !this.#isClosed;

@@ -25,8 +25,8 @@ export class LoadedCopies {
   }
 
   /**
-   * Returns the shard's copy, and creates it if necessary. Throws if the shard is unknown or memory is exhausted, with
-   * a message that is meant to follow a file's name.
+   * Returns the shard's copy, and creates it if necessary. Throws if the shard is unknown or memory is exhausted. The
+   * error message is a predicate, such as "has an unknown shard", which the caller appends to a file's name.
    */
   of(shard: number): Copy {
     const { guard, recordBytes } = this.#usage;

@@ -1,5 +1,6 @@
-// A small file that records the newest segment of a journal, and whether the member stopped cleanly there. It lets a
-// start detect segments that were removed, and newer segments that a restored backup did not overwrite.
+// A small file that records the newest segment of a journal, and whether the member stopped cleanly after writing that
+// segment. At the next start, it reveals segments that were removed, and newer segments that remain after a backup was
+// restored over the directory.
 //
 // Invariant: the recorded segment has been written, and while the state is "stopped", no later segment contains a
 // block.

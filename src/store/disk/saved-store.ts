@@ -15,7 +15,10 @@ export interface SavedStore {
   };
   readonly shardCount: number;
   readonly stage: "running" | "flushing" | "stopped";
-  /** The number of absent journals that are awaited. It is 0 unless a shard stays closed until they return. */
+  /**
+   * The number of absent members' journals for which the store is waiting. It is 0 unless a shard stays closed until
+   * those members return.
+   */
   readonly awaitedJournals: number;
   /** Runs a callback inside the peer's event processing, so that the store updates its state afterwards. */
   run(call: (now: number) => void): void;

@@ -1,7 +1,9 @@
-// A file that reserves disk space, and is removed when its journal fails. It distinguishes two kinds of full disk. If
-// the freed space can be written again, then removing the journal's outdated files would help too. If not, another
-// program is taking all freed space, or has filled the blocks reserved for root, and removing the outdated files would
-// only lose their keys.
+// A file that reserves disk space, and is removed when its journal fails. It is used to distinguish two kinds of full
+// disk.
+//
+// If the freed space can be written again, then removing the journal's outdated files would help too. If it cannot,
+// another program is taking all freed space, or has filled the blocks reserved for root. Removing the outdated files
+// would then gain nothing, and would lose their keys.
 
 import { createHash } from "node:crypto";
 import type { AppendOnlyFile, Disk } from "../../base/system/disk.js";

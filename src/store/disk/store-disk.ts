@@ -74,9 +74,9 @@ export class StoreDisk {
   }
 
   /**
-   * Removes the files from earlier runs that a working journal would have replaced, or marks them as outdated if the
-   * journal has failed. Call it only after the copies have backups, because until then the files are needed after a
-   * crash.
+   * Cleans up the files of earlier runs if the journal is turned off or failed at the start. Those files are removed,
+   * except that snapshots are only marked as outdated while the journal is still failing. Call it only after the copies
+   * have backups, because until then the files are needed after a crash.
    */
   removeOutdated(): void {
     this.#folder.queue(async () => {
@@ -130,8 +130,8 @@ export class StoreDisk {
   }
 
   /**
-   * Passes the copies loaded from disk to the store. Copies that a leaving holder has handed to this member are merged
-   * in, so that the journal has them too.
+   * Passes the copies loaded from disk to the store's core. If a leaving holder has already handed copies to this
+   * member, they are merged into the loaded copies, so that the journal has them too.
    */
   #handToCore(): void {
     const { copies, usage } = this.#store.core;

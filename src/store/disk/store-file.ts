@@ -53,8 +53,8 @@ function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8A
 }
 
 /**
- * Merges a snapshot file into the copies, one batch in each event-loop iteration. Rejects with a message that is meant
- * to follow the file's name.
+ * Merges a snapshot file into the copies, one batch in each event-loop iteration. If it rejects, the error message is a
+ * predicate, such as "has an unknown page", which the caller appends to the file's name.
  */
 export async function mergeStoreFile(
   file: Buffer,

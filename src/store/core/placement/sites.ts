@@ -17,7 +17,10 @@ const SAME_START_MS = 10_000;
 /** A member that still takes no work at this age counts as idle instead of starting. */
 const STARTING_MS = 60_000;
 
-/** With up to this many holders, all are neighbours of each other, and moving a shard costs the cluster little. */
+/**
+ * The number of holders up to which a store counts as having few holders. They are then all neighbours of each other,
+ * and moving a shard costs the cluster little.
+ */
 export const FEW_HOLDERS = 9;
 
 type Context = Pick<StoreContext, "mesh" | "directory" | "silence">;
@@ -30,8 +33,8 @@ export interface Survey {
   /** Whether all holders have just started together. */
   readonly isJointStart: boolean;
   /**
-   * The next time at which this snapshot becomes stale because a member gets older, and stops counting as starting or
-   * as new.
+   * The time at which this snapshot becomes stale: the next moment at which a member gets too old to count as starting
+   * or as new.
    */
   readonly validUntilMs: number;
 }
@@ -141,8 +144,8 @@ function markOutgoing(
 }
 
 /**
- * Returns each holder's age. A holder that is excluded from holding shards is omitted only if it has itself announced
- * that it is blocked. Any other excluded holder will soon either answer or fail.
+ * Returns each holder's age. A holder that is excluded from holding shards is left out only if it has itself announced
+ * that it is blocked. Other excluded holders are included, because they will soon either answer or be declared failed.
  */
 function agesOf({ directory, mesh }: Context, now: number): Map<string, number> {
   const { membership, blocked } = mesh;
