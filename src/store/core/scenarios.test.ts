@@ -104,7 +104,7 @@ scenario(
     "spare -> client: answers",
     copiesAre({ backup: 2, spare: 2 }),
   ],
-  // The members that the scenario may additionally crash. Only the spare is allowed, because the backup has the last
-  // copy.
+  // The members that the test crashes after each step, to check the recovery. Only the spare is listed, because the
+  // holder has already crashed and the backup has the last copy.
   ["spare"],
 );
