@@ -39,7 +39,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "How far this peer distrusts its own timers: 0 is good, 8 is worst",
     (peer) => peer.health().score,
   ),
-  counter("probes_sent", "Exchanges started over links; each is a probe", "probesSent"),
+  counter("probes_sent", "Probes sent over links, with or without an exchange", "probesSent"),
   counterBy("probe_outcomes", "Completed probes", "outcome", (stats) => ({
     timely: stats.probesTimely,
     late: stats.probesLate,

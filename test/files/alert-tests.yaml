@@ -114,7 +114,10 @@ tests:
       # Too short-lived for a scrape.
       - { series: 'gossip_crash_loop_crashes{job="seen",instance="b",member="d:1"}', values: 3x15 }
       # No other member survives.
-      - { series: 'gossip_start_time_seconds{job="alone",instance="e"}', values: 0 1 _ 2 _ 3 _ _ 4x7 }
+      - {
+          series: 'gossip_start_time_seconds{job="alone",instance="e"}',
+          values: 0 1 _ 2 _ 3 _ _ 4x7,
+        }
     promql_expr_test:
       - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"})
         eval_time: 12m
@@ -125,10 +128,22 @@ tests:
   - name: a blocked event loop names its instance, and silences the alert about late probes
     interval: 1m
     input_series:
-      - { series: 'gossip_event_loop_blocked_seconds_total{job="j",instance="often"}', values: 0+9x20 }
-      - { series: 'gossip_event_loop_blocked_seconds_total{job="k",instance="once"}', values: 0x16 6x3 }
-      - { series: 'gossip_probe_outcomes_total{job="j",instance="b",outcome="late"}', values: 0+6x20 }
-      - { series: 'gossip_probe_outcomes_total{job="j",instance="b",outcome="timely"}', values: 0+54x20 }
+      - {
+          series: 'gossip_event_loop_blocked_seconds_total{job="j",instance="often"}',
+          values: 0+9x20,
+        }
+      - {
+          series: 'gossip_event_loop_blocked_seconds_total{job="k",instance="once"}',
+          values: 0x16 6x3,
+        }
+      - {
+          series: 'gossip_probe_outcomes_total{job="j",instance="b",outcome="late"}',
+          values: 0+6x20,
+        }
+      - {
+          series: 'gossip_probe_outcomes_total{job="j",instance="b",outcome="timely"}',
+          values: 0+54x20,
+        }
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 19m
@@ -148,7 +163,10 @@ tests:
         }
       # Deployed in place, with a start that blocks the event loop for seconds.
       - { series: 'gossip_start_time_seconds{instance="slow"}', values: 0x9 stale 600x9 }
-      - { series: 'gossip_event_loop_blocked_seconds_total{instance="slow"}', values: 3x9 stale 2.5x9 }
+      - {
+          series: 'gossip_event_loop_blocked_seconds_total{instance="slow"}',
+          values: 3x9 stale 2.5x9,
+        }
       # Scaled down, or replaced under another address.
       - { series: 'gossip_start_time_seconds{instance="old"}', values: 0x6 stale }
       - { series: 'gossip_peer_info{instance="old",member="old:1"}', values: 1x6 stale }
