@@ -66,7 +66,7 @@ test("the test's second JavaScript realm has its own GossipError, Error and Uint
 });
 
 describe("a data directory", () => {
-  test("a peer loaded in another JavaScript realm reads, writes and locks its data directory like a peer in the main realm", async () => {
+  test("a peer loaded in another JavaScript realm writes and locks its data directory like a peer in the main realm", async () => {
     const dataDir = testFolder();
     const logger = new RecordingLogger();
     const first = await startForeign({ dataDir, logger });

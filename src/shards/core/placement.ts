@@ -37,8 +37,8 @@ export type ShardView = Pick<
 >;
 
 /**
- * Returns a view of the shard directory that hides the entries of the members in `placement.excluded`, whose
- * application does not respond.
+ * Returns a view of the shard directory whose candidates and claims omit the unresponsive members in
+ * `placement.excluded`. Its other look-ups are not filtered.
  */
 export function viewOf(directory: ShardView, placement: Placement, ownAddress: string): ShardView {
   const shown = <Entry>(entries: ReadonlyMap<string, Entry>): ReadonlyMap<string, Entry> => {

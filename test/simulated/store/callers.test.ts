@@ -62,7 +62,7 @@ test.each([
   },
 );
 
-test("a store caller that holds no shards is served from its near cache on every read when it reads a key ten times per second", async () => {
+test("a caller without shards that reads a key ten times per second always hits its near cache, once that cache is warm", async () => {
   const { sim, stores } = await withCaller();
   const hitsAfter = async (reads) => {
     for (const _ of range(reads)) await Promise.all([stores[4].get("k0"), sim.runForAsync(100)]);

@@ -50,7 +50,7 @@ test.each([
   ["had 2 keys", '{"end":true,"keys":2}'],
   ["cut off", HEADER],
 ])(
-  "gossip store import stops at an invalid line, and reports its line number with the text: %s",
+  "gossip store import stops at an invalid line, and reports its line number and the error: %s",
   async (fault, line) => {
     const seen = await read([Buffer.from(`${HEADER}\n${ENTRY}\n`), Buffer.from(line, "latin1")]);
     expect(seen).toEqual([`2 ${ENTRY}`, expect.stringMatching(`^line 3: .*${fault}`)]);

@@ -1,4 +1,4 @@
-// The page's line icons. An icon is always used together with a text label.
+// The page's line icons. Each needs visible text beside it, or an `aria-label` on its button.
 
 const PATHS = {
   members: "M4 6h16M4 12h16M4 18h10",

@@ -229,7 +229,7 @@ export class Refutation implements Module {
   }
 
   /**
-   * True if acks from most members are intermittent, which indicates that our own network connection is bad. A clean
+   * True if most members miss most of our probes, yet acks keep resuming. Our own network is then likely bad. A clean
    * outage or a stall looks different: all acks stop, and then all resume. A split also makes acks (from our side)
    * alternate with misses (from the other side), so `#isOwnNetworkAtFault` is used to exclude a split.
    */
