@@ -26,7 +26,7 @@ export function randomRuns(first: number, last: number): ReadonlySet<PlannedKind
     to: first + (batch + 1) * RUNS_PER_TEST - 1,
   }));
   test.each(batches)(
-    "keep all invariants: seeds $from to $to of the randomized cluster simulation cause no violation",
+    "the random runs with seeds $from to $to violate no invariant",
     { timeout: 900_000 },
     async ({ from, to }) => {
       const failures: string[] = [];
