@@ -103,7 +103,9 @@ async function simulateOne(
   const replay = replayCommand(smallest);
   const story = await storyOf(smallest);
   if (json) {
-    console.log(JSON.stringify({ ...rest, violations, error, replay, story }, undefined, 2));
+    // `known` is always empty. It is kept so that programs that parse this output still find it.
+    const output = { ...rest, known: [], violations, error, replay, story };
+    console.log(JSON.stringify(output, undefined, 2));
   } else printOne(result, { seed, violations, error, replay, story });
   if (isFailed) throw new CommandFailed(`the run of seed ${seed} failed`);
 }
