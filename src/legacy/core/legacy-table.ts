@@ -19,7 +19,7 @@ export interface RecordChange {
   readonly before: PeerRecord | undefined;
   /** The new record; undefined if the member is no longer live. */
   readonly after: PeerRecord | undefined;
-  /** Whether the table remembered the member as dead before this change. */
+  /** True if the member was listed as dead when the table applied this update. */
   readonly wasDead: boolean;
 }
 

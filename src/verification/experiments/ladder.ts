@@ -13,7 +13,7 @@ const FIRST_SHARE = 0.4;
 
 /**
  * Runs the experiment with each cluster size in turn, and stops at the first run that finishes within its CPU budget.
- * Returns the results of all runs that were tried.
+ * Returns one result for each run, including the runs that exceeded their budget.
  */
 export function runLadder<T extends { readonly isFinished: boolean }>(
   sizes: readonly number[],
