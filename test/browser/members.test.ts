@@ -13,6 +13,8 @@ async function chooseColumns(page: Page, names: readonly string[]): Promise<void
   await page.locator(ROWS).first().waitFor();
   await page.getByRole("button", { name: "Columns" }).click();
   const dialog = page.getByRole("dialog");
+  // `all()` does not wait, and the dialog opens in an effect after it has been rendered.
+  await dialog.waitFor();
   for (const box of await dialog.getByRole("checkbox").all()) await box.uncheck();
   for (const name of names) await dialog.getByRole("checkbox", { name, exact: true }).check();
   await dialog.getByRole("button", { name: "Show" }).click();
