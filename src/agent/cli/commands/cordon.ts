@@ -48,8 +48,11 @@ export function readyCommand(): Command {
     .description("mark the agent's service as ready, and wait until its peer takes work")
     .action(async (flags: ClientFlags) => {
       const timeout = durationOf(flags.timeout);
-      const patient = { ...flags, timeout: flags.timeout + AGENT_GRACE_MS };
-      const answer = await ask(patient, (client, options) => client.setReady({ timeout }, options));
+      const answer = await ask(
+        flags,
+        (client, options) => client.setReady({ timeout }, options),
+        AGENT_GRACE_MS,
+      );
       printAnswer("ready", answer, flags, () => {
         console.log(`the peer of the agent at ${flags.admin} takes work`);
       });

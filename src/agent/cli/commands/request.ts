@@ -69,10 +69,12 @@ async function request(
   const target =
     member === undefined ? { any: { where, near } } : { address: await addressOf(member, flags) };
   const timeout = durationOf(flags.timeout);
-  const patient = { ...flags, timeout: flags.timeout + AGENT_GRACE_MS };
-  const answer = await ask(patient, (client, options) => {
-    return client.request({ ...target, name, value, timeout, headers }, options);
-  });
+  const sent = { ...target, name, value, timeout, headers };
+  const answer = await ask(
+    flags,
+    (client, options) => client.request(sent, options),
+    AGENT_GRACE_MS,
+  );
   const outcome = answer.reply?.outcome;
   printAnswer("request", answer, flags, () => {
     if (outcome?.case === "answer") printValue(outcome.value);

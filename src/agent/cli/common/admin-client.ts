@@ -80,13 +80,14 @@ function fileFlag(flags: string, description: string): Option {
   return option.env(`GOSSIP_${name}`);
 }
 
-/** Makes one call to the agent. */
+/** Makes one call to the agent. The call may take `graceMs` longer than the flag `--timeout` allows. */
 export async function ask<T>(
   flags: ConnectionFlags,
   call: (client: AdminClient, options: CallOptions) => Promise<T>,
+  graceMs = 0,
 ): Promise<T> {
   try {
-    return await call(await clientFor(flags), { timeoutMs: flags.timeout });
+    return await call(await clientFor(flags), { timeoutMs: flags.timeout + graceMs });
   } catch (error) {
     throw await failureOf(error, flags);
   }
@@ -166,10 +167,10 @@ function takesLonger(work: Promise<unknown>, durationMs: number): Promise<boolea
  * The admin client of each command. All calls of a command share one client, because the token may come from a pipe,
  * which can be read only one time.
  */
-const clients = new WeakMap<ConnectionFlags, AdminClient>();
+const clients = new WeakMap<ConnectionFlags, Promise<AdminClient>>();
 
-async function clientFor(flags: ConnectionFlags): Promise<AdminClient> {
-  const client = clients.get(flags) ?? (await newClient(flags));
+function clientFor(flags: ConnectionFlags): Promise<AdminClient> {
+  const client = clients.get(flags) ?? newClient(flags);
   clients.set(flags, client);
   return client;
 }
