@@ -56,7 +56,7 @@ test("Nuxt keeps its sessions through five saves of its source files, with one m
   const { url } = await checkSaves({
     folder: FOLDER,
     argv: (port) => [NUXT, "dev", "--host=127.0.0.1", `--port=${port}`, "--no-fork"],
-    files: ["server/plugins/gossip.js", "server/routes/index.js"],
+    files: ["server/utils/services.js", "server/routes/index.js"],
     env: NOT_CI,
   });
 

@@ -29,3 +29,14 @@ test.each([
     });
   },
 );
+
+// A new member may own the job at once, so a wait before the schedule would skip runs in each deploy.
+test.each(["hono", "sveltekit", "nuxt"])(
+  "the program of the %s guide awaits nothing between starting its peer and scheduling its job",
+  (guide) => {
+    const program = blocksOf(`docs/guides/${guide}.md`, "js").join("");
+    const [, between] = /await sharedPeer\((.*?) schedule\(/s.exec(program);
+    const withoutRoutes = between.replace(/^app\.get\(.*?^\}\);/ms, "");
+    expect(withoutRoutes).not.toContain("await");
+  },
+);
