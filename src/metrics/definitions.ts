@@ -230,7 +230,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   counter("events_dropped", "Events that a reader was too slow for", "eventsDropped"),
   counter(
     "callbacks_failed",
-    "Times that a function of the application failed: its logger, or the option allow",
+    "Times that a function of the application failed, such as its logger, onError or the option allow",
     "callbacksFailed",
   ),
   counter(

@@ -67,7 +67,7 @@ export function reportLastCopies(
     // Do not warn in development if the other members are only observers. This process then restarts each time a source
     // file is saved, and no other application needs its keys during the restart.
     if (context.isDev && areOthersObservers(members(), own)) return;
-    const warning = `${subject}: this member has left with the last copies of ${lost.length} shards. Their keys are absent until a member starts with its dataDir`;
+    const warning = `${subject}: this member has left with ${lastCopiesText(lost)}. Their keys are absent until a member starts with its dataDir`;
     // Warn only if a remaining member has no journal. A member with a journal would have taken the copies, unless it is
     // leaving too.
     if (staying.some(({ address }) => !directory.journals.has(address))) logger.warn({}, warning);
@@ -86,10 +86,14 @@ export function reportLastCopies(
   else if (context.isServiceEnding() && !isCache) process.emitWarning(message, "GossipWarning");
 }
 
+function lastCopiesText({ length }: readonly Copy[]): string {
+  return length === 1 ? "the last copy of 1 shard" : `the last copies of ${length} shards`;
+}
+
 function lossText(lost: readonly Copy[]): string {
   const count = lost.reduce((sum, { records }) => sum + records.valueCount, 0);
   const keys = count === 1 ? "1 key is" : `${count} keys are`;
-  return `${keys} lost, because this member has ended with the last copies of ${lost.length} shards. Keep it running until its replacement is ready, give it a dataDir (GOSSIP_DATA_DIR) that outlasts it, or let agents hold the store`;
+  return `${keys} lost, because this member has ended with ${lastCopiesText(lost)}. Keep it running until its replacement is ready, give it a dataDir (GOSSIP_DATA_DIR) that outlasts it, or let agents hold the store`;
 }
 
 /** Whether another member has a complete copy of the shard. A copy that is still being transferred does not count. */

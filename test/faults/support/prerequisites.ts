@@ -27,7 +27,7 @@ export function missingPrerequisite(): string | undefined {
 
 /** Tries to create a network namespace, because a container may forbid that even to root. */
 function whyNoNamespaces(): string | undefined {
-  const name = `${NETWORK_PREFIX}-${process.pid}-qualityCheck`;
+  const name = `${NETWORK_PREFIX}-${process.pid}-trial`;
   try {
     execFileSync("ip", ["netns", "add", name], { stdio: "pipe" });
     execFileSync("ip", ["netns", "delete", name], { stdio: "pipe" });

@@ -2,6 +2,7 @@
 
 import { signal } from "@preact/signals";
 import type { GetHealthResponse } from "../../../gen/gossip/admin/v1/admin_pb.js";
+import { agentNowMs } from "../common/clock.js";
 import { HEALTH_PERIOD_MS, HEALTH_TIMEOUT_MS, LOST_HEALTH_PERIOD_MS } from "../common/limits.js";
 import { admin, reasonOf } from "./admin-client.js";
 import { pause, wakeAll } from "./pause.js";
@@ -36,7 +37,7 @@ export async function askForHealth(): Promise<void> {
     if (wasLost) wakeAll();
   } catch (error) {
     const before = connection.value;
-    const sinceMs = before.type === "lost" ? before.sinceMs : Date.now();
+    const sinceMs = before.type === "lost" ? before.sinceMs : agentNowMs();
     connection.value = { type: "lost", sinceMs, reason: reasonOf(error) };
   }
 }
