@@ -24,7 +24,7 @@ export interface TracedCall {
    * or `publish`. Store calls send no headers.
    */
   readonly headers: Record<string, string>;
-  /** Set before `gossip:end` if the call threw or rejected: the error. */
+  /** The error, if the call threw or rejected. It is set before `gossip:end` is published. */
   error?: unknown;
 }
 

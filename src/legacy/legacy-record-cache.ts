@@ -26,7 +26,7 @@ export class LegacyRecordCache {
     this.#limits = limits;
   }
 
-  /** One `PeerData` message for each record. */
+  /** Encodes each record as one `PeerData` message. */
   encode(records: readonly PeerRecord[]): Uint8Array[] {
     return records.map((record) => this.#encodeOne(record));
   }

@@ -21,7 +21,9 @@ import { MAP_TAG, readMapFrame, writeMapFrame } from "./map-codec.js";
 const FORMAT: FileFormat = { magic: "GOSSIPMAPS", version: 1, noun: "a map file" };
 const JOURNAL_HEADER = Buffer.from("GOSSIPJRNL\x01\0\0\0");
 const RECORD_START = Buffer.from("\x0e\0\0\0GOSSIPMAPS");
-/** The size of a record's end: the length-prefixed chunk with the checksum, and the empty chunk. */
+/**
+ * The size of a journal record's trailer: a length-prefixed chunk that holds the checksum, followed by an empty chunk.
+ */
 const RECORD_END_BYTES = 4 + CHECKSUM_BYTES + 4;
 const CLUSTER_TAG = 0x0a;
 

@@ -1,13 +1,13 @@
-// Builds the `JoinFacts`: the queries about members and seeds from which a peer's progress in joining its cluster is
-// derived.
+// Builds the `JoinFacts`: functions that inspect a peer's members and seeds. The join logic uses them to decide how far
+// the peer has got in joining its cluster.
 
 import type { JoinFacts } from "../mesh/core/join.js";
 import type { Mesh } from "../mesh/mesh.js";
 import type { HealthSources } from "./network/peer-health.js";
 
 /**
- * Builds the queries that the join logic makes about a peer's members and seeds. `hasSeeds` must return false until all
- * seeds in the options have been added.
+ * Returns the functions through which the join logic inspects a peer's members and seeds. `hasSeeds` must return false
+ * until all seeds in the options have been added.
  */
 export function joinFactsOf(
   peer: HealthSources & { readonly mesh: Mesh },

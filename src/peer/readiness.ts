@@ -40,7 +40,7 @@ export interface ReadinessContext {
   joiningBefore(): number;
   /** Called when the reserved metadata entries that this peer announces have changed. */
   onChanged(): void;
-  /** Called when this peer has finished joining, and so begins to resolve key owners. */
+  /** Called when this peer has finished joining. From then on, it can compute which member owns a key. */
   onAgreed(): void;
   /** Called when a `ready()` call of the application has to wait. */
   onWait(): void;
@@ -77,8 +77,8 @@ export class Readiness {
    */
   #staggerEndsAtMs: number | undefined;
   /**
-   * The time from which this peer may become ready, having waited for the joining peers with lower addresses. By then,
-   * all members should know that those peers are ready.
+   * The earliest time at which this peer may become ready. Peers that join together become ready in address order, and
+   * by this time all members should know that the peers before this one are ready.
    */
   #heardAtMs: number | undefined;
   #written: string;
@@ -141,8 +141,8 @@ export class Readiness {
   }
 
   /**
-   * Called when the application registers a request handler. With `ownsKeys: "auto"`, a peer owns no keys until then,
-   * and starts to own keys at its first handler.
+   * Called when the application registers a request handler. With `ownsKeys: "auto"`, the first handler makes this peer
+   * eligible to own keys.
    */
   onHandlerAdded(): void {
     if (this.#ownsKeys !== "auto") return;
@@ -248,9 +248,9 @@ export class Readiness {
   }
 
   /**
-   * Returns whether the join has progressed far enough for the peer to become ready, and announces the new phase when
-   * it first has. The join need not be complete: `join.stage` only has to reach `listening`. Once true, the result
-   * stays true.
+   * Returns whether the join has progressed far enough for the peer to become ready. The first time that this is true,
+   * it announces the peer's new phase, and the result then stays true. The join need not be complete: the stage
+   * `listening`, in which the peer only waits for other members to dial it, is enough.
    */
   #agrees(): boolean {
     if (this.#hasAgreed) return true;

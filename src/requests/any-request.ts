@@ -98,9 +98,9 @@ export class AnyRequests {
   }
 
   /**
-   * Waits for more candidates when no untried member is known to have the handler. A peer that is still searching for
-   * its cluster waits until it finds a member. Any other peer waits for the members' latest handler announcements. On a
-   * timeout, the promise resolves.
+   * Waits for news of further members with the handler. Called when no untried member is known to have it. A peer that
+   * is still searching for its cluster waits until it finds a member. Any other peer waits for the members' latest
+   * handler announcements. On a timeout, the promise resolves.
    */
   async #refreshHandlers(wait: WaitOptions): Promise<void> {
     const { join, waitFor, registry } = this.#context;

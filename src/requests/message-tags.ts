@@ -1,10 +1,13 @@
-// The tags of `Message` in proto/gossip/v1/gossip.proto; see native-tags.ts. The tests compare them
-// with the generated code.
+// The protobuf field tags of `Message` in proto/gossip/v1/gossip.proto, for the hand-written codec; see native-tags.ts.
+// The tests compare them with the generated code.
 
 /** The protobuf tags of the three kinds of request message. */
 export const MESSAGE = { request: 0x0a, answers: 0x12, cancel: 0x1a } as const;
 
-/** The tags of the process and id fields, which are the same in all messages about a request. */
+/**
+ * The protobuf tags of the `process` and `id` fields, which identify a request. They are the same in all messages about
+ * that request.
+ */
 export const QUESTION_ID = { process: 0x08, id: 0x10 } as const;
 export const REQUEST = {
   asker: 0x1a,

@@ -20,7 +20,7 @@ export interface OwnerOptions {
 
 /** Options of {@link Peer.owners}. */
 export interface OwnersOptions extends OwnerOptions {
-  /** The number of owners. Default 1; fewer if there are no more. */
+  /** The number of owners to return. Default 1. Fewer are returned if there are not enough eligible members. */
   readonly count?: number | undefined;
   /**
    * A metadata key, such as `zone`. Members with distinct values for it are chosen first, for example to place copies

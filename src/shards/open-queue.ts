@@ -38,8 +38,8 @@ export class OpenQueue {
   }
 
   /**
-   * Starts queued `open` calls. For shards that a request is waiting for, the concurrency limit is doubled, because a
-   * running `open` may itself be waiting for such a shard.
+   * Starts queued `open` calls. The concurrency limit is doubled for shards that a request is waiting for. Otherwise a
+   * running `open` that itself waits for such a shard could block it.
    */
   #startNext(): void {
     const pace = this.#pace;

@@ -85,9 +85,9 @@ export class MoveReports {
   }
 
   /**
-   * Whether the member stopped being a holder because it is leaving, and not because it failed. A leaving member keeps
-   * its entry in the registry's table of shard candidates, whereas a member that fails or restarts loses all its
-   * registry entries at once.
+   * Whether the member stopped being a holder because it is leaving, and not because it failed. A leaving member stays
+   * registered as eligible to hold shards, whereas a member that fails or restarts loses all its registry entries at
+   * once.
    */
   #isLeaving(name: string, address: string): boolean {
     const { mesh, registry, directoryOf } = this.#sources;

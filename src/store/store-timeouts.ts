@@ -20,8 +20,9 @@ export interface TimedOutCall {
 }
 
 /**
- * Determines what a timed-out call was waiting for. `progress` is the last reason for waiting that the caller itself
- * saw. Only the shard's holder knows more, but the registry reveals part of the holder's state.
+ * Determines what a timed-out call was waiting for. `progress` is the last wait reason that the calling member
+ * observed. The exact reason is known only to the shard's holder, so this function infers what it can from the
+ * registry.
  */
 export function timeoutReason(call: TimedOutCall, progress: WaitReason, now: number): WaitReason {
   const { store, context, operation } = call;

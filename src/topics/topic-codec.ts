@@ -21,19 +21,24 @@ import type {
 import * as tags from "./topic-tags.js";
 import { writeTopicFrame } from "./topic-writer.js";
 
-/** The maximum number of logs that are read from one frame. */
+/**
+ * The maximum number of message logs that are read from one frame. A log holds one publisher's messages on one topic.
+ */
 const MAX_LOGS = 1_024;
 /** Received ages are capped at this value, so that a relay can add its own delay and still encode the sum. */
 const MAX_AGE_MS = 2 ** 40;
 /**
- * The maximum number of batches in one log's entry of a frame. If the messages are not packed into batches, it limits
- * the number of messages instead.
+ * The maximum number of message batches that a frame may carry for one publisher and topic. If the messages are not
+ * packed into batches, it limits the number of messages instead.
  */
 const MAX_RUN_PARTS = 16_384;
 /** The size of the cache of publisher addresses that have passed validation. */
 const MAX_CHECKED_ORIGINS = 1_024;
 
-/** Decodes a frame's entry for one log. Returns a rejection reason if the entry is malformed. */
+/**
+ * Decodes the part of a frame that concerns one publisher and topic (one log). Returns a rejection reason if that part
+ * is malformed.
+ */
 type ReadLog<About> = (id: LogId, fields: NativeFields) => About | RejectionReason;
 
 export function topicCodec(limits: AddressLimits): FrameCodec<TopicFrame> {
@@ -105,8 +110,8 @@ class TopicFrameReader {
   }
 
   /**
-   * Decodes a frame's list of entries, each of which is about one log. Every frame type has that list in its first
-   * field, so the same protobuf tag works for all types.
+   * Decodes a frame's entries. Each entry concerns one log, that is, one publisher's messages on one topic. Every frame
+   * type has the entries in its first field, so the same protobuf tag works for all types.
    */
   #logs<About extends object>(
     frame: NativeFields,
@@ -138,7 +143,7 @@ class TopicFrameReader {
 
   /**
    * Validates a publisher's address, and returns the rejection reason if it is invalid. Valid addresses are cached,
-   * because parsing an address costs more than decoding the rest of a log's announcement.
+   * because parsing the address costs more than decoding the rest of the frame entry that contains it.
    */
   #originFault(origin: string): RejectionReason | undefined {
     if (this.#checkedOrigins.has(origin)) return undefined;
@@ -218,8 +223,8 @@ function readTexts(fields: NativeFields, tag: number): string[] {
 }
 
 /**
- * Decodes the message batches in one log's entry of a frame. They are views of the frame's bytes, and the topics core
- * later copies the batches that it keeps.
+ * Decodes the message batches that a frame carries for one log (one publisher's messages on one topic). The batches are
+ * views of the frame's bytes, so code that retains a batch copies it later.
  */
 function readBatches(run: NativeFields, tag: number): SentBatch[] {
   const batches: SentBatch[] = [];

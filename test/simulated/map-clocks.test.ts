@@ -71,7 +71,7 @@ test("a map write that reaches a paused member late still expires there at the o
   expect(keysIn(sim)).toEqual(["", ""]);
 });
 
-test("a new map write replaces an older entry with a future timestamp, even if that entry has so far expired only at the writer", () => {
+test("a map write replaces a future-dated entry at another member, even if that entry has already expired at the writer", () => {
   const sim = cluster(2);
   sim.jumpClock(sim.peer(0), HOUR_MS);
   set(sim.peer(0), "k");

@@ -102,7 +102,7 @@ alone(
 );
 
 alone(
-  "a peer forwards rumors without inventing an age for them, and answers an indirect probe of a departed member with that member's leave record",
+  "a peer relays a rumor that has no age without adding an age, and returns the leave record when asked to probe a departed member",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
     const [reporter, listener, third] = [nth(links, 0), nth(links, 1), nth(links, 2)];
@@ -137,7 +137,7 @@ alone(
 );
 
 alone(
-  "a peer that is paused before it can announce its new name includes the delay in the rumor's age",
+  "a rumor about a peer's new name carries an age that includes the time for which the peer was paused before sending it",
   ({ stage, subject, forger }) => {
     const link = nth(forger.members(subject, 1), 0);
     stage.pass(LINKED_MS);
@@ -180,7 +180,7 @@ alone(
 );
 
 alone(
-  "a peer ignores a second-hand name change for a member that has already refuted three false names",
+  "a peer ignores a relayed change of a member's name after that member has refuted three forged name changes",
   (scene) => {
     const [member, liar] = twoNeighbours(scene, 24);
     for (const version of [6, 8, 10]) {

@@ -13,11 +13,13 @@ const REPETITIONS = 5;
 const SIMULATED_PER_REPETITION = 10;
 const MAX_DEVIATION = 0.25;
 /**
- * The allowed relative deviation between simulated and real time in the resume stage. It is wider than in the other
- * stages, because this stage has two typical durations, in real and simulated runs alike. The peers of a resumed
- * process are listed again after about 60 ms, or after about 200 ms if a late first answer costs one more ping period.
- * The four peers are not independent samples, so the test compares only the first peer to return. The median of five
- * such runs can reveal only an error by a large factor.
+ * The allowed relative deviation between simulated and real time for the stage in which a paused process resumes. It is
+ * wider than in the other stages, because this stage has two typical durations, in real and simulated runs alike. The
+ * resumed peers are listed again after about 60 ms, or after about 200 ms if a late first answer costs one more ping
+ * period.
+ *
+ * The four peers in the process are not independent samples, so the test measures only the first peer that returns.
+ * With just five real runs, the median can reveal only a very large error.
  */
 const MAX_DEVIATION_RESUMED = 1;
 

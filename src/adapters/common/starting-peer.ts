@@ -16,7 +16,11 @@ export function isPromise(peer: PeerOrPromise): peer is PromiseLike<Peer> {
   return typeof Object(peer).then === "function";
 }
 
-/** @throws GossipError INVALID_OPTION */
+/**
+ * Checks that an adapter's first argument is a peer, and returns it.
+ *
+ * @throws GossipError INVALID_OPTION
+ */
 export function checkPeer(peer: Peer): Peer {
   const advice = "a peer from Peer.start, or its promise";
   checkOption("the first argument", typeof peer?.store === "function", advice);
@@ -47,7 +51,8 @@ export type WithValue<Value> = <Result>(call: (value: Value) => Promise<Result>)
 export function onceResolved<Value>(ask: () => Promise<Value>): WithValue<Value> {
   let asked: Promise<Value> | undefined;
   let resolved: { readonly value: Value } | undefined;
-  // A call made just after the value resolves must not overtake the calls that are still waiting.
+  // Count the callbacks that wait for the value, so that a callback passed just after the value resolves does not
+  // overtake them.
   let waitingCount = 0;
   return (call) => {
     if (resolved !== undefined) return call(resolved.value);
@@ -69,7 +74,8 @@ async function waitFor(promise: PromiseLike<Peer>): Promise<Peer> {
   } catch (cause) {
     const message = `the peer did not start: ${thrownText(cause)}`;
     const error = new GossipError("STOPPED", message, { cause });
-    // Awaiting the application's promise marked its rejection as handled, so Node would not report the failure.
+    // Emit a warning, because Node would not report the failed start: awaiting the application's promise has marked its
+    // rejection as handled.
     if (start === undefined) process.emitWarning(error);
     throw error;
   }

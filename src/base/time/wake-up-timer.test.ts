@@ -72,7 +72,7 @@ describe("a wake-up timer", () => {
     }
   });
 
-  test("an overdue WakeUpTimer schedules its fallback timer with the clock's callSurely, and schedules a new one if the fallback is also overdue", () => {
+  test("a WakeUpTimer whose timer fails to fire sets a fallback timer through `callSurely`, and sets another if the fallback also fails to fire", () => {
     const { timers, onWake, wakeUp } = makeWakeUp();
     const surely = vi.fn((run: () => void) => timers.setTimer(run, 7));
     Object.assign(timers, { callSurely: surely });
@@ -91,7 +91,7 @@ describe("a wake-up timer", () => {
     expect(timers.times).toEqual([]);
   });
 
-  test("a WakeUpTimer that was just set to a deadline in the past does not set a fallback timer", () => {
+  test("a WakeUpTimer does not treat its timer as lost merely because the deadline was already in the past when it was set", () => {
     const { timers, wakeUp } = makeWakeUp();
     wakeUp.set(-10_000);
     wakeUp.check();

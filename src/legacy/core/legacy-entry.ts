@@ -10,10 +10,10 @@ export interface MemberEntry {
   claim: Claim;
   status: MemberStatus;
   /**
-   * The version at or below which relayed records about this member are distrusted, or -1 for none. It is set to the
-   * highest version that we had stored when the member reports a lower version, as after a restart. A relayed record at
-   * or below the ceiling may come from the member's previous process, so we dial the member to fetch its record instead
-   * of accepting the relayed one.
+   * The highest version that the member's previous process may have used, or -1 for none. When the member reports a
+   * lower version than we have stored, as after a restart, this field is set to the highest stored version. A record
+   * that another peer relays may be stale if its version is at or below this ceiling. We then dial the member to fetch
+   * its record instead.
    */
   ceiling: number;
   /** True if another peer has reported that the member left, and the member has not refuted that report. */

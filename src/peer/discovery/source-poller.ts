@@ -32,7 +32,7 @@ export interface SourceUser {
   /** How many addresses are dialled in one attempt. */
   readonly maxAddresses: number;
   members(): ReadonlyMap<string, unknown>;
-  /** Whether a dial has shown that no other peer is at the address. */
+  /** Whether an earlier dial has ruled out this address, by showing that no other peer listens there. */
   isTried(address: string): boolean;
   /** Replaces the addresses that are dialled for this source. */
   suggest(addresses: readonly string[]): void;
@@ -80,7 +80,7 @@ export class SourcePoller {
       const delayMs = backoffMs(this.#polls, pace, environment.random);
       this.#cancel = environment.setTimer(() => void this.#poll(), delayMs);
     } catch {
-      // This throws only if the worker thread has died, in which case the peer has stopped too.
+      // Ignore the error. It occurs only if the worker thread has died, in which case the peer has stopped too.
     }
   }
 
@@ -97,16 +97,16 @@ export class SourcePoller {
       });
       return;
     }
-    // Unknown addresses come first, because dialling them may merge two groups. Each poll takes a different random
-    // sample.
+    // Rank addresses first if they are neither members nor already ruled out, because dialling them may merge two
+    // separate clusters. Break ties at random, so that each poll dials a different sample.
     const members = this.#user.members();
     const isKnown = (address: string) =>
       (members.has(address) && members.size > 1) || this.#user.isTried(address);
     const ranked = addresses
       .map((address) => ({ address, rank: Number(isKnown(address)) + environment.random() }))
       .sort((a, b) => a.rank - b.rank);
-    // If the source returned no address, suggest our own address. The peer then finds that its seed leads only to
-    // itself, and becomes the first member.
+    // If the source returned no address, use our own address as the seed. The peer then finds that its only seed is
+    // itself, and starts a new cluster.
     suggest(
       ranked.length === 0 ? [own] : ranked.slice(0, maxAddresses).map((each) => each.address),
     );

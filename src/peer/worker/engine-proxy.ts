@@ -32,7 +32,10 @@ export function finalAnswers(engine: Operations): ReadonlyMap<string, unknown> {
 interface ProxySource {
   call(name: OperationName, argv: readonly unknown[]): unknown;
   cached(key: string, read: () => unknown): unknown;
-  /** The result of {@link finalAnswers}, once the engine has stopped. */
+  /**
+   * Returns the last results of the engine's read operations, as {@link finalAnswers} collected them. Undefined until
+   * the engine has stopped.
+   */
   final(): ReadonlyMap<string, unknown> | undefined;
 }
 

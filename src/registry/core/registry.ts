@@ -34,9 +34,8 @@ import type { RegistryLink } from "./registry-links.js";
 import { RegistryLinks } from "./registry-links.js";
 
 /**
- * Bounds the sequence numbers that the registry accepts: the maximum is this value plus the wall-clock time in
- * milliseconds. The bound rises with time, so a member can always overtake a sequence number that was forged for its
- * entries.
+ * The registry accepts sequence numbers up to this value plus the wall-clock time in milliseconds. Because that limit
+ * rises with time, a member can always supersede a forged sequence number for its own entries with a higher number.
  */
 const SEQ_HEADROOM = 2 ** 40;
 /** Changes made in one event-loop iteration are sent as one batch, up to this many. */
@@ -79,8 +78,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       this.#confirmations.onConfirm(linkId, frame);
     }),
     "registry-acks": this.#handler((_, frame, now) => this.#confirmations.onAcks(frame, now)),
-    // This frame carries subscriptions that are sent ahead of a message, and may arrive on any link. It bypasses
-    // `#handler`, which would start replication on that link.
+    // This frame carries a member's recent subscriptions, which are sent early so that the member's messages cannot
+    // overtake them. It may arrive on any link, so it bypasses `#handler`, which would start replication on that link.
     "registry-ahead": (_, frame, now) => {
       this.#context.updateAll();
       this.#activate(now);
@@ -184,8 +183,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   /**
-   * Whether this peer has a replicated copy of a member's entries. Without a copy, it knows only the recent
-   * subscriptions that the member sent ahead of its messages.
+   * Whether this peer has replicated the registry entries of the member `owner`. If not, this peer knows only that
+   * member's recent subscriptions, which are sent separately so that they arrive before the member's messages.
    */
   hasCopyOf(owner: string): boolean {
     const generation = this.#context.members.generations.get(owner) ?? 0;
@@ -193,22 +192,25 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   /**
-   * The registry versions that linked peers have announced, except those of this peer's own entries. The members that
-   * wrote the entries may be missing from this peer's member list.
+   * The registry versions that linked peers have announced, except the versions of this peer's own entries. A version
+   * may belong to a member that this peer does not list.
    */
   get offers(): Head[] {
     const all = [...this.#links.used.values()].flatMap(({ offers }) => [...offers.values()]);
     return all.filter(({ owner }) => owner !== this.#context.address);
   }
 
-  /** Call this when the set of members that a pending confirmation ignores has changed. */
+  /**
+   * Re-evaluates the pending `confirm` calls. Call it when their `ignores` predicate may give a different result for
+   * some member.
+   */
   recheck(): void {
     this.#confirmations.recheck();
   }
 
   /**
-   * Returns a predicate for the `spares` argument of `confirm`. With it, the confirmation does not wait for a member
-   * whose event loop is blocked, if that member is known to have no entry for this key.
+   * Returns a predicate for the `spares` argument of `confirm`, which selects the members that are known to have no
+   * entry for this key. `confirm` does not wait for such a member if the member's event loop is blocked.
    */
   sparingAllWithout(table: string, key: string): Spares {
     return (address, confirmed) =>
@@ -251,8 +253,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   update(now: number): void {
     if (!this.#isActive) return;
     this.#followMembers(now);
-    // Check for fetches whose link has gone silent. The timer does this too, but a frame may be processed before an
-    // overdue timer fires.
+    // Time out any fetch of registry entries whose link has gone silent. The timer does this too, but a frame may be
+    // processed before an overdue timer fires.
     if (now >= this.#links.nextAtMs()) this.#copies.onTimeout(now);
     this.#copies.update(now);
     this.#links.update(now);
@@ -291,8 +293,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   /**
-   * Records a member's activity for batching. This is skipped in a full mesh, where nothing is relayed and batching
-   * would only add delay.
+   * Records that a member has been active in the registry, which influences how this peer batches its frames. This is
+   * skipped in a full mesh, where nothing is relayed and batching would only add delay.
    */
   #onActive({ owner }: Head, now: number): void {
     if (this.#context.members.generations.size >= FULL_MESH_MEMBERS)

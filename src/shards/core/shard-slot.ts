@@ -27,11 +27,15 @@ export interface Slot {
   readonly shard: number;
   readonly id: number;
   stage: "wanted" | "fetching" | "opening" | "open" | "failed" | "closing" | "closed";
-  /** The number of the registry confirmation that must complete before this claim is valid. */
+  /**
+   * The sequence number of the confirmation round (a registry sync with all members) that must complete before this
+   * claim is valid.
+   */
   round?: number;
   /**
-   * The number of the registry confirmation after which a rival's claim on this shard counts as a real conflict. Until
-   * that confirmation completes, the rival's claim may be a stale entry of an earlier holder.
+   * The sequence number of the confirmation round (a registry sync with all members) that verifies another member's
+   * competing claim on this shard. Until that round completes, the competing claim may be a stale entry of an earlier
+   * holder, and does not count as a conflict.
    */
   rivalRound?: number | undefined;
   parcel?: Parcel | undefined;
@@ -39,14 +43,14 @@ export interface Slot {
   /** The holder from which we are fetching the state. It stays set if that holder disappears during the fetch. */
   source?: (ClaimRef & { cancel(): void }) | undefined;
   /**
-   * The claim of the previous holder, which handed the shard to us. It is remembered for as long as the registry lists
-   * it. That claim is not a conflict even if it still shows as open, because the previous holder never reopens the
-   * shard under it.
+   * The claim of the previous holder, which handed the shard to us. We remember the claim for as long as the registry
+   * lists it. It does not count as a conflict even if it still shows as open, because the previous holder never reopens
+   * the shard with that claim.
    */
   giver?: ClaimRef | undefined;
   /**
-   * The claim to which we sent the last chunk of the shard's state. Its member may have opened the shard, so no other
-   * claim may get the state.
+   * The claim of the member to which we sent the last chunk of the shard's state. That member may have opened the
+   * shard, so we must not send the state to any other claimant.
    */
   taker?: ClaimRef;
   retries: number;
@@ -61,8 +65,8 @@ export interface Slot {
   /** Whether the shard was opened by code that a hot reload has since replaced. */
   isOutdated?: boolean;
   /**
-   * The claims of other members that held this shard at the same time, and whose state this copy still has to merge.
-   * They are keyed by their {@link refText}.
+   * The claims of other members that held this shard at the same time as this member. This member still has to merge
+   * their state into its copy. The map is keyed by each claim's {@link refText}.
    */
   unmerged?: Map<string, ClaimRef>;
   /**
@@ -73,8 +77,8 @@ export interface Slot {
   /** Whether this member is delaying its takeover of the shard, because the failed holder may only be paused. */
   isInGrace?: boolean;
   /**
-   * The deadline for delaying the takeover of the shard while its failed holder may only be paused. A longer delay
-   * would make a waiting request time out.
+   * The latest time at which this member must take over the shard, so that a waiting request does not time out. Until
+   * then it may delay the takeover, in case the failed holder is only paused.
    */
   neededAtMs?: number;
   fetchedAtMs?: number;

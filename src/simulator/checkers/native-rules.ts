@@ -29,8 +29,8 @@ import { fallenBetween, OwnerRecords, ownInfoText } from "./owner-records.js";
 import { Reach } from "./reach.js";
 
 /**
- * The ping period that most simulations use. Below it, `SUSPECTED_PERIODS` is the longest duration of a suspicion in
- * ping periods, counted from the first missed probe.
+ * `FAST_PERIOD_MS` is the ping period that most simulations use. `SUSPECTED_PERIODS` is the longest duration of a
+ * suspicion in ping periods, counted from the first missed probe.
  */
 const FAST_PERIOD_MS = 200;
 const SUSPECTED_PERIODS = 12;
@@ -42,13 +42,13 @@ const SMALL_CLUSTER = 8;
 /** For this long after a fault or stall, the removal of the affected member does not count as a false removal. */
 const TROUBLE_MS = 5_000;
 /**
- * How long after a fault a member's removal for answering too rarely is excused. It is longer than `TROUBLE_MS`,
- * because such a removal takes two consecutive link-quality checks.
+ * How long after a fault the checker accepts that the affected member is removed for answering probes too rarely. It is
+ * longer than `TROUBLE_MS`, because such a removal takes two consecutive link-quality checks.
  */
 const QUALITY_CHECKS_MS = 2 * QUALITY_CHECK_PROBES * QUALITY_CHECK_STEP_MS + TROUBLE_MS;
 /**
- * If a peer has received no request (a call or a link frame) for this long, and was recently disturbed, it may remove
- * the other members from its own list without causing a violation.
+ * How long a peer must have received no call or link frame to count as cut off. If a fault has also affected the peer
+ * recently, the checker allows it to remove other members from its own list.
  */
 const SILENCE_MS = 500;
 /**
@@ -64,7 +64,10 @@ const OWN_DOUBT_MS = 15_000;
 const HARMLESS: ReadonlySet<FaultKind> = new Set(["jump-clock", "drift-clock", "reset", "forget"]);
 const NETWORK_FAULTS: ReadonlySet<FaultKind> = new Set(["cut", "refuse", "lose", "heal"]);
 
-/** The settings to check against, and a listener in addition to {@link NativeRules.violations}. */
+/**
+ * Options of the invariant checker for the native protocol. They include an optional listener for violations, which are
+ * also collected in {@link NativeRules.violations}.
+ */
 export interface NativeInvariantOptions extends InvariantOptions {
   /**
    * The ping period of all peers. Default 200. With a longer period, the checker extends the time for which a fault
@@ -74,12 +77,13 @@ export interface NativeInvariantOptions extends InvariantOptions {
   readonly reach?: Reach;
 }
 
-/** The rules of the native protocol. */
+/** Checks the invariants of the native membership protocol during a simulation. */
 export class NativeRules extends InvariantChecker<MemberRecord> {
   protected readonly merge = mergeRecords;
   protected readonly isSame = sameInAll;
   /**
-   * The extra time for which a fault justifies a member's removal, if the ping period is longer than `FAST_PERIOD_MS`.
+   * How much longer the checker accepts a fault as the cause of a member's removal, to allow for a ping period longer
+   * than `FAST_PERIOD_MS`.
    */
   readonly #slowerMs: number;
   readonly #reach: Reach;
@@ -143,8 +147,8 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     this.checkMerge(after);
     if (change.wasListed && !change.isListed) this.#checkRemoval(observer, subject, after);
     if (after.status === "failed") this.#noteDeclaration(after);
-    // Count the `forgotten` record as a failure declaration if the peer did not list the member. An operator may call
-    // `forget` for any member that the peer does not list, and that call removes the member from all peers' lists.
+    // Treat a `forgotten` record like a failure declaration if this peer did not list the member as live. That is
+    // legitimate: an operator may call `forget` for any such member, and all peers then remove it.
     if (after.status === "forgotten" && !change.wasListed) this.#noteDeclaration(after);
     if (after.status === "forgotten") this.#checkForgetting(observer, after);
   }
@@ -167,7 +171,10 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     this.violate("owner-writes", `${peer.address} wrote twice at version ${record.version}`);
   }
 
-  /** Only the member itself may raise its counters or write its info, and no peer may see a counter decrease. */
+  /**
+   * Checks that only the member itself has raised its record's counters (such as incarnation and version) or changed
+   * its info, and that no peer sees a counter decrease.
+   */
   #checkWords(observer: SimPeer, before: MemberRecord | undefined, after: MemberRecord): void {
     const fault = this.#words.faultOf(after);
     // A false record about a dead member is never refuted, so it stays until it expires.
@@ -225,7 +232,10 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
 
   // The following methods check that no healthy member is removed.
 
-  /** Returns the maximum age of a fault that still justifies this removal of a member. */
+  /**
+   * Returns how far back, in milliseconds, a fault may lie for the checker to accept it as the cause of this member's
+   * removal.
+   */
   #explainedMs(observer: SimPeer, address: string, after: MemberRecord): number {
     if (after.status === "live") return OWN_DOUBT_MS + this.#slowerMs;
     return (
@@ -252,8 +262,9 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     }
     if (isOwnDoubt && this.#mayHaveSlept(observer, withinMs)) return;
     if (2 * reached <= sound) {
-      // After a hostile peer has acted, do not count doubtful removals, because it is impossible to know which removals
-      // that peer caused.
+      // At most half of the healthy peers could reach the removed member, so the removal is only counted, and is no
+      // violation. Skip the count after a hostile peer has acted, because it is impossible to know which removals that
+      // peer caused.
       if (!this.#wasDeceived) this.doubtfulRemovals += 1;
       return;
     }
@@ -276,14 +287,14 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   }
 
   /**
-   * True if some peer has already declared this failure (same generation and incarnation), so that the record is merely
-   * spreading.
+   * True if some peer has already declared this member failed at the same generation and incarnation. The record is
+   * then gossip about a known failure, and not a new declaration.
    */
   #isKnown({ address, generation, incarnation }: MemberRecord): boolean {
     return this.#declarations.get(address)?.has(`${generation} ${incarnation}`) === true;
   }
 
-  /** True if the process that the record describes is still running. */
+  /** True if the process that the record describes is still running and is not leaving. */
   #isSameProcessRunning(subject: SimPeer, { generation }: MemberRecord): boolean {
     return subject.isRunning && !subject.isLeaving && subject.native?.own.generation === generation;
   }

@@ -53,7 +53,8 @@ export const DECEIVED: ReadonlySet<Invariant> = new Set([
   "clock",
   "one-cluster",
   "shards",
-  // The history behind `explain` is bounded, and soon fills with the members that the hostile peer invented.
+  // A hostile peer can also break this invariant. The event history that `explain` returns is bounded, and soon fills
+  // with the members that the hostile peer invented.
   "truth",
 ]);
 

@@ -172,7 +172,7 @@ describe("a machine that sleeps", () => {
     ]);
   });
 
-  test("a simulated machine runs overdue timers on waking, and later timers on time, if its monotonic clock includes sleep", () => {
+  test("a simulated machine whose monotonic clock counts sleep runs overdue timers when it wakes, and later timers on time", () => {
     host.setTimer(notes.noting("due asleep"), 150);
     host.setTimer(notes.noting("due after it woke"), 650);
     sleepAndWake(true);

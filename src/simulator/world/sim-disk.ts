@@ -44,7 +44,8 @@ export class SimDisk {
   }
 
   /**
-   * Completes all pending and future syncs immediately. A planned stop waits for the disk, but takes no virtual time.
+   * Completes all pending and future syncs immediately. This is needed because a graceful stop waits for its syncs, but
+   * virtual time does not advance during a stop.
    */
   onStop(): void {
     if (this.#process === undefined) return;

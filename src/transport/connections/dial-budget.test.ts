@@ -61,7 +61,7 @@ test("dials that are answered do not count against the rate limit on unanswered 
   expect(taken(dials, 250, () => VICTIM)).toBe(PER_SECOND / 2);
 });
 
-test("unanswered dials to a host that has opened a link to us are allowed a burst of 2,000, and then share one rate limit across the host's ports", () => {
+test("a peer may make a burst of 2,000 unanswered dials to a host that has connected to it, and is then rate-limited per host", () => {
   const { clock, dials } = budget();
   dials.onLinkFrom(VICTIM);
   const ports = Array.from({ length: 5_000 }, (_, index) => ({ host: VICTIM, port: 1 + index }));
@@ -73,7 +73,7 @@ test("unanswered dials to a host that has opened a link to us are allowed a burs
 });
 
 test.each(["we had linked to", "had linked to us"])(
-  "the dial rate limit allows 20 quick redials of each of a dead host's 100 peers (which %s), and applies backoff later",
+  "a peer may quickly redial each of 100 peers on a dead host 20 times before backoff applies (peers that %s)",
   (who) => {
     const { clock, dials } = budget();
     const others = Array.from({ length: 100 }, (_, index) => ({ host: VICTIM, port: 1 + index }));

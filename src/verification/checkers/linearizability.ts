@@ -55,7 +55,10 @@ interface Entry<Made> {
   readonly bit: bigint;
   /** A bit set of the calls with a known outcome that must be ordered before this call. */
   readonly needs: bigint;
-  /** A bit set of the calls with an unknown outcome that cannot be ordered after this call. */
+  /**
+   * A bit set of the unknown-outcome calls that cannot be ordered after this call, because they ended before it
+   * started. It includes this call itself if its outcome is unknown.
+   */
   readonly spends: bigint;
 }
 
@@ -71,9 +74,9 @@ export function findDeadEnd<State, Made extends Call<State>>(
   const requiredCount = calls.filter(({ isOptional }) => !isOptional).length;
   const cache = new Map<string, bigint[]>();
   let longest: Prefix<State, Made> = { state: initial, placed: 0n, placedCount: 0, spent: 0n };
-  // Search in rounds: each round allows an ordering to contain one more call with an unknown outcome. Orderings with
-  // fewer such calls therefore reach the cache first, so that we can prune any later ordering that reaches the same
-  // state with extra unknown calls.
+  // Search in rounds. Each round allows an ordering to contain one more call whose outcome is unknown. Orderings with
+  // fewer such calls are therefore cached first, and a later ordering can be pruned if it needs more of them to reach
+  // the same state.
   for (let round = [longest]; round.length > 0; ) {
     const nextRound: typeof round = [];
     for (let prefix = round.pop(); prefix !== undefined; prefix = round.pop()) {
@@ -144,9 +147,9 @@ function extend<State, Made extends Call<State>>(
 }
 
 /**
- * Adds a partial ordering of the calls to the cache. Returns false if the ordering is redundant, because a cached
- * ordering is at least as good. A cached ordering is at least as good if it has the same state and the same completed
- * calls, and has used up no call with an unknown outcome that the new ordering has left unused.
+ * Adds a partial ordering of the calls to the cache. Returns false if a cached ordering makes the new ordering
+ * redundant. That is the case if both have the same state and the same completed calls, and every unknown-outcome call
+ * that the new ordering can still use is also available to the cached ordering.
  */
 function addIfNew(cache: Map<string, bigint[]>, prefix: Prefix<unknown, unknown>): boolean {
   const id = `${prefix.placed.toString(32)} ${JSON.stringify(prefix.state)}`;

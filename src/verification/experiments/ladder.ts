@@ -47,7 +47,9 @@ export function runCases<C, T>(
   });
 }
 
-/** Describes how far an unfinished run got. */
+/**
+ * Returns the report text for an experiment run that exceeded its CPU budget. `howFar` describes the run's progress.
+ */
 export function unfinished({ cut, tookMs }: Waited, howFar: string): string {
   return `not finished: the budget of ${cut} ended it after ${inSeconds(tookMs)} of virtual time, with ${howFar}`;
 }

@@ -35,8 +35,8 @@ interface Disagreement {
 type Owners = readonly (string | undefined)[];
 
 /**
- * A method by which a member computes the owners of keys. `epoch` identifies the set of members that the computation
- * uses. Members with the same epoch agree, so the owners are computed only once for each epoch.
+ * One way of computing key owners at a peer. `epoch` identifies the set of members that the computation uses. Peers
+ * with the same epoch get the same owners, so the owners are computed only once for each epoch.
  */
 type View = (peer: SimPeer) => { readonly epoch: string; ownerOf(key: string): string | undefined };
 

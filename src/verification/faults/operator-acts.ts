@@ -18,8 +18,8 @@ const BYTES_KEY = "load";
 /** The fraction of the metadata size limit that the `large-metadata` action fills. */
 const LARGE_SHARE = 0.98;
 /**
- * The limit on the total metadata that all peers write in one `large-metadata` action, because much more would make the
- * simulation very slow. It does not apply to the few actions whose `strength` is above `MANY_AND_LARGE`.
+ * The maximum total size of the metadata that all peers write in one `large-metadata` action. Much more would make the
+ * simulation very slow. The rare actions whose `strength` exceeds `MANY_AND_LARGE` ignore this limit.
  */
 const LARGE_BYTES = 131_072;
 const MANY_AND_LARGE = 0.95;

@@ -19,9 +19,7 @@ const NAMES = [...Array.from({ length: COUNT }, (_, shard) => `shard ${shard}`),
 const REQUESTS = 60;
 const STANDBY_SHARE = 0.25;
 const MOST_WORK_MS = 600;
-/**
- * For this long after a failed member is listed again, its claims on shards may not yet have reached the other members.
- */
+/** The time allowed for a member's shard claims to reach the other members after it returns from a failure. */
 const ACQUAINTED_MS = 2_000;
 const SETTLED_WITHIN_MS = 60_000;
 const LOOK_MS = 500;
@@ -120,8 +118,8 @@ export class ShardApplications implements StepObserver {
     if (type === "member-failed") application?.failed.add(member.address);
     if (type === "member-failed" && this.#standbys.delete(observer.peer))
       observer.host.work(0, () => this.#uncordon(observer));
-    // Treat the joining member as returning from a failure if any process has seen it fail, even if this observer has
-    // not. An observer that started after the failure has not received the member's shard claims either.
+    // Treat the joining member as returning from a failure if any process has seen it fail, even if this process has
+    // not. A process that started after the failure also still has to receive the member's shard claims.
     const wasFailed = ({ failed }: Application): boolean => failed.has(member.address);
     if (type === "member-joined" && [...this.#applications.values()].some(wasFailed))
       application?.metAtMs.set(member.address, this.#context.sim.nowMs);

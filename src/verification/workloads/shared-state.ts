@@ -11,8 +11,8 @@ const KEYS = 4;
 const AGREED_WITHIN_MS = 30_000;
 const LOOK_MS = 500;
 /**
- * The names and options of two maps whose entries expire. Entries of `LASTING` must outlive the simulation, even though
- * a simulated clock jump is larger than their lifetime. Entries of `BRIEF` expire during the simulation.
+ * The names and options of two maps whose entries expire. Entries of `LASTING` must not expire during the simulation,
+ * even when a clock jumps by more than their lifetime. Entries of `BRIEF` do expire during the simulation.
  */
 const LASTING = ["lasting", { expireAfterMs: 1_800_000 }] as const;
 const BRIEF = ["brief", { expireAfterMs: 3_000 }] as const;
@@ -20,8 +20,8 @@ const JUMP_MS = 3_600_000;
 const JUMP_LASTS_MS = 2_000;
 const STORM_WRITERS = 3;
 /**
- * Filler data with which a member exceeds the limit on the changes that it pushes to other members at one time. Five
- * `BALLAST` values exceed that limit, and so do 70 keys of the size of `LONG_KEY`.
+ * Filler data for making a member write more changes than it may push to other members at once. Five `BALLAST` values
+ * exceed that limit, and so do 70 keys of the size of `LONG_KEY`.
  */
 const BALLAST = new Uint8Array(60_000);
 const LONG_KEY = "x".repeat(1_000);
@@ -33,15 +33,15 @@ export class SharedState {
   /** Each process's own presence entries. */
   readonly #entries = new Map<SimPeer["peer"], Map<string, string>>();
   /**
-   * For each process, the contents of the maps and the presence set as reconstructed from `watch()` events, which the
-   * process sometimes reads slowly.
+   * Each process's view of the maps and the presence set, rebuilt only from its `watch()` events. A process sometimes
+   * consumes these events slowly.
    */
   readonly #watched = new Map<SimPeer, Record<"map" | "brief" | "presence", Map<string, string>>>();
   /** The keys written to the `LASTING` map, each with the processes that are known to have had it. */
   readonly #lasting = new Map<string, SimPeer["peer"][]>();
   /**
-   * The machines whose wall clock has jumped. Their map entries may expire early: a machine that was cut off during the
-   * jump may have mistaken the jump for time spent suspended.
+   * The machines whose wall clock has jumped. The checks allow map entries to expire early on these machines, because a
+   * machine that was cut off during the jump may conclude that it was suspended for that long.
    */
   readonly #jumped = new Set<object>();
   #isAtRest = false;

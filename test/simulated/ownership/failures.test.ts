@@ -71,7 +71,7 @@ describe("a paused holder", () => {
     ["pause", "resume"],
     ["sleep", "wake"],
   ])(
-    "a shard holder that was replaced during a %s closes its copy as a conflict, and sends its next request to the new holder",
+    'a shard holder that lost its shard during a %s closes its copy with the reason "conflict", and sends its next request to the new holder',
     async (stop, go) => {
       const scene = await startScene(3);
       await scene.hold([0, 1]);

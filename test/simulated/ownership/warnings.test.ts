@@ -12,7 +12,7 @@ test.each([
   ["is reported as hung if another request is queued behind it", [60_000, 60_000], true],
   ["is not reported as hung if only its own caller is waiting", [60_000], false],
 ])(
-  "a slow shard handler with oneAtATime %s (request timeouts %j, health warning: %s)",
+  "with the shard option oneAtATime, a slow handler %s (request timeouts %j, health warning: %s)",
   async (_, timeouts, isHung) => {
     const scene = await startScene(2);
     await scene.hold([0], { oneAtATime: "key" });

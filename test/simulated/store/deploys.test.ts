@@ -67,7 +67,7 @@ test.each([
   },
 );
 
-test("a store loses no key when a second deploy starts right after the first and the first deploy's replicas are then killed", async () => {
+test("a store loses no key in two back-to-back deploys, each of which ends by killing the previous replicas", async () => {
   const { releases, start, keysLostByKilling } = await platform(3);
   await start(releases[1], 12_000);
   await keysLostByKilling(releases[0]);
@@ -120,7 +120,7 @@ test("store.ready() logs a warning and resolves after a minute if shards are cop
   expect(warnings[0]).toMatch(/the copies did not arrive in time/);
 });
 
-test("store.ready() at a new replica waits until its timeout, then warns and resolves, if the old holders never plan any shard moves", async () => {
+test("store.ready() at a new replica warns and resolves at its timeout if the old holders never move any shard", async () => {
   const { sim, releases, warnings, start } = await platform(2);
   for (const { peer } of releases[0])
     peer.runtime.features.stores.members.get("s").core.holder.mover.update = () => {};
@@ -144,7 +144,7 @@ test("store.ready() at a deploy's new replicas waits for the shard copies, even 
   expect(warnings).toEqual([]);
 });
 
-test("a store turns off only deploy protection when one of its holders has just the capabilities of release 0.6.0", () => {
+test("a store with a holder of release 0.6.0 disables its protection against data loss in deploys, and keeps all other features", () => {
   const capabilities = Object.values(CAPABILITIES).filter((bit) => bit <= 131_072);
   const dialect = dialectOf(capabilities.reduce((sum, bit) => sum | bit));
   expect(dialect).toEqual({ ...OWN_DIALECT, protectsDeploys: false });

@@ -85,7 +85,7 @@ test("when a store's holder leaves, its data is transferred about once, and each
   expect(sent / 3e6).toBeCloseTo(1, 0);
 });
 
-test("a cordoned store holder starts handing over its shards only after every shard has a complete copy at a new member, if all old members are cordoned", async () => {
+test("when all old store holders are cordoned, a holder hands over no shard until new members have complete copies of all its shards", async () => {
   const { sim, store, run, join } = await clusterWithLaterMembers(2, 2);
   await run(fill(store, 300));
   await run(Promise.all([join(2).ready(), join(3).ready()]));

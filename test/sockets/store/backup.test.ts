@@ -42,7 +42,7 @@ class Cluster {
   }
 }
 
-test("backups of the data directories, taken from one stopped member at a time, restore a store's keys both in a staging cluster and after a clear() in production", async () => {
+test("a store's keys can be restored from backups of its members' data directories, both into a staging cluster and after a clear() in production", async () => {
   const [live, staging] = [new Cluster(), new Cluster()];
   const backups = live.dirs.map(() => testFolder());
   await live.start();

@@ -134,8 +134,8 @@ class Member {
   }
 
   /**
-   * Sets the member's placement weight. With a weight of 0 the member takes no work, so its backup copy, if it has one,
-   * moves to another member.
+   * Sets the member's placement weight. A member with weight 0 takes no work, so any backup copy that it has moves to
+   * another member.
    */
   setWeight(weight) {
     this.weight = weight;
@@ -196,7 +196,7 @@ class Member {
 export class StoreNet {
   now = 0;
   members = [];
-  /** One entry for each direction of each link, with the frames that are in flight. */
+  /** The simulated connections. Each link has one entry per direction, which holds the frames in flight. */
   ways = [];
   #lastId = 0;
 

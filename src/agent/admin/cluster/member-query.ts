@@ -24,7 +24,7 @@ export function pickedBy(
   return all.filter((member) => isLeft(member) && isWanted(member));
 }
 
-/** A predicate for the request's filters. */
+/** Returns a predicate that tests whether a member matches the filters of an admin request. */
 export function isWantedBy({
   statuses,
   contains,

@@ -190,8 +190,8 @@ export function peerOptionsOf(settings: FullSettings): PeerOptions {
 }
 
 /**
- * Whether the settings show that the agent represents a service, instead of only observing the cluster. By default,
- * such an agent always owns keys.
+ * Whether the agent is configured to run on behalf of a service, for example with a health check or handlers, instead
+ * of only observing the cluster. For such an agent, `ownsKeys` defaults to "always".
  */
 function standsForService(settings: FullSettings): boolean {
   const { checkCommand, checkHttp, checkGrpc, ownerId, metadata, ready, handlers, listeners } =

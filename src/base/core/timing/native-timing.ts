@@ -53,8 +53,8 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
   return {
     pingPeriodMs,
     probeTimeoutMs,
-    // A round trip takes up to four event-loop iterations if both peers share one event loop, so a delay of a quarter
-    // of the probe timeout can already fail a probe.
+    // Count a quarter of the probe timeout as a stall, because event-loop iterations of that length can already fail a
+    // probe. A round trip takes up to four iterations if both peers share one event loop.
     stallMs: Math.min(STALL_MS, probeTimeoutMs / 4),
     minSuspicionMs,
     maxSuspicionMs,
@@ -75,8 +75,8 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
  */
 export const FAR_EXCHANGE_PERIODS = 240;
 /**
- * A peer that has just joined runs extra exchanges to catch up. The first runs after this fraction of a ping period,
- * and the interval then doubles three times.
+ * A peer that has just joined runs extra anti-entropy exchanges to catch up on the member list. The first runs after
+ * this fraction of a ping period, and the interval then doubles three times.
  */
 export const FIRST_CATCH_UP_PERIODS = 1 / 16;
 /** How long a peer buffers new rumors to batch them, when it has just sent other rumors. */
@@ -87,7 +87,9 @@ export const RUMOR_FLUSH_MS = 2;
 export const RUMOR_QUIET_MS = 100;
 /** The timeout of a probe whose link is still opening. It allows for one retransmission of the dial. */
 export const DIAL_PATIENCE_MS = 1_500;
-/** The deadline of a reachability check, unless two probe timeouts are longer. */
+/**
+ * The timeout of a check of whether a member is reachable. If twice the probe timeout is longer, that is used instead.
+ */
 export const MAX_CHECK_MS = 5_000;
 /**
  * The number of watchers that are asked for an indirect probe first. The remaining watchers are asked after
@@ -106,8 +108,8 @@ export const RELAPSE_MS = 60_000;
  */
 export const SECOND_PORT_PROBE_MS = 50;
 /**
- * Extra time to wait before a suspected member is declared failed, when most watchers have found its port closed but
- * one watcher is still probing it.
+ * Extra time to wait for a probe's answer before a suspected member is declared failed. It applies when most watchers
+ * have found the member's port closed, but one watcher is still probing the member.
  */
 export const ACK_PATIENCE_MS = 250;
 /**
@@ -121,11 +123,11 @@ export const REFUSED_ALONE_MS = 100;
  */
 export const COORDINATOR_STEP_MS = 20;
 /**
- * How long this peer defers its own requests for indirect probes of a member, after another watcher has asked it to
- * probe the same member.
+ * How long this peer delays requesting indirect probes of a member, after another watcher has already requested an
+ * indirect probe of that member from this peer.
  */
 export const COORDINATOR_PATIENCE_MS = 1_500;
-/** The upper bound of `stallMs`. */
+/** The upper bound of `stallMs`, which is how late a timer must fire for the process to count as stalled. */
 const STALL_MS = 200;
 /** A link that no neighbour needs is closed after this time without use. */
 export const IDLE_LINK_MS = 10_000;
@@ -141,7 +143,9 @@ export const STALE_LINK_PERIODS = 20;
  * used rarely.
  */
 export const MESSAGE_LINK_MS = 5 * 60_000;
-/** A link that a feature keeps open is probed after this much silence, so that neither end closes it as stale. */
+/**
+ * When a feature keeps a link open, the link is probed after this much silence, so that neither end closes it as stale.
+ */
 export const KEEP_ALIVE_MS = 45_000;
 /**
  * How long a peer counts as a newcomer after it joins. A newcomer dials its neighbours without waiting for them to dial
@@ -153,7 +157,10 @@ export const NEWCOMER_MS = 5_000;
  * capped at `NEWCOMER_MS`.
  */
 export const JOIN_PROBE_PERIODS = 5;
-/** Of two neighbours, one is expected to dial first. The other waits this long before it dials. */
+/**
+ * How long a peer waits for a neighbour to dial it before it dials the neighbour itself. It applies when the neighbour
+ * is expected to dial first.
+ */
 export const LINK_PATIENCE_MS = 1_000;
 /**
  * The rate limit for opening links to neighbours. A higher rate would not help: while peers join, the member list
@@ -161,8 +168,8 @@ export const LINK_PATIENCE_MS = 1_000;
  */
 export const OVERLAY_LINKS_PER_SECOND = 1;
 /**
- * The number of probes in a quality check, which tests whether a member's connection is unreliable, and the interval
- * between those probes.
+ * A quality check is a series of probes that tests whether a member's connection is unreliable. These constants are the
+ * number of probes, and the interval between them.
  */
 export const QUALITY_CHECK_PROBES = 10;
 export const QUALITY_CHECK_STEP_MS = 350;
@@ -184,8 +191,8 @@ export const REJOIN_BACKOFF_MEMORY_MS = 10 * 60_000;
  */
 export const REJOIN_BACKOFF_BASE_MS = 10_000;
 /**
- * How long a member waits before it rejoins after being declared failed for the first time, if it has detected that its
- * own network connection is unreliable.
+ * The rejoin delay for a member that has been declared failed for the first time. It applies only if the member has
+ * detected that its own network connection is unreliable.
  */
 export const BAD_NETWORK_REJOIN_MS = 3_000;
 export const MAX_REJOIN_BACKOFF_MS = 300_000;
@@ -219,8 +226,8 @@ export const QUIET_PAUSES = 3;
  */
 export const CLOCK_COMPARISON_MS = 100;
 /**
- * The number of ping periods after a jump of a peer's wall clock during which the peer compares clocks with other
- * members once per period.
+ * After a peer's wall clock jumps, the peer compares clocks with other members once per ping period, for this many
+ * periods.
  */
 export const COMPARED_PERIODS = 60;
 
@@ -239,8 +246,7 @@ export const TROUBLE_MEMORY_MS = 15_000;
 export const FUTURE_WARNING_MS = 3_600_000;
 
 /**
- * A leaving peer announces its own departure, and also repeats the departures of any members that left within this time
- * before it.
+ * When a peer announces that it is leaving, it also repeats the departures of the members that left within this time.
  */
 export const LEFT_LATELY_MS = 5_000;
 
@@ -268,8 +274,8 @@ export const LONGEST_ADDRESS_CHECK_MS = 5 * 60_000;
 
 /**
  * If a change to a member's info is reverted within this time, this peer assumes that the change was forged and that
- * the member refuted it. This window suffices because the member receives a forged change immediately, and may refute
- * twice per second.
+ * the member refuted it. A real refutation arrives within this window, because the member receives a forged change
+ * immediately, and may refute twice per second.
  */
 export const REVERT_WINDOW_MS = 2_000;
 /**
@@ -279,16 +285,17 @@ export const REVERT_WINDOW_MS = 2_000;
 export const DISPUTE_MS = 15_000;
 
 /**
- * Extra tolerance for small clock differences. A record is rejected if its generation (process start time) lies too far
- * in the future, and this much is added to that limit when a member sends its own record. The value must stay small: if
- * we accepted a record from a clock that was far ahead and is later corrected, the member could never supersede that
- * record.
+ * Extra tolerance for small clock differences. A member record is rejected if its generation (process start time) lies
+ * too far in the future. This value is added to that limit when the record comes from the member itself.
+ *
+ * The value must stay small. If we accepted a record written with a clock that was far ahead, the member could never
+ * supersede that record after its clock was corrected.
  */
 export const OWN_WORD_SLACK_MS = 60_000;
 
 /**
- * The minimum interval between early redials of an address that is waiting to be dialled. An early redial skips the
- * wait, and happens when the peer at that address is reported to have restarted or to have refuted a failure claim.
+ * The minimum interval between two dials of an address that skip its backoff. A dial skips the backoff when the peer at
+ * that address is reported to have restarted, or to have refuted a failure report.
  */
 export const CANDIDATE_REDIAL_MS = 5_000;
 
@@ -313,9 +320,9 @@ export const ISOLATION_PAUSE_MS = 4_000;
 export const PROBE_INTERVAL_PERIODS = 1.9;
 
 /**
- * For this many ping periods after any member has failed or left, a peer with no other watcher waits longer before it
- * declares a second member failed. The member that has just left may still report that the second member left too, and
- * did not crash.
+ * For this many ping periods after any member has failed or left, a peer is slower to declare a second member failed.
+ * This applies only if the second member's port is closed and it has no other watcher. The delay gives a member that
+ * has just left time to report that the second member also left, and did not crash.
  */
 export const JUST_DEAD_PERIODS = 3;
 

@@ -98,7 +98,7 @@ test("a check of a member's connection quality stops early when five probes have
 describe("a quality check that a peer starts itself", () => {
   test.each([
     [
-      "a peer asks a member's other watchers to check its connection quality when half of the peer's own probes are answered late",
+      "a peer asks other watchers to check a member's connection quality when that member answers half of the peer's probes late",
       LATE,
       [`ask a about ${BOB}, ${PROBES} probes`],
       2 * PROBES * STEP_MS,
@@ -176,7 +176,7 @@ describe("a quality check that other watchers requested", () => {
     },
   );
 
-  test("a peer runs a connection quality check for another watcher even during the cooldown after its own check of that member", () => {
+  test("a peer checks a member's connection quality when another watcher asks, even during the cooldown after its own check of that member", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(0);
     doneNow();
@@ -231,7 +231,7 @@ describe("a joint quality check, which collects the results of the other watcher
     qualityChecks.beginJoint(BOB, START_MS);
   });
 
-  test("a member is declared failed as soon as half of its other watchers report a failed connection quality check", () => {
+  test("a member is declared failed as soon as half of its other watchers confirm that it failed a connection quality check", () => {
     const asked = [...watchers.keys()].map((one) => `ask ${one} about ${BOB}, ${PROBES} probes`);
     expect(doneNow()).toEqual(asked);
     expect(answer("a", 100, LATE, START_MS)).toBe(true);
@@ -262,7 +262,7 @@ describe("a joint quality check, which collects the results of the other watcher
       [`declareFailed ${BOB}`],
     ],
   ])(
-    "a peer that checks a member's connection quality waits for a watcher with a veto, and %s",
+    "before a connection quality check is decided, a peer waits for any watcher that may veto the failure, and %s",
     (_, late, expected) => {
       doneNow();
       vetoers = ["c"];
@@ -292,7 +292,7 @@ describe("a joint quality check, which collects the results of the other watcher
     expect(doneNow()).toEqual([]);
   });
 
-  test("a peer collects other watchers' connection quality results until a deadline of twice the check's duration, and ignores later results", () => {
+  test("a peer ignores other watchers' results of a connection quality check if they arrive after twice the check's duration", () => {
     const endAt = START_MS + 2 * PROBES * STEP_MS;
     expect(qualityChecks.nextAtMs()).toBe(endAt);
     qualityChecks.onTimeout(endAt - 1);

@@ -49,8 +49,9 @@ export class Reconnects implements Module {
   nextAtMs(now: number): number {
     const { table, former, dials } = this.#context;
     const dialAtMs = dials.nextAtMs(now) ?? Number.POSITIVE_INFINITY;
-    // No timer is set for `#atMs` while there are no dead or former members, so that time may be long past when the
-    // first member dies. Clamp it to `now`, so that the overdue timer is not mistaken for a stall.
+    // `#atMs`, the time of the next reconnect attempt, may be long past when the first member dies, because no timer is
+    // set while there is nobody to reconnect to. Clamp it to `now`, so that an overdue timer is not mistaken for a
+    // stall.
     return table.deadCount + former.size > 0
       ? Math.min(dialAtMs, Math.max(now, this.#atMs))
       : dialAtMs;
@@ -74,7 +75,7 @@ export class Reconnects implements Module {
     // peers always dial it, each of them can count how many of its dials have gone unanswered.
     const watched = this.#watchedOf(failed);
     const address = watched[randomIndex(watched.length, random)];
-    // An overloaded peer dials less often, and relies on the member's other watchers.
+    // An overloaded peer dials the failed member less often, and leaves the dialling to that member's other watchers.
     if (address !== undefined && random() < watched.length / health.factor)
       dials.suggest(address, now);
     if (failed.length > RECENTLY_LOST) {
@@ -110,13 +111,14 @@ export class Reconnects implements Module {
     const { control, dials, links, exchanges } = this.#context;
     for (let address = dials.take(now); address !== undefined; address = dials.take(now)) {
       if (links.readyTo(address) === undefined) {
-        // Drop an address whose next dial is not allowed yet. A later period or exchange queues it again.
+        // Skip the dial if congestion control does not allow it yet. A later reconnect period or anti-entropy exchange
+        // queues the address again.
         if (now < control.congestion.dialAtMs(address, now)) dials.end(address);
         else control.open(address, { type: "dial" }, true, now);
         continue;
       }
-      // A link to the address already exists, so the member can reach us. Start an exchange instead of dialling. The
-      // ack to that exchange shows whether we can also reach the member.
+      // A link to the address already exists, so the member can reach us. Start an anti-entropy exchange instead of
+      // dialling. The ack to that exchange shows whether we can also reach the member.
       dials.end(address);
       exchanges.begin(address, now);
     }

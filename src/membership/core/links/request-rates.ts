@@ -15,7 +15,10 @@ export class RequestRates {
     this.#perSecond = perSecond;
   }
 
-  /** Charges a link for a request that needs a pass over `records` records. Returns false if it is over its rate. */
+  /**
+   * Deducts a request from the link's rate limit. The cost grows with `records`, the number of member records that the
+   * request makes us scan. Returns false if the link has exceeded its limit.
+   */
   take(linkId: number, records: number, now: number): boolean {
     let rate = this.#rates.get(linkId);
     if (rate === undefined) {

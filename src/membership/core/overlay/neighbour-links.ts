@@ -77,8 +77,9 @@ export class NeighbourLinks implements Module {
   }
 
   /**
-   * Returns a token to the dial rate limit for each dial to a member that turned out not to answer, because such dials
-   * cost almost nothing. After most of a cluster is lost, many members must be tried before one answers.
+   * Refunds the rate limit for each dial to a member that turned out not to answer, because such dials cost almost
+   * nothing. Without the refund, recovery would be slow after most of a cluster is lost, when many members must be
+   * tried before one answers.
    */
   #refundFailedDials(): void {
     const { table } = this.#context;

@@ -84,32 +84,32 @@ describe("whether a new member that another peer reports is listed immediately o
       "candidate",
     ],
     [
-      "a reported member is listed immediately while newcomers outnumber established members by less than four to one",
+      "a peer lists a new member on another peer's report alone while there are fewer than four newcomers per established member",
       { newcomers: 79, told: 10 },
       "listed",
     ],
     [
-      "a reported member must answer a dial before it is listed, if newcomers outnumber established members four to one",
+      "a peer dials a reported new member before listing it if newcomers outnumber established members four to one",
       { newcomers: 80, told: 10 },
       "candidate",
     ],
     [
-      "a peer that has introduced few members can still get a member listed without a dial when newcomers outnumber established members four to one",
+      "a peer trusts a report of a new member if the reporter has introduced few members, even when newcomers outnumber established members four to one",
       { newcomers: 80, told: 1 },
       "listed",
     ],
     [
-      "a reported member must answer a dial before it is listed, if many recently introduced members never answered",
+      "a peer dials a reported new member before listing it if many earlier newcomers have failed to answer",
       { silent: CLUSTER / 4, told: FEW_NEWCOMERS },
       "candidate",
     ],
     [
-      "a peer that has introduced few members can still get a member listed without a dial when many other newcomers never answered",
+      "a peer trusts a report of a new member if the reporter has introduced few members, even when many other newcomers never answered",
       { silent: CLUSTER / 4, told: 1 },
       "listed",
     ],
     [
-      "a reported member is listed immediately if only a few recently introduced members never answered",
+      "a peer lists a new member on another peer's report alone if only a few earlier newcomers have failed to answer",
       { silent: CLUSTER / 8, told: FEW_NEWCOMERS },
       "listed",
     ],
@@ -117,7 +117,7 @@ describe("whether a new member that another peer reports is listed immediately o
     expect(admissionOf(introduction(what))).toBe(place);
   });
 
-  test("admission of a new member never becomes more lenient as the counts of the reporter's introductions and of silent newcomers grow", () => {
+  test("a new member that must be dialled before it is listed still must be if its reporter introduces more members, or more newcomers stay silent", () => {
     fc.assert(
       fc.property(ANY_INTRODUCTION, fc.nat(100), fc.nat(100), (known, told, silent) => {
         const more = { ...known, told: known.told + told, silent: known.silent + silent };
@@ -126,7 +126,7 @@ describe("whether a new member that another peer reports is listed immediately o
     );
   });
 
-  test("the unverified members that one peer introduces fill at most half of the member list, or FEW_NEWCOMERS entries if that is more", () => {
+  test("one peer's reports can fill at most half of the member list with unverified members, or FEW_NEWCOMERS entries if that is more", () => {
     fc.assert(
       fc.property(fc.nat(2_000), fc.nat(2_000), (honest, tries) => {
         let told = 0;
@@ -158,7 +158,7 @@ function attacked(invented: number) {
 }
 
 describe("a peer that reports members that do not exist", () => {
-  test("a peer lists only FEW_NEWCOMERS of 1,000 invented members from one reporter, and lets the rest fill at most an eighth of its dial queue", () => {
+  test("when another peer reports 1,000 nonexistent members, a peer lists only FEW_NEWCOMERS of them, and queues a bounded number for dialling", () => {
     const { lone, honest } = attacked(1_000);
     expect(lone.core.liveCount).toBe(2 + honest.length + FEW_NEWCOMERS);
     expect(lone.core.sizes.candidates).toBeLessThanOrEqual(DEFAULT_LIMITS.maxCandidates / 8);
@@ -191,7 +191,7 @@ describe("a peer that reports members that do not exist", () => {
   });
 });
 
-test("a joining peer fills at most about half of maxMembers with members reported by a peer other than its seed", () => {
+test("while a peer is joining, reports from a peer other than its seed can fill only about half of maxMembers", () => {
   const lone = new LoneNode({ limits: { maxMembers: 100 } });
   const first = lone.joins("10.0.2.1:7946");
   first.tells(forged(first.address));
@@ -214,7 +214,8 @@ test("a joining peer retries fetching the member list from a busy seed, even if 
   const early = lone.meets("10.1.0.0:7946");
   early.tells(forged(early.address));
   const seed = lone.joins("10.0.2.1:7946");
-  // The first probe went out with the hello, before the forged seed could answer it.
+  // Answer the peer's first probe with "busy" by hand. The peer sent that probe together with its hello, before the
+  // mock seed could answer it.
   seed.sends({ type: "probe-answer", seq: 1, comparison: { type: "busy", addresses: [] } });
   early.exchanges(...others);
   expect(lone.core.liveCount).toBeLessThan(60);
@@ -264,7 +265,7 @@ describe("a member that left and whose tombstone has been evicted", () => {
   });
 });
 
-test("joiningThrough returns the first member that a joining peer reached, and undefined after the member lists match or the join times out", () => {
+test("joiningThrough returns the first member that a joining peer reached, and returns undefined once the join has completed or timed out", () => {
   const parts = loneParts();
   const { newcomers } = parts;
   newcomers.onLinked(readyLink(parts, ALICE), ALICE, 0);
@@ -278,7 +279,7 @@ test.each([
   [30, true],
   [50, false],
 ])(
-  "after joining, a peer lists a reported member without a dial only if unverified members fill less than half of maxMembers (%i of 100, listed: %s)",
+  "a peer that has joined trusts a report of a new member only while unverified members fill less than half of maxMembers (%i of 100, listed: %s)",
   (count, isBelieved) => {
     const parts = loneParts({ maxMembers: 100 });
     const { newcomers, table } = parts;

@@ -22,18 +22,19 @@ export const FEW_NEWCOMERS = 8;
  */
 const MOST_OF_LIST = 1 / 2;
 /**
- * Each peer's quota of new members falls back to `FEW_NEWCOMERS` when there are this many recently introduced members
- * per established member. Otherwise lying peers could inflate each other's quotas, which grow with the list.
+ * A threshold for the ratio of recently introduced members to established members. From this ratio on, each peer may
+ * introduce only `FEW_NEWCOMERS` unverified members. Otherwise lying peers could inflate each other's quotas, which
+ * grow with the list.
  */
 const MOST_OF_OTHERS = 4;
 /**
- * Each peer's quota of new members falls back to `FEW_NEWCOMERS` if the recently introduced members that never answered
- * exceed this fraction of the member list.
+ * A threshold for newly reported members that never answered us, as a fraction of the member list. Above it, each peer
+ * may introduce only `FEW_NEWCOMERS` unverified members.
  */
 const SILENT_OF_LIST = 1 / 8;
 /**
- * A placeholder reporter to which we attribute the members that were reported while we were joining. After our join,
- * these members therefore do not count against any real peer's quota of new members.
+ * The placeholder that is recorded as the reporter of all members that we learn of while joining. After the join, these
+ * members therefore do not count against any real peer's quota of new members.
  */
 const JOINED_WITH_US = "joined with us";
 /**
@@ -46,17 +47,23 @@ const CANDIDATES_OF_ALL = 1 / 8;
 export interface Introduction {
   /** The member introduces itself, over a link. */
   readonly isFirstHand: boolean;
-  /** The member died recently, though its tombstone may have been evicted. Others may not know that yet. */
+  /**
+   * True if the member died recently, even if its tombstone has been evicted. The reporting peer may not know of the
+   * death yet.
+   */
   readonly isGivenUp: boolean;
   /** True if the peer that reported the member is the peer through which we are joining the cluster. */
   readonly isJoining: boolean;
-  /** The number of members that we list, or recently listed, only because the same reporting peer introduced them. */
+  /**
+   * The number of members that the reporting peer has introduced to us, and that we listed on its word alone. It
+   * includes such members that were recently removed.
+   */
   readonly told: number;
   /** The number of members that we list. */
   readonly listed: number;
   /**
-   * The number of listed members that any peer has introduced since we joined, and that are still too recent to count
-   * as established.
+   * The number of members that are too new to count as established. It covers the members that we list and that any
+   * peer has introduced since we joined.
    */
   readonly newcomers: number;
   /** The number of recently introduced members that were removed without ever having answered us. */
@@ -108,8 +115,8 @@ export class Newcomers implements Module {
   /** When we began to join; undefined if we are not joining. */
   #joiningSinceMs: number | undefined;
   /**
-   * The member that we join through: the member that we reached while alone, or else our first seed. Only this member's
-   * list is trusted, because any later peer could merely claim to be a member.
+   * The member that we join through: the first member that we reached while alone, or else the first seed that we
+   * reached. We trust only this member's list, because any peer that we meet later could falsely claim to be a member.
    */
   #joinedBy = "";
   /** Whether our list has matched another peer's since we began to join. */
@@ -142,9 +149,9 @@ export class Newcomers implements Module {
   }
 
   /**
-   * Called when our member list matches another peer's. Ends this peer's joining phase, after which changes arrive one
-   * by one. The phase lasts a minimum time, however, because a few peers that start together soon have matching lists
-   * although they know nobody else.
+   * Called when our member list matches another peer's. This ends our joining phase, in which we receive members in
+   * bulk. The phase still lasts a minimum time, because a few peers that start together soon have matching lists
+   * without knowing the rest of the cluster.
    */
   onAgreed(now: number): void {
     this.#hasAgreed = true;
@@ -154,8 +161,8 @@ export class Newcomers implements Module {
   }
 
   /**
-   * The member from which we are fetching the list, or undefined once we have the list. That member is busy when many
-   * peers join at once.
+   * Returns the member from which we are fetching the member list while we join, or undefined once we have the list.
+   * That member may answer slowly when many peers join at once.
    */
   joiningThrough(now: number): string | undefined {
     const isLearning = !this.#hasAgreed && this.#isJoiningBy(this.#joinedBy, now);
@@ -174,12 +181,12 @@ export class Newcomers implements Module {
     const held = table.get(address)?.record;
     if (held !== undefined && !isLaterIncarnation(record, held)) return true;
     this.#sendLeaveRecord(record, from);
-    // A member that has a ready link to us is evidently not silent, and needs no dial.
+    // A member that failed to answer earlier needs no new dial if it has a ready link to us.
     const isSilent = this.#silent.has(address) && links.readyTo(address) === undefined;
     const isDead = isSilent || this.#dead.isBeforeEnd(record);
     const isGivenUp = isDead && table.live(address) === undefined;
-    // This member was introduced earlier and then reported dead. It already counts against the quota of the peer that
-    // introduced it, so do not count it again.
+    // Accept a member that was introduced earlier, unless we consider it dead. The member already counts against the
+    // quota of the peer that introduced it, so do not count it again.
     if (this.#introduced.has(address) && !isGivenUp) return true;
     const joinedWithUs = this.#introduced.of(JOINED_WITH_US);
     const isJoining = this.#isJoiningBy(this.#joinedBy, now);
@@ -235,7 +242,8 @@ export class Newcomers implements Module {
   }
 
   #onReached(address: string, isSeed: boolean, now: number): void {
-    // Members that are still dialling our previous process instance may reach us before we reach a seed.
+    // Start joining through this member if we are alone, or if it is the first seed that we reach. We may already list
+    // other members by then, because members that were dialling our previous process can connect to us first.
     if (this.#context.table.liveCount === 1 || (isSeed && this.#joinedBy === "")) {
       this.#joiningSinceMs = now;
       this.#joinedBy = address;
@@ -304,8 +312,8 @@ export class Newcomers implements Module {
     if (dialled !== undefined) {
       const isNews =
         isLaterIncarnation(record, dialled) && now - dialled.atMs >= CANDIDATE_REDIAL_MS;
-      // The earlier dial may have been dropped because of congestion, so queue it again. If it failed, the queue's
-      // back-off applies.
+      // We have already queued a dial for this member, but congestion may have dropped it, so queue the dial again. If
+      // the earlier dial ran and failed, the queue's back-off still applies.
       if (!isNews) return void dials.suggest(address, now);
     } else if (this.#candidates.of(reporter) >= most) {
       return rejections.add("candidates-full", address);
@@ -318,17 +326,17 @@ export class Newcomers implements Module {
   }
 
   /**
-   * Whether we list new members from any peer without a dial, because we are still joining. When many members start at
-   * once, they receive each other's records before established members report them, and they cannot all dial each
-   * other. The limit in `#hasFewUnproven` still keeps a peer that invents members from filling the list.
+   * Whether we accept new members from any peer without dialling them, which we do while we are joining. When many
+   * members start at once, they learn of each other before established members report them, and they cannot all dial
+   * each other. The limit in `#hasFewUnproven` keeps a malicious peer from filling our list with invented members.
    */
   #isWelcome(now: number): boolean {
     return this.#isJoiningBy(this.#joinedBy, now) && this.#hasFewUnproven;
   }
 
   /**
-   * True while the listed members that were introduced recently, and that we have not reached by a dial, fill less than
-   * half of `maxMembers`. Beyond that, some of them may be invented.
+   * True while recently introduced, unverified members fill less than half of `maxMembers`. A member is unverified
+   * until we have reached it by a dial, because the reporting peer may have invented it.
    */
   get #hasFewUnproven(): boolean {
     return this.#listed.size < this.#context.limits.maxMembers / 2;
@@ -342,8 +350,9 @@ export class Newcomers implements Module {
   }
 
   /**
-   * The key under which the members introduced by `from` count against a quota. All recently introduced and unlisted
-   * peers share one quota, under the empty key, because one peer may pose as many.
+   * Returns the key of the quota that applies to members introduced by the peer `from`. An established peer has its own
+   * quota. Peers that are new or that we do not list share one quota, under the empty key, because one peer may pose as
+   * many.
    */
   #reporter(from: string): string {
     const isKnown = this.#context.table.live(from) !== undefined && !this.#introduced.has(from);

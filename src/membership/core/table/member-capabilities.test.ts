@@ -20,7 +20,7 @@ function among(count: number) {
   return { table, capabilities };
 }
 
-test("a peer reads a member's capabilities from its metadata, and falls back to dialling the member for its hello", () => {
+test("a peer reads a member's capabilities from its metadata, or from its handshake if the metadata does not list them", () => {
   const { table, capabilities } = among(1);
   const metadata = new Map([[CAPABILITIES_KEY, { value: "7", version: 1 }]]);
   table.merge({ ...nativeRecord(addressOf(2)), metadata });
@@ -32,7 +32,7 @@ test("a peer reads a member's capabilities from its metadata, and falls back to 
   expect(capabilities.takeUnknown()).toEqual([]);
 });
 
-test("a member without the requests capability may own keys only while a live member runs the older release that allowed this", () => {
+test("a member that does not support requests may own keys only while some live member runs an older release that treats it as an owner", () => {
   const { table, capabilities } = among(2);
   capabilities.onHello(addressOf(1), 0);
   capabilities.onHello(addressOf(2), 3);
@@ -41,7 +41,7 @@ test("a member without the requests capability may own keys only while a live me
   expect(capabilities.mayOwn(addressOf(1))).toBe(false);
 });
 
-test("the overlay that relays questions to many members excludes members without the requests capability", () => {
+test("members that do not support requests are left out of the overlay along which multi-member requests are relayed", () => {
   const { table, capabilities } = among(40);
   const others = [...capabilities.live().keys()];
   const far = others.find((address) => !table.neighbours().has(address));

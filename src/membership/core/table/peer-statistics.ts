@@ -26,7 +26,7 @@ export class PeerStatistics {
    */
   readonly #known = new Map<string, PeerStatistic | number>();
 
-  /** A member without an entry counts as known since `now`. */
+  /** `now` is the time reported as first known and last changed for any member that has no statistics yet. */
   constructor(now: number) {
     this.#stranger = {
       knownSinceMs: now,
@@ -43,8 +43,8 @@ export class PeerStatistics {
   }
 
   /**
-   * Records a change of the record at an address. The flags say whether the address was a member before, and whether it
-   * is one now.
+   * Updates the statistics when the member record for `address` changes. `wasMember` and `isMember` say whether the
+   * address counted as a member before and after the change.
    */
   onChange(address: string, wasMember: boolean, isMember: boolean, now: number): void {
     if (!isMember) {

@@ -7,7 +7,8 @@ const OPEN = { state: "open" };
 const ADMITTED = { isAdmitted: true, isStalled: false };
 
 /**
- * This member has shard 1 open, and is about to take over shard 0 from "rival". The member "caller" is not a holder.
+ * Creates a test fixture in which the local member has shard 1 open, and is about to take over shard 0 from the member
+ * "rival". The member "caller" only calls the store, and holds no shards.
  */
 function rig() {
   const claims = [new Map([["rival", OPEN]]), new Map([["own", OPEN]])];
@@ -62,7 +63,10 @@ function rig() {
   };
   return {
     ...{ context, directory, live, requests, succession, onEnded, setClaim, answer },
-    /** Has this member's claim confirmed, and opens shard 0 at this member. */
+    /**
+     * Completes the confirmation of the local member's claim, and then opens shard 0 at that member. The `silent`
+     * member, if given, does not answer the confirmation.
+     */
     open(now, silent?) {
       succession.confirm(() => {}, now);
       answer(now, silent);
@@ -87,7 +91,7 @@ function rig() {
   };
 }
 
-test("a member that has taken over a shard waits one lease period after the other holders confirm its claim", () => {
+test("a member that has taken over a shard delays serving until one lease period after the other holders have confirmed its claim", () => {
   const { open, answer, isWaitingAt, onEnded } = rig();
   open(0);
   expect(isWaitingAt(5_000)).toBe(true);
@@ -97,7 +101,7 @@ test("a member that has taken over a shard waits one lease period after the othe
   expect(onEnded).toHaveBeenLastCalledWith(0);
 });
 
-test("a shard's new holder waits one extra lease period, after the old holder's lease expires, if a non-holder has not confirmed the take-over", () => {
+test("a shard's new holder delays serving by a second lease period if a client with a near cache has not acknowledged the take-over", () => {
   const { open, answer, isWaitingAt, succession } = rig();
   open(0, "caller");
   answer(0, "caller");
@@ -107,7 +111,7 @@ test("a shard's new holder waits one extra lease period, after the old holder's 
   expect(isWaitingAt(2 * LEASE_WAIT_MS)).toBe(false);
 });
 
-test("a non-holder's confirmation of a take-over ends the new holder's wait for that member's near cache, but not its wait for the old holder", () => {
+test("a shard's new holder delays serving until both the old holder and clients with a near cache can no longer serve stale reads", () => {
   const { open, answer, isWaitingAt, setClaim } = rig();
   open(0, "caller");
   answer(10);
@@ -123,7 +127,7 @@ test("a non-holder's confirmation of a take-over ends the new holder's wait for 
   expect(late.isWaitingAt(LEASE_WAIT_MS + 1)).toBe(false);
 });
 
-test("a new holder keeps waiting if a non-holder has confirmed only its earlier claims, and not the latest claim", () => {
+test("a shard's new holder delays serving if a client with a near cache has acknowledged only an earlier claim, and not this take-over", () => {
   const { succession, requests, open, failRival, context } = rig();
   context.checkCrash = () => true;
   succession.confirm(() => {}, 0);
@@ -144,7 +148,7 @@ test.each([
     },
   ],
 ])(
-  "a shard's new holder waits only one lease period for an unresponsive non-holder after the old holder %s",
+  "after a shard's old holder %s, the new holder waits only one lease period for an unresponsive client with a near cache",
   (_, endRival) => {
     const world = rig();
     world.open(0, "caller");
@@ -182,7 +186,7 @@ test.each([
   [[], false],
   [["rival"], true],
 ])(
-  "a shard's new holder waits for an unresponsive non-holder after a hand-over only if the previous holder is excluded as blocked (excluded: %j, waits: %s)",
+  "after a shard hand-over, the new holder waits for an unresponsive store client only if the old holder was excluded for being blocked (excluded: %j, waits: %s)",
   (excluded, waits) => {
     const { directory, open, succession } = rig();
     Object.assign(directory, { givers: ["rival"], excluded: new Set(excluded) });
@@ -191,7 +195,7 @@ test.each([
   },
 );
 
-test("a member counts as possibly replaced if one of its shards is also open at a new holder, or if it is not listed as a holder", () => {
+test("mayBeReplaced is true for a member whose shard a new holder has also opened, and for a member that is not a holder", () => {
   const { open, setClaim, succession } = rig();
   const replaced = () => ["rival", "other", "gone"].filter((at) => succession.mayBeReplaced(at));
   open(0);
@@ -200,7 +204,7 @@ test("a member counts as possibly replaced if one of its shards is also open at 
   expect(replaced()).toEqual(["gone"]);
 });
 
-test("a shard claim can be confirmed without an unresponsive non-holder, but not without an unresponsive holder", () => {
+test("confirming a shard claim needs an answer from every holder of the store, but not from a member that only calls the store", () => {
   expect(["caller", "other"].map((at) => rig().isConfirmedWithout(at))).toEqual([true, false]);
 });
 
@@ -220,17 +224,20 @@ test.each([
     "the claiming holder has no open shard",
     ({ setClaim }) => setClaim("own", { state: "wanted" }, 0, 1),
   ],
-])("a shard claim needs a non-holder's confirmation too if %s", (_, change) => {
-  const world = rig();
-  change(world);
-  expect(world.isConfirmedWithout("caller")).toBe(false);
-});
+])(
+  "confirming a shard claim also needs an answer from a member that only calls the store (a non-holder) if %s",
+  (_, change) => {
+    const world = rig();
+    change(world);
+    expect(world.isConfirmedWithout("caller")).toBe(false);
+  },
+);
 
 test.each([
   ["until it lists the missing members", 200, false],
   ["for three seconds at most", 3_000, true],
 ])(
-  "a stalled holder that lists no other holder and is missing some members repeats the confirmation of its claims %s",
+  "after a stall, a store holder that sees no other holder and has an incomplete member list keeps reconfirming its shard claims %s",
   (_, endMs, missesAtEnd) => {
     const { context, directory, succession, answer } = rig();
     const onDone = vi.fn();

@@ -1,10 +1,13 @@
-// Records which changes a copy has seen. This distinguishes a record that the copy has dropped from a record that it
-// never had (the observed-remove rule of dotted version vectors). A term is a run of changes by one holder, without a
-// rollback. The vector has one entry (a mark) for each term: the timestamp up to which the copy has seen that term.
+// The version vector of a shard copy, which records which changes the copy has seen. It distinguishes a record that the
+// copy has dropped from a record that the copy never had (the observed-remove rule of dotted version vectors).
 //
-// A copy that serves although it may have missed changes begins a fork. A fork is encoded as the mark of an empty term
-// whose number equals its timestamp. Every library version therefore passes the mark on, and a copy without the mark is
-// not part of the fork. A second mark dates the fork: its term number is the time at which the copy first served.
+// A term is a sequence of changes by one holder, without a rollback. The vector has one entry, called a mark, for each
+// term. The mark is the timestamp up to which the copy has seen that term.
+//
+// A fork begins when a copy serves although it may have missed changes. The fork is encoded as an ordinary mark, for an
+// empty term whose number equals the mark's timestamp. Every library version therefore replicates that mark, and a copy
+// without the mark is not part of the fork. A second mark records when the copy first served: that time is stored as
+// the mark's term number.
 //
 // Invariant: if `hasSeen(record)`, then the copy has that record, or the record was replaced, or a holder has dropped
 // it.
@@ -17,8 +20,8 @@ import { lastChangeOf } from "../model/store-record.js";
 
 export const MAX_TERMS = 1_024;
 /**
- * This many recent version vector entries are kept even if no record belongs to them, so that outdated copies can still
- * be merged correctly.
+ * The number of most recent version vector entries that are never pruned, even if no stored record refers to them. They
+ * are needed to merge outdated copies of the shard correctly.
  */
 const RECENT_TERMS = 128;
 
@@ -27,34 +30,43 @@ type Mark = { -readonly [Field in keyof TermMark]: TermMark[Field] };
 type Extent =
   /** The copy has never had all records, so a record's absence does not imply a delete. */
   | "partial"
-  /** The copy had all records at some time. */
+  /** This copy of the shard has been complete at some point: it had all of the shard's records. */
   | "whole"
   /**
-   * The copy was complete, but is known to be outdated: the shard has continued without this copy, and without any copy
-   * that was merged into it.
+   * This copy of the shard was complete, but is known to be outdated. The shard has since been served from another
+   * copy, which is neither this copy nor a copy that was merged into it.
    */
   | "old";
 
 /** The version vector of one copy. */
 export class VersionVector {
   #extent: Extent = "partial";
-  /** The timestamp at which this copy, or the oldest copy that it descends from, opened empty. */
+  /**
+   * The timestamp at which this copy's history began: when this copy, or the oldest copy from which it got its data,
+   * was created empty.
+   */
   since = Infinity;
   /**
-   * Whether this copy opened empty after a known data loss, which means that earlier copies of the shard were known to
-   * have existed.
+   * Whether this copy started empty because the shard's data was lost, and not because the shard was new. In that case,
+   * earlier copies of the shard are known to have existed.
    */
   wasLost = false;
   /**
-   * The highest timestamp of any record that the copy has dropped. Records from library version 0.3.0 have no version
-   * vector entries, so they are compared with this timestamp instead.
+   * The highest timestamp of any record that this copy has dropped. It is used to decide whether a record from library
+   * version 0.3.0 was dropped, because no version vector entry covers such records.
    */
   #floor = 0;
-  /** Version vector entries that ended at or before this timestamp may have been pruned from `#marks`. */
+  /**
+   * The timestamp up to which this version vector may be incomplete, because old entries have been pruned from
+   * `#marks`.
+   */
   #foldedUntil = 0;
   /** The timestamp at which this copy last began to serve although it was outdated (a fork), or 0. */
   latestFork = 0;
-  /** The version vector's entries, keyed by term: the ID of one holder's uninterrupted run of writes. */
+  /**
+   * The version vector's entries, keyed by term ID. A term is an uninterrupted sequence of writes by one holder of the
+   * shard.
+   */
   readonly #marks = new Map<number, Mark>();
 
   static from(summary: VectorSummary): VersionVector {
@@ -87,20 +99,24 @@ export class VersionVector {
     return record.term !== NO_TERM && lastChangeOf(record) <= this.#seenOf(record.term);
   }
 
-  /** Whether this copy has seen every change that the other copy's version vector covers. */
+  /**
+   * Whether this copy of the shard has seen every change that another copy has seen, according to their version
+   * vectors.
+   */
   includes({ isComplete, since, marks, isOld }: VectorSummary): boolean {
     if (this.isOld && !isOld) return false;
     if (!isComplete || since < this.since || marks === undefined) return false;
-    // If the other copy is outdated but recent, treat the entries that this vector has pruned as seen. Otherwise every
-    // deploy would merge a leaving member's copy, and so restore the pruned entries.
+    // If the other copy is outdated, but has changes newer than everything that this vector has pruned, assume that we
+    // have seen the pruned entries. Otherwise every deploy would merge a leaving member's copy, which would add the
+    // pruned entries back.
     const isRecent = isOld && marks.some(({ seen }) => seen > this.#foldedUntil);
     const ofUnknownTerm = isRecent ? this.#foldedUntil : 0;
     return marks.every(({ term, seen }) => seen <= (this.#seenOf(term) || ofUnknownTerm));
   }
 
   /**
-   * Whether the copy has dropped this record, as opposed to never having had it. Meaningful only if the copy lacks the
-   * key.
+   * Whether this copy of the shard has removed the record, as opposed to never having received it. Meaningful only if
+   * the copy lacks the record's key.
    */
   hasDropped(record: StoreRecord): boolean {
     if (this.hasSeen(record)) return true;
@@ -109,12 +125,12 @@ export class VersionVector {
   }
 
   /**
-   * The timestamp of the latest delete that the other copy has missed and whose tombstone this copy has purged, or 0.
-   * The key of that delete is unknown.
+   * Returns the timestamp of the latest delete that the other copy has missed, or 0 if there is none. Only deletes
+   * whose tombstones this copy has already purged are considered, so the deleted key is unknown.
    */
   latestDeleteMissedBy(other: VersionVector): number {
-    // Ignore missed deletes if one copy began as a separate cluster. Otherwise, when a lone process joins a cluster,
-    // the deletes of either side could empty the other side.
+    // Report no missed delete if the two copies were created independently, in separate clusters. Otherwise, when a
+    // lone process joins a cluster, the deletes on one side could wipe out the records of the other side.
     const younger = this.since > other.since ? this : other;
     if (this.since !== other.since && younger.isComplete && !younger.wasLost) return 0;
     let latest = 0;
@@ -136,8 +152,8 @@ export class VersionVector {
   }
 
   /**
-   * Whether both version vectors have a common entry that is later than all entries that this vector has pruned. If so,
-   * this copy has seen the other copy's records that belong to the pruned entries.
+   * Whether both version vectors share an entry that is newer than everything that this vector has pruned. If so, this
+   * copy has seen the other copy's old records, although the entries that would prove it have been pruned.
    */
   sharesRecentTerm(other: VersionVector): boolean {
     return [...other.#marks.values()].some(
@@ -150,8 +166,8 @@ export class VersionVector {
   }
 
   /**
-   * Returns the timestamp at which this copy began to serve although it lacked changes that the other copy may have.
-   * Returns Infinity if that never happened.
+   * Returns the timestamp at which this copy's history diverged from the other copy's: this copy began to serve
+   * although it lacked changes that the other copy may have. Returns Infinity if that never happened.
    */
   forkFrom(other: VersionVector): number {
     const fork = this.#firstForkUnknownTo(other);
@@ -161,7 +177,7 @@ export class VersionVector {
 
   /**
    * Records that this outdated copy begins to serve, which forks the shard's history. `stamp` must be just above the
-   * copy's timestamps, so that a copy with older data forks at a lower timestamp.
+   * highest timestamp in the copy, so that the older a copy's data is, the lower its fork timestamp.
    */
   beginFork(stamp: number, servedAt: number): void {
     this.#extent = "whole";
@@ -170,8 +186,9 @@ export class VersionVector {
   }
 
   /**
-   * Returns the time at which an outdated copy first served, given the timestamp `fork` that was recorded for that
-   * event. Library version 0.5.0 does not record the time, so for its copies the result is `fork` itself.
+   * Returns the time at which an outdated copy of the shard began to serve. `fork` is the timestamp that identifies
+   * this event in the version vector. Library version 0.5.0 does not record the time separately, so for its copies the
+   * result is `fork` itself.
    */
   firstServedAt(fork: number): number {
     const dates = [...this.#marks.values()].filter(
@@ -191,8 +208,8 @@ export class VersionVector {
   }
 
   /**
-   * Advances the version vector's entry for `term` (one holder's run of writes) to the timestamp `stamp`. The copy must
-   * have received every earlier change of that term.
+   * Records that this copy has seen the writes of `term` up to the timestamp `stamp`. A term is an uninterrupted
+   * sequence of writes by one holder. The copy must have received every earlier write of that term.
    */
   see(term: number, stamp: number): void {
     if (stamp > this.#seenOf(term)) this.#markOf(term).seen = stamp;
@@ -224,8 +241,10 @@ export class VersionVector {
   }
 
   /**
-   * Prunes the version vector's old entries. An entry is kept if one of `values` belongs to its term, or depends on the
-   * fork that it records (a fork is an outdated copy starting to serve). The writes of a pruned entry count as unseen.
+   * Prunes old entries from the version vector. The writes that a pruned entry covered then count as unseen.
+   *
+   * An entry is kept while a record in `values` needs it. That is the case if the entry covers the record's write, or
+   * marks the fork on which the record depends. A fork begins when an outdated copy starts to serve.
    */
   fold(values: Iterable<StoreRecord>): void {
     if (this.#marks.size <= 2 * RECENT_TERMS) return;
@@ -260,8 +279,9 @@ export class VersionVector {
   }
 
   /**
-   * Returns the version vector entries that may be pruned, oldest first. The entry with the latest purged delete is
-   * never pruned, because it stands in for the purged deletes of all pruned entries.
+   * Returns the version vector entries that may be pruned, oldest first. Each entry records its latest delete whose
+   * tombstone was purged. The entry with the newest such delete is always kept, because its timestamp is an upper bound
+   * for the deletes of the pruned entries.
    */
   #oldMarks(): Mark[] {
     const marks = [...this.#marks.values()].sort((a, b) => endOf(a) - endOf(b));

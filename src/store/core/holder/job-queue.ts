@@ -22,8 +22,8 @@ export class JobQueue {
   #ready = new LinkedQueue<Job>();
   #parked: Job[] = [];
   /**
-   * The key hashes and links that are blocked by a call that was set aside, each with the reason why that call waits.
-   * Later calls to those keys or from those links are set aside too.
+   * The key hashes and links that have a deferred call, each with the reason why that call waits. Later calls to such a
+   * key, or from such a link, are deferred too.
    */
   readonly #held = new Map<number | Channel, WaitReason>();
 
@@ -31,7 +31,10 @@ export class JobQueue {
     return this.#ready.size + this.#parked.length;
   }
 
-  /** Whether any call is waiting for near caches to acknowledge that they have dropped its key. */
+  /**
+   * Whether any call is waiting for clients to acknowledge that they have invalidated the call's key in their near
+   * caches.
+   */
   get holdsKeys(): boolean {
     for (const held of this.#held.keys()) if (typeof held === "number") return true;
     return false;
@@ -42,8 +45,8 @@ export class JobQueue {
   }
 
   /**
-   * Returns why a call to this key over this link must wait behind an earlier deferred call, or undefined if it need
-   * not.
+   * Returns the reason why a call must queue behind an earlier deferred call to the same key or from the same link.
+   * Returns undefined if there is no such earlier call.
    */
   whyParked(hash: number, channel: Channel): WaitReason | undefined {
     return this.#held.get(hash) ?? this.#held.get(channel);
@@ -66,8 +69,8 @@ export class JobQueue {
   }
 
   /**
-   * Sets aside a call that cannot run yet. If it waits for near caches to drop its key, it blocks later calls to that
-   * key. Any other wait blocks later calls from the same link.
+   * Defers a call that cannot run yet. If the call waits for near caches to invalidate its key, later calls to that key
+   * are deferred too. If it waits for anything else, later calls from the same link are deferred.
    */
   park(job: Job, reason: WaitReason): void {
     const { name, hash } = job.call.operation;
@@ -76,7 +79,7 @@ export class JobQueue {
     this.#held.set(holdsKey ? hash : job.channel, reason);
   }
 
-  /** Requeues the deferred calls for another attempt. The `earlier` calls are placed in front of them. */
+  /** Requeues the deferred calls for another attempt. The calls in the argument `earlier` are queued ahead of them. */
   resume(earlier: readonly Job[] = []): void {
     if (earlier.length + this.#parked.length === 0) return;
     const all = [...earlier, ...this];

@@ -142,7 +142,10 @@ export function nameIn(slabs: Slabs, cell: Address): RecordName {
   };
 }
 
-/** The record's contribution to its copy's digest. It must match what library version 0.3.0 computes. */
+/**
+ * Returns the record's hash, which goes into the checksum (digest) of the whole shard copy. The hash must match what
+ * library version 0.3.0 computes.
+ */
 export function digestIn(slabs: Slabs, cell: Address): number {
   const keyHash = slabs.integer(cell, KEY_HASH);
   const version = (slabs.float(cell, STAMP) | 0) ^ Math.imul(slabs.float(cell, TOUCHED) | 0, 31);

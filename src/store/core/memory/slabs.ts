@@ -17,8 +17,8 @@ const CELL_MASK = 2 ** CELL_BITS - 1;
  */
 const OWNER = 0;
 /**
- * Compaction starts when free cells exceed `bytes` plus the fraction `share` of all cells. Until then they are kept for
- * reuse.
+ * The threshold for compaction. It starts when the free cells total more than `bytes` plus the fraction `share` of all
+ * cell memory. Below the threshold, free cells are kept for reuse.
  */
 const KEPT_FREE = { bytes: 1_024 * 1_024, share: 1 / 64 };
 /** The maximum number of blocks (cells) and bytes that one call of `compact` moves. */
@@ -105,7 +105,10 @@ export class Slabs {
     this.freeBytes += cellBytes;
   }
 
-  /** Moves some cells from the end of each size class into gaps, and releases the slabs that become empty. */
+  /**
+   * Defragments a limited amount of memory. It moves the last used cells of each size class into free cells, and
+   * releases the slabs that become empty.
+   */
   compact(): void {
     const leastBytes = this.bytes - MOVED.bytes;
     let cells = 0;

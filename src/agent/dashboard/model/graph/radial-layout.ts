@@ -12,7 +12,10 @@ export interface Place {
 /** `ROOM` is the space that each member takes on its circle, and `GAP` is the minimum distance between two rings. */
 const ROOM = 26;
 const GAP = 70;
-/** A ring with more members is split into several circles close together. */
+/**
+ * The maximum number of members drawn on one circle. A ring with more members is split into several concentric circles
+ * that lie close together.
+ */
 const ON_ONE_CIRCLE = 60;
 
 /**

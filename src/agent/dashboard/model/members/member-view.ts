@@ -5,7 +5,7 @@ import type { Info, Member, MetadataValue } from "../../../gen/gossip/admin/v1/a
 import { Dialect } from "../../../gen/gossip/admin/v1/admin_pb.js";
 import { isPresent, type Phase, phaseFrom, type Status, statusFrom } from "./status.js";
 
-/** One value of a member's metadata. Only text can be edited here. */
+/** One key of a member's metadata, with its value. The dashboard can edit only text values. */
 export interface MetadataEntry {
   readonly key: string;
   readonly value: string;
@@ -23,11 +23,11 @@ export interface MemberView {
   readonly title: string;
   readonly metadata: readonly MetadataEntry[];
   readonly status: Status;
-  /** Undefined for a dead member. */
+  /** The member's phase: joining, ready or cordoned. Undefined for a dead member. */
   readonly phase: Phase | undefined;
   /** "serving", "degraded" or "not-serving". */
   readonly health: string;
-  /** The reason for its health or phase, such as the output of its check. */
+  /** The reason for the member's health or phase, such as the output of its health check. */
   readonly reason: string;
   readonly isSelf: boolean;
   readonly isLegacy: boolean;
@@ -36,7 +36,7 @@ export interface MemberView {
   readonly version: number;
   readonly knownSinceMs: number | undefined;
   readonly changedAtMs: number | undefined;
-  /** Also undefined for a dead member, whose last round trip no longer means anything. */
+  /** The latest round-trip time to the member. Undefined if none was measured, or if the member is dead. */
   readonly roundTripMs: number | undefined;
   /** The searchable text, in lower case. */
   readonly searchText: string;

@@ -73,7 +73,7 @@ export function pairs(map: ReachMap): Pair[] {
 export type Trouble =
   /** `from` does not reach `to`, but `to` reaches `from`. */
   | { readonly type: "one-way"; readonly from: string; readonly to: string }
-  /** No member of `from` reaches `to`, and `to` is not known to reach them. */
+  /** None of the members in `from` can reach the member `to`, and the reverse direction is not known to work. */
   | { readonly type: "cut"; readonly from: readonly string[]; readonly to: string };
 
 /**
