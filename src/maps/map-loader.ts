@@ -14,7 +14,7 @@ const ASIDE_NAME = /^maps\.(?:bin|journal)\.aside-(\d{1,15})$/;
 /** The size limit for a map file or journal. It is the most that Node reads into one buffer. */
 const MAX_FILE_BYTES = 2 ** 31 - 1;
 
-/** What the map files need from their peer. */
+/** The parts of a peer that are needed to read and write the files of the replicated maps. */
 export interface MapFileContext {
   readonly disk: Disk;
   readonly cluster: string;
@@ -136,8 +136,8 @@ export class MapLoader {
     for (const suffix of this.#asides.map((number) => `.aside-${number}`)) {
       const reading = await this.#readFile(FILE_NAME + suffix).catch(() => undefined);
       if (reading?.type !== "maps") continue;
-      // If the file to restore has its own journal, first rename the current journal (whose map file is missing), so
-      // that it is not overwritten.
+      // If the map file being restored has a journal of its own, restoring it would overwrite the current journal. So
+      // first rename the current journal, whose map file is missing.
       if ((await disk.list()).includes(JOURNAL_NAME + suffix))
         await disk
           .rename(JOURNAL_NAME, JOURNAL_NAME + this.#newSuffix())

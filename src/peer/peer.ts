@@ -268,7 +268,7 @@ export class Peer extends PeerView implements AsyncDisposable {
       seeds.add(seed, knownOptions("addSeed", options, WAIT_OPTIONS, this.logger)),
     );
     return kept(added, (error) => {
-      // A seed that does not answer is already logged by the engine.
+      // Do not log SEED_UNREACHABLE here, because the membership engine already logs a seed that does not answer.
       if (!(error instanceof GossipError) || error.code === "SEED_UNREACHABLE") return;
       const message = "the seed was not added";
       this.logger.warn({ address: this.address }, `${message}: ${error.message}`, message);

@@ -15,8 +15,8 @@ export interface PubSubGap {
   /** False if it is unknown whether messages were missed, for example after their publisher crashed. */
   readonly isCertain: boolean;
   /**
-   * One of the gap reasons of topics, or `declared-failed`: this member was considered failed, so publishers that
-   * started during that time did not know of its subscriptions.
+   * Why messages were missed: a `GapReason`, as for topics, or `declared-failed`. The latter means that this member was
+   * considered failed for a while, so publishers that started during that time did not know of its subscriptions.
    */
   readonly reason: GapReason | "declared-failed";
 }

@@ -47,7 +47,7 @@ export class ChannelIndex<Subscriber> {
     entry.counts.set(subscriber, count);
   }
 
-  /** Removes a subscriber if its count is 0. */
+  /** Removes a subscriber from a channel or pattern if its number of subscriptions to it is 0. */
   prune(kind: Kind, key: string, subscriber: Subscriber): void {
     const counts = this.#entries[kind].get(key)?.counts;
     if (counts?.get(subscriber) !== 0) return;

@@ -45,7 +45,8 @@ export class InboxWriter {
     parcel.messages.push(message);
     parcel.byteLength += message.length;
     const isFull = parcel.byteLength >= FULL_BYTES || parcel.messages.length >= FULL_COUNT;
-    // A leaving peer may reject the message, so send immediately and pass the outcome to the caller.
+    // Send the batch immediately if it is full, or if the peer is leaving. A leaving peer may reject the message, and
+    // the caller must receive that outcome.
     const isLast = isFull || this.#context.isEnding();
     const mustWait = isLast || this.waitingBytes > 0;
     const sent = mustWait

@@ -320,9 +320,9 @@ export class Handlers {
   }
 
   /**
-   * Validates a handler's result against the answer schema, and tries to remove the fields that the schema strips.
-   * Returns the reduced payload if the requester's validation of it would produce the same value. Otherwise returns
-   * undefined, and the caller sends the result unchanged.
+   * Validates a handler's result against the answer schema. Some schemas strip fields, and those fields should not be
+   * sent. Returns a payload without them, provided that the requester would get the same value from validating that
+   * payload. Otherwise returns undefined, and the caller sends the result unchanged.
    */
   async #strippedAnswer(
     result: unknown,
@@ -353,8 +353,8 @@ export class Handlers {
     const { mesh } = this.#context;
     mesh.run((now) => this.#core.incoming.onAnswered(serveId, outcome, now), this.#core);
     if (this.#onSettled.length === 0 || this.isWorking) return;
-    // Resolve the `settled()` calls only after the protocol has finished handling this answer, because the protocol may
-    // just have started a queued request.
+    // Defer resolving the promises of `settled()` until the request protocol has finished handling this answer, because
+    // the protocol may just have started a queued request.
     for (const resolve of this.#onSettled.splice(0)) mesh.context.later(resolve);
   }
 }

@@ -5,14 +5,17 @@ import { nextTickMs } from "../base/core/timing/ticks.js";
 import type { Clock } from "../base/time/clock.js";
 import type { Membership } from "../mesh/core/member-lookup.js";
 
-/** Detects stalls by measuring the time between consecutive updates of one group of shards. */
+/**
+ * Detects that this process has stalled, by measuring the time between consecutive `onStep` calls. One group of shards
+ * makes such a call each time it updates its state.
+ */
 export class StallWatch {
   readonly #clock: Clock;
   readonly #membership: Membership;
   readonly #stallMs: number;
   /**
-   * The time of the last update (`onStep`), by the monotonic clock and the wall clock. Undefined if this member was
-   * alone then.
+   * When `onStep` was last called, by the monotonic clock and by the wall clock. Undefined if this member was alone in
+   * the cluster at that time.
    */
   #steppedAt: { now: number; wallMs: number } | undefined;
 

@@ -34,8 +34,8 @@ export const TOPIC_BATCH = { clock: 0x08, ageMs: 0x10, stripped: 0x18, entries: 
 export const TOPIC_MESSAGE = { clock: 0x08, ageMs: 0x10, encoding: 0x18, data: 0x22 } as const;
 export const TOPIC_HEADS = { heads: 0x0a, urgent: 0x10, asking: 0x18 } as const;
 /**
- * The protobuf tags of `TopicHead`, which announces how many messages of a log the sender has. `base` has the same tag
- * as in `TOPIC_RUN`.
+ * The protobuf tags of `TopicHead`, which announces how many messages of a topic log the sender has. The field `base`
+ * uses the same tag here as in `TOPIC_RUN`.
  */
 export const TOPIC_HEAD = { head: 0x20, base: 0x28, lostAgeMs: 0x30, bornAgeMs: 0x38 } as const;
 export const TOPICS_HASH = { hash: 0x08 } as const;

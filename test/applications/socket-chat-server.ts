@@ -20,7 +20,7 @@ runApplication(async (peer) => {
     sent: () => sent,
     async stop() {
       clearInterval(timer);
-      // The last burst is still queued when the server closes and the peer leaves.
+      // Emit a final burst, so that messages are still queued when the server closes and the peer leaves.
       for (let count = 0; count < 500; count += 1) say("bye ".repeat(250));
       await io.close();
       await peer.leave();

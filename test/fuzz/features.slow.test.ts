@@ -1,6 +1,6 @@
 // Fuzzes the frames and files of the registry, maps, shards and stores. The inputs are mutations of frames captured
-// from a working cluster. Purely random frames would not work: members tag their current hold on a shard with an ID,
-// and a random frame would never match that ID.
+// from a working cluster. Purely random frames would be ignored, because they would never carry the ID that a shard's
+// current holder uses.
 
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
@@ -130,9 +130,9 @@ test("forged and reordered frames for stores, maps and the registry crash no mem
       await sim.runForAsync(5);
     }
     sim.crash(sim.peer(2));
-    // Some calls are blocked by the forged frames, so wait until those calls have timed out. The checks below also
-    // switch to a fresh map, because a forged write count for a member blocks that member's later updates to the
-    // original map.
+    // Some calls are blocked by the forged frames, so wait until those calls have timed out. The checks below also use
+    // a fresh map. In the original map, a frame may have forged the number of writes that a member has made, which
+    // blocks that member's later updates.
     await sim.runForAsync(MAX_TIMEOUT_MS + 10_000);
     const calls = Promise.all(KEYS.map((key) => first.store.delete(`new ${key}`)));
     await settle(sim, calls).catch(() => sim.runForAsync(MAX_TIMEOUT_MS));

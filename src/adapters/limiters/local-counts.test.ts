@@ -89,7 +89,7 @@ test("a rate limiter shared by 1 to 20 processes neither admits too many hits no
   }
 });
 
-test("a rate limiter starts a new window at a count of zero, but admits fewer hits locally if the previous window's hits were never sent to the store", async () => {
+test("a rate limiter resets its count in a new window, but contacts the store sooner if the previous window's hits were never reported", async () => {
   const { clock, store, steps } = world();
   const counts = new LocalCounts(clock);
   const seen = [];
@@ -102,7 +102,7 @@ test("a rate limiter starts a new window at a count of zero, but admits fewer hi
   expect(steps).toHaveLength(1);
 });
 
-test("while every store call fails, a rate limiter admits only as many hits as it may count locally", async () => {
+test("a rate limiter admits only its local allowance of hits while every store call fails", async () => {
   const { clock, store, finish } = world(() => true);
   const counts = new LocalCounts(clock);
   const all = Promise.allSettled(Array.from({ length: 50 }, () => counts.hit(store, "ada", RULE)));

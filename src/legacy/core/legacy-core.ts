@@ -141,7 +141,7 @@ export class LegacyCore extends LegacyView {
     this.#leave.begin(members.liveAddresses(), now + timing.leaveTimeoutMs, now);
   }
 
-  /** Queues a dial to an address that may have a peer. */
+  /** Queues a dial to an address at which a peer may be running. */
   suggestDial(address: string, now: number): void {
     if (address !== this.address) this.#thirdParty.suggestDial(address, now);
   }
@@ -316,8 +316,8 @@ export class LegacyCore extends LegacyView {
   }
 
   /**
-   * Handles the answer to a ping. A peer may answer a ping although its exchange failed, because a legacy peer's
-   * exchange can block while it waits for an unresponsive address.
+   * Handles the answer to a ping. A legacy peer may answer pings even after a member list exchange with it has failed,
+   * because its exchange handler can block while it waits for an unresponsive address.
    */
   #onPong(callId: number, now: number): void {
     const call = this.#calls.end(callId);

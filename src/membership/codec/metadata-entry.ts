@@ -37,7 +37,7 @@ export function writeDeleted(writer: ByteWriter, tag: number, key: string): void
 
 /** A decoded MetadataEntry. */
 export interface ReadEntry {
-  /** Empty, and therefore invalid, if the key is not UTF-8. */
+  /** The metadata key. If its bytes are not valid UTF-8, this is the empty string, which is an invalid key. */
   key: string;
   keyBytes: number;
   value: MetadataValue | undefined;

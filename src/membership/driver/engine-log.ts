@@ -39,8 +39,8 @@ export class EngineLog {
     if (this.#isSilent) return;
     const { address } = event.member;
     const fields = { ...fieldsOf(event), address: this.#address };
-    // `kind` is the key by which repeated lines are throttled. It excludes reasons and the addresses in warnings,
-    // because other peers can produce any number of those.
+    // `kind` is the key by which repeated log lines are throttled. It does not include an event's reason or, for a
+    // warning, the member's address, because other peers could produce any number of distinct values.
     const kind = `${event.type} ${event.type === "peer-warned" ? event.warning : address}`;
     switch (event.type) {
       case "member-joined":

@@ -17,11 +17,11 @@ export const FIRST_TUNNEL_ID = 2 ** 48;
 type UseLink = (address: string, isAwaited: boolean, now: number) => void;
 
 interface LinkDemand {
-  /** The number of services' requests for this link that are waiting for an answer from the member. */
+  /** How many users of this link are waiting for an answer from the member. */
   waiting: number;
   /**
-   * The number of services' requests that only keep the link open, because the member is a neighbour in the service's
-   * own overlay.
+   * How many users of this link await no answer, and only keep it open because the member is a neighbour in their own
+   * overlay network.
    */
   keeping: number;
   /** When to next ask membership to open this link or keep it open. */

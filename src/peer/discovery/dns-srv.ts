@@ -9,7 +9,7 @@ import { NameFiles } from "../../transport/dns/hosts-and-resolv-conf.js";
 import { DnsQueries, NameResolver } from "../../transport/dns/name-resolver.js";
 import { namedSource, type PeerLookup, type SeedSource } from "./seed-source.js";
 
-/** The time limit for resolving all SRV targets. It is part of the 10 s that a poll may take. */
+/** The time limit for resolving all SRV targets. It counts towards the 10 s limit for one poll of a seed source. */
 const TARGETS_TIMEOUT_MS = 2_000;
 
 type Ips = readonly string[];
@@ -57,7 +57,8 @@ export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
         const message = `the SRV record for ${name} has the target ".", so there is no such service: check the name`;
         throw new GossipError("LOOKUP_FAILED", message);
       }
-      // A trailing dot keeps the search list from being applied to the target.
+      // Append a dot to the target's host name where needed, so that the resolver does not apply the DNS search list to
+      // it.
       const targets = offered.map(({ name: host, port }) => {
         const isSearched = files.candidatesOf(host).some((each) => each !== host);
         return { host: isSearched && parseAddress(`${host}.:1`) ? `${host}.` : host, port };

@@ -9,14 +9,14 @@ import type { TableChange } from "../../membership/core/table/membership-table.j
 
 /** Receives a peer's internal state changes and events, synchronously and in order. */
 export interface PeerObserver {
-  /** A record in the legacy table changed. */
+  /** Called when a record changes in the member table of the legacy protocol. */
   onRecordChange(change: RecordChange): void;
-  /** A record in the native table changed, possibly the peer's own. */
+  /** Called when a record changes in the member table of the native protocol. It may be the peer's own record. */
   onTableChange(change: TableChange): void;
-  /** An event, such as a missed probe, was added to this peer's history of a member. */
+  /** Called when an event, such as a missed probe, is added to this peer's history of a member. */
   onHistoryStep(address: string, step: HistoryStep): void;
-  /** The application is about to receive this event. */
+  /** Called just before the application receives this member event. */
   onMemberEvent(event: MemberEvent): void;
-  /** The application has set this name and metadata for the peer. */
+  /** Called when the application has set the peer's name and metadata. */
   onInfoWritten(info: PeerInfo): void;
 }

@@ -1,4 +1,4 @@
-// A peer's health, which decides whether it is given work.
+// Computes a peer's health, which determines whether the peer is given work.
 
 import type { Join, JoinStage } from "../../mesh/core/join.js";
 import type { EngineApi } from "../engine/engine.js";
@@ -17,7 +17,10 @@ export interface PeerHealth {
    * stop.
    */
   readonly isJoined: boolean;
-  /** The progress of the join. Shards open and maps become ready when the stage is `agreed` or `alone`. */
+  /**
+   * The progress of the join. Shards open and maps become ready when the stage is `agreed` (this peer's member list has
+   * matched another member's) or `alone` (the peer works without other members).
+   */
   readonly stage?: JoinStage;
   /** A description of what the join is waiting for, or undefined if it is not waiting. */
   readonly waitsFor?: string | undefined;

@@ -19,7 +19,7 @@ import type { PeerHealth } from "./peer-health.js";
 
 const MALFORMED: StreamRefusal = { type: "malformed", reason: "the request cannot be read" };
 
-/** The health checks of a peer's own port. */
+/** Creates the gRPC health checks for the services on the peer's own port. */
 export function healthChecksOf(health: () => PeerHealth, shutdown: AbortSignal): HealthChecks {
   return new HealthChecks([SEED_SERVICE, NATIVE_SERVICE], health, shutdown);
 }
@@ -57,7 +57,7 @@ function watchService(checks: HealthChecks): StreamService {
   };
 }
 
-/** A method that refuses every call with a reason. */
+/** Creates a gRPC method that refuses every call with the given reason. */
 export function refusedService(
   method: string,
   reason: string,

@@ -59,7 +59,7 @@ export class WorkerEngine {
     const { forget, leave, stop } = proxy;
     this.api = Object.assign(proxy, {
       address: order.address,
-      // Nothing to do, because the worker checks its own timers.
+      // `checkWake` is a no-op in the application's thread, because the worker thread checks its own timers.
       checkWake: () => {},
       capabilitiesOf: (address) => this.#capabilitiesOf(address),
       // Callers call `mayOwn` for every member in a loop. So fetch all members that are barred from owning keys in a
@@ -71,8 +71,8 @@ export class WorkerEngine {
         this.#seeOwnWrite();
       },
       updateInfo: (info) => {
-        // Call `WorkerHost.updateInfo` instead of the engine directly. It adds the `not-serving` health metadata while
-        // the application's thread is blocked.
+        // Call `WorkerHost.updateInfo` instead of calling the engine directly, because that method adds the
+        // `not-serving` health metadata while the application's thread is blocked.
         channel.call("updateInfo", info);
         this.#seeOwnWrite();
       },
@@ -147,8 +147,8 @@ export class WorkerEngine {
   }
 
   /**
-   * Makes a write visible to the application's next read. It handles the worker's queued notifications, or clears the
-   * cached results if a notification is already being handled.
+   * Makes a write visible to the application's next read, by processing the notifications that the worker thread has
+   * queued. If a notification is already being processed, it clears the cache of the worker's results instead.
    */
   #seeOwnWrite(): void {
     if (!this.#channel.catchUp()) this.#dropAnswers();
@@ -197,8 +197,8 @@ export class WorkerEngine {
         this.#unsent.delete(linkId);
         post("close", linkId, reason);
       },
-      // These two are no-ops in the application's thread. The worker checks the clock whenever it handles an event, and
-      // applies each posted call immediately.
+      // `checkClock` and `onSettled` are no-ops in the application's thread. The worker thread checks the clock
+      // whenever it handles an event, and applies each posted call immediately.
       checkClock: () => {},
       onSettled: () => {},
     };

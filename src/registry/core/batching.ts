@@ -2,23 +2,26 @@
 // members write at the same time, their changes are batched into shared frames. While only a few members write, changes
 // are sent immediately, however frequent they are.
 //
-// The pause between batches grows with local CPU load. A stall makes the shard logic write registry entries and request
-// confirmations, so at a fixed send rate stalls would cause more stalls. The pause also grows when neighbours answer
-// slowly, because healthy members would otherwise keep an overloaded machine overloaded.
+// The pause between batches grows with local CPU load. When a member stalls, moving its shards causes more registry
+// traffic, which at a fixed send rate would cause more stalls. The pause also grows when neighbours answer slowly,
+// because traffic from healthy members would otherwise keep an overloaded machine overloaded.
 
 import { setLatest } from "../../base/core/collections/latest-entries.js";
 
 /**
- * The number of recently active members at which the registry counts as busy, and starts to pause between batches. A
- * member is recently active if it wrote an entry or requested a confirmation within the last {@link BUSY_PAUSES}
- * pauses.
+ * The registry counts as busy, and pauses between batches, when at least this many members are recently active. A
+ * member is recently active if it wrote an entry or requested a confirmation in a recent time window. The window is
+ * {@link BUSY_PAUSES} times as long as one pause.
  */
 const BUSY_OWNERS = 4;
 const BUSY_PAUSES = 10;
 /** The bounds of the pause between two batches of a busy registry. */
 const MIN_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 500;
-/** Timer lateness up to this value is ignored, because it also occurs on a healthy machine. */
+/**
+ * The pause between batches grows when timers fire late. Lateness up to this value is ignored, because it also occurs
+ * on a healthy machine.
+ */
 const USUAL_DELAY_MS = 10;
 /**
  * When a batch is sent late, the pause between batches moves towards a target value. The target is this multiple of the
@@ -26,8 +29,8 @@ const USUAL_DELAY_MS = 10;
  */
 const PAUSE_PER_DELAY = 24;
 /**
- * One late batch raises the pause between batches by only this fraction of the difference to its target value, because
- * a single garbage collection may have caused the delay.
+ * When a batch is sent late, the pause between batches grows only this fraction of the way to its new target. The rise
+ * is gradual because a single garbage collection may have caused the delay.
  */
 const RISE = 1 / 8;
 /**
@@ -62,12 +65,12 @@ const SLOW_NEIGHBOURS = 2;
  */
 const HURRY_MS = 200;
 /**
- * If the pause between batches is longer than this, the machine is overloaded, and even urgent changes must wait for
- * the pause.
+ * Urgent changes normally skip the pause between batches. If the pause is longer than this, the machine is overloaded,
+ * and urgent changes wait too.
  */
 const MAX_LIFTED_PAUSE_MS = 2 * MIN_PAUSE_MS;
 /**
- * The number of other members from which even urgent changes wait for the pause between batches. Without this limit,
+ * With at least this many other members, even urgent changes wait for the pause between batches. Without this limit,
  * many members starting together would send too many frames.
  */
 const MAX_HURRIED_MEMBERS = 64;
@@ -80,9 +83,15 @@ export class Batching {
   #seedPauseMs = 0;
   #hurriesUntilMs = Number.NEGATIVE_INFINITY;
   #sentAtMs = Number.NEGATIVE_INFINITY;
-  /** When each of the most recently active members last wrote or requested a confirmation, oldest first. */
+  /**
+   * When each of the most recently active members last wrote a registry entry or requested a confirmation, oldest
+   * first.
+   */
   readonly #activeAtMs = new Map<string, number>();
-  /** The neighbours that most recently answered a fetch late, with the delay and when that measurement expires. */
+  /**
+   * The neighbours that were most recently slow to answer our request for registry entries. `lengthMs` is how long the
+   * answer took, and `untilMs` is when that measurement expires.
+   */
   readonly #backlogs = new Map<string, { readonly lengthMs: number; readonly untilMs: number }>();
 
   onActive(owner: string, now: number): void {
@@ -99,7 +108,7 @@ export class Batching {
     if (this.#isHurried(now)) this.nextAtMs = Math.min(this.nextAtMs, now);
   }
 
-  /** Records how long a neighbour took to answer a fetch. */
+  /** Records how long a neighbour took to answer our request for registry entries. */
   onAnswered(address: string, askedAtMs: number, now: number): void {
     const lengthMs = Math.min(now - askedAtMs, MAX_BACKLOG_MS);
     if (lengthMs >= MIN_BACKLOG_MS) {
@@ -111,7 +120,8 @@ export class Batching {
   }
 
   /**
-   * Sets the number of members that may be sending to the same seed as this peer, or 0 if this peer sends to no seed.
+   * Sets the number of members that may be sending registry batches to the same seed as this peer. Pass 0 if this peer
+   * sends to no seed. The pause between batches grows with this number.
    */
   setSeedSenders(count: number): void {
     this.#seedPauseMs = Math.min(count * SEED_PAUSE_PER_MEMBER_MS, MAX_PAUSE_MS);

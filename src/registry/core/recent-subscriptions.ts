@@ -37,7 +37,10 @@ const MAX_BYTES_OF_ALL = 64 * KEPT_BYTES;
 
 interface Entry {
   readonly change: Change;
-  /** The sequence number from which a copy of the subscriber's registry entries contains this subscription. */
+  /**
+   * The sequence number of the registry write that added this subscription. A replica of the subscriber's entries
+   * contains the subscription once it has reached this number.
+   */
   readonly seq: number;
   readonly round: number;
   isSwept: boolean;
@@ -71,7 +74,10 @@ interface RecentParts {
   hasReached(head: Head): boolean;
 }
 
-/** Tracks the recent subscriptions of this peer, and those that other members have sent ahead of replication. */
+/**
+ * Tracks recent subscriptions: this peer's own, and those that other members have sent directly so that they arrive
+ * before registry replication delivers them.
+ */
 export class RecentSubscriptions {
   nextAtMs = Number.POSITIVE_INFINITY;
   readonly #parts: RecentParts;
@@ -121,7 +127,8 @@ export class RecentSubscriptions {
   onAhead({ head, round, changes, hasMore }: AheadFrame, now: number): void {
     const { context, index, hasReached } = this.#parts;
     const isFull = this.#byteLength > MAX_BYTES_OF_ALL || this.#byOwner.size > context.maxMembers;
-    // Dropping the frame is safe, because replication delivers the same subscriptions later.
+    // Drop the frame if the buffer of recent subscriptions is full, or if the subscriptions are our own. That is safe,
+    // because normal replication delivers the same subscriptions later.
     if (isFull || head.owner === context.address) return;
     const recent = this.#open(head, now);
     if (round <= recent.round) return;
@@ -214,9 +221,12 @@ export class RecentSubscriptions {
   }
 
   /**
-   * Updates the registry index for one member. `ended` lists subscriptions that arrived ahead of replication and are
-   * not tracked separately any more; the index takes their values from our replicated copy instead. `changes` are the
-   * copy's latest changes. They are applied too, but do not override subscriptions that are still ahead of the copy.
+   * Updates the registry index with one member's subscriptions. Recent subscriptions are sent directly, so they can
+   * arrive before our replicated copy of the member's entries contains them.
+   *
+   * `ended` lists such early subscriptions that we stop tracking; the index gets their values from the replicated copy
+   * instead. `changes` are the copy's latest changes. They are applied too, but do not override the early subscriptions
+   * that we still track.
    */
   #settle(recent: Recent, ended: readonly Entry[], changes: readonly Change[], now: number): void {
     const { copies, index } = this.#parts;

@@ -12,15 +12,15 @@ export interface Change {
   readonly table: string;
   readonly key: string;
   /**
-   * The value's bytes, stored as a string with one byte in each character. A typed array would cost 200 bytes more for
-   * each entry.
+   * The value's bytes, stored as a string with one character per byte. A typed array would cost 200 bytes more for each
+   * entry.
    */
   readonly value: string | undefined;
 }
 
 /**
- * An additional change that is packed into a {@link Bundle}. Its key is the bundle's key with the leading number
- * replaced by `number`.
+ * An additional registry change that is packed into a {@link Bundle}. Its key is the bundle's key, with the key's
+ * numeric prefix replaced by `number`.
  */
 export interface Sibling {
   readonly number: number;
@@ -28,8 +28,8 @@ export interface Sibling {
 }
 
 /**
- * A change as it is sent on a link. `siblings` holds further changes whose keys differ only in a leading number. It is
- * used only if the receiver has the capability `registryBundles`.
+ * A registry change as it is sent on a link. `siblings` packs in further changes whose keys differ from this key only
+ * in their numeric prefix. `siblings` is used only if the receiver has the capability `registryBundles`.
  */
 export interface Bundle extends Change {
   readonly siblings?: readonly Sibling[];
@@ -51,8 +51,8 @@ export interface ChangesFrame {
   readonly changes: readonly Bundle[];
   readonly hasMore: boolean;
   /**
-   * True if the sender lacks a link to some member, so receivers must announce the changes to their neighbours
-   * immediately.
+   * True if the sender has no direct link to at least one member. Receivers must then announce the changes to their
+   * neighbours immediately, so that the changes reach that member.
    */
   readonly isRelayed?: boolean;
 }
@@ -96,7 +96,7 @@ export interface AheadFrame {
   readonly hasMore: boolean;
 }
 
-/** A message of the registry. */
+/** A message of the registry's replication protocol. */
 export type RegistryFrame =
   /**
    * Announces which version of each member's entries the sender holds. It lists either all copies, or only the copies
@@ -127,7 +127,7 @@ export const MAX_REGISTRY_BYTES = 16 * MAX_OWNER_BYTES;
 export const MAX_ENTRY_BYTES = 256 * 1_024;
 /** The target size of the changes in one frame. The change that reaches this size is the last change in the frame. */
 export const PAGE_BYTES = 64 * 1_024;
-/** The maximum number of version records (`Head`) in one frame. */
+/** The maximum number of `Head` items in one frame. Each gives the version of one member's registry entries. */
 export const MAX_HEADS = 1_024;
 
 const ENTRY_OVERHEAD_BYTES = 64;
@@ -137,7 +137,10 @@ export function sizeOf({ table, key, value }: Change): number {
   return ENTRY_OVERHEAD_BYTES + table.length + key.length + (value?.length ?? 0);
 }
 
-/** Splits version records into lists of at most `MAX_HEADS`, so that each list fits in one frame. */
+/**
+ * Splits `heads`, the versions of members' registry entries, into lists of at most `MAX_HEADS`, so that each list fits
+ * in one frame.
+ */
 export function headLists(heads: readonly Head[]): (readonly Head[])[] {
   return Array.from({ length: Math.ceil(heads.length / MAX_HEADS) }, (_, index) =>
     heads.slice(index * MAX_HEADS, (index + 1) * MAX_HEADS),

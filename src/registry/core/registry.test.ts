@@ -83,7 +83,7 @@ it("a reader applies 10,000 registry entries atomically, although they arrive in
   expect(stateOf(net, 2)).toEqual(stateOf(net, 0));
 });
 
-it("a relaying member forwards a registry confirmation request only after it has received the changes to be confirmed", () => {
+it("a member relays a request to acknowledge registry changes only after it has received those changes itself", () => {
   const net = new MessagesNet(4, "line");
   registryOf(net, 0).set("t", "k", ONE, net.now);
   registryOf(net, 0).confirm(() => {}, net.now);
@@ -127,7 +127,7 @@ it("when a member restarts, the registry entries of its previous process are dro
   expect(registryOf(net, 2).keys("t")).toEqual(["new"]);
 });
 
-it("a registry confirmation waits for an unreachable member until that member is declared failed", () => {
+it("a peer waits for an unreachable member to acknowledge its registry writes until that member is declared failed", () => {
   const net = new MessagesNet(3, "mesh");
   let calls = 0;
   net.cut(0, 2);
@@ -230,7 +230,10 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
 );
 
 describe("a member whose event loop is blocked", () => {
-  /** Node 2 is blocked after its write: it stays listed, and its links are silent. */
+  /**
+   * Builds three members. Member 2 writes `key` to the registry, and then its event loop blocks: it stays listed, but
+   * sends nothing.
+   */
   function withBlocked(key) {
     const net = new MessagesNet(3);
     registryOf(net, 2).set("candidates", key, Uint8Array.of(1), net.now);
@@ -250,20 +253,20 @@ describe("a member whose event loop is blocked", () => {
     };
   }
 
-  it("a member with a blocked event loop delays a full registry confirmation, but not a confirmation for a key that it has not set", () => {
+  it("a peer waits for a blocked member to acknowledge its registry writes, unless the wait is limited to a key that member has not set", () => {
     const { done, confirm, spares } = withBlocked("other job");
     confirm("all");
     confirm("candidates", spares);
     expect(done).toEqual(["candidates"]);
   });
 
-  it("a member with a blocked event loop delays a registry confirmation for a key that it has set", () => {
+  it("a peer waits for a blocked member to acknowledge its registry writes if the wait concerns a key that member has set", () => {
     const { done, confirm, spares } = withBlocked("job");
     confirm("candidates", spares);
     expect(done).toEqual([]);
   });
 
-  it("a peer whose own event loop is marked as blocked waits for another blocked member's registry confirmation, even for a key that member has not set", () => {
+  it("a peer that is itself marked as blocked waits for every blocked member to acknowledge its registry writes", () => {
     const { net, done, confirm, spares } = withBlocked("other job");
     net.nodes[0].core.onBlocked(net.nodes[0].address, true, net.now);
     confirm("candidates", spares);

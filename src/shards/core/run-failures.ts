@@ -2,8 +2,8 @@
 
 const WINDOW_MS = 120_000;
 /**
- * The minimum time that a singleton's function must have run for its failure to be counted. Quicker failures need no
- * count, because the singleton's published status then shows the error nearly all the time.
+ * A failure of a singleton's function is counted only if the function ran for at least this long. A function that fails
+ * sooner needs no counting, because the singleton's published status then shows the error nearly all the time.
  */
 const MIN_RUN_MS = 1_000;
 const MAX_CAUSE_LENGTH = 200;

@@ -16,9 +16,9 @@ import type { WrittenInfoChecker } from "./written-info.js";
  */
 const SETTLED_PERIODS = 10;
 /**
- * Extra time for a dead member to disappear from the legacy peers' lists. Before it reports a death to legacy peers,
- * one of this library's peers dials the dead member once more if it has no native member to ask, or if it uses the
- * legacy protocol. For a vanished host that dial takes several seconds.
+ * Extra time for a dead member to disappear from the legacy peers' lists. A peer of this library may dial the dead
+ * member once more before it reports the death to legacy peers, and for a vanished host that dial takes several
+ * seconds. The peer does so if it has no native member to ask, or if it uses the legacy protocol.
  */
 const SECOND_DIAL_MS = 10_000;
 /**
@@ -39,8 +39,8 @@ export interface OriginalListsContext {
 export class OriginalListsChecker implements StepObserver {
   readonly #context: OriginalListsContext;
   /**
-   * The wrong entries in the legacy Go peers' member lists, with the time at which each was first seen. The key is the
-   * legacy peer's address and the address of the wrongly listed peer.
+   * When each wrong entry in a legacy Go peer's member list was first seen. The key combines two addresses: the legacy
+   * peer's and the wrongly listed peer's.
    */
   readonly #wrong = new Map<string, number>();
   #lookedAtMs = Number.NEGATIVE_INFINITY;
@@ -99,7 +99,7 @@ export class OriginalListsChecker implements StepObserver {
       // a ping, for example from a peer that is already leaving. The entry is never corrected: this library's peers
       // assume that the address may belong to a legacy peer and never dial it, and the legacy peer keeps passing it on.
       const isNameless = name === "" && said === undefined;
-      // A leaving peer stays listed until it has handed over its work.
+      // Tolerate the entry of a leaving peer, which stays listed until it has handed over its work.
       const isLeaving = peer.isRunning && peer.isLeaving;
       if (name === said || !isKnown || isNameless || isLeaving) this.#wrong.delete(key);
       else if (this.#isViolationDue(key, this.#settledMs))

@@ -106,7 +106,8 @@ export class OneWay {
   }
 
   /**
-   * Acknowledges a packet that arrived out of order. The sender then retransmits earlier lost packets at once (RACK).
+   * Acknowledges a packet that arrived out of order. The sender then immediately retransmits earlier lost packets, as
+   * with TCP's RACK loss detection.
    */
   #acknowledge({ sentAtMs }: Packet): void {
     const { network, schedule } = this.#world;

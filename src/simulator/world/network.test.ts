@@ -147,7 +147,7 @@ describe("packet loss", () => {
     expect(Math.abs(share - 0.2)).toBeLessThan(0.02);
   });
 
-  test("a long simulated message loses some segment more often than the per-packet loss rate, but usually not one of its last three segments", () => {
+  test("at 5 percent packet loss, a simulated 20-segment message usually loses some segment, but seldom one of its last three", () => {
     const world = new BareWorld({ network: { lossRate: 0.05 } });
     const [a, b] = [world.host(), world.host()];
     const bytes = 20 * 1_448;

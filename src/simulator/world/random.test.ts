@@ -108,7 +108,7 @@ describe("a forked generator", () => {
   );
 });
 
-/** The last letter of "network" with one bit of it flipped. */
+/** Returns the letter "k" with one bit flipped. The test uses it to vary the last letter of the string "network". */
 function letter(bit: number): string {
   return String.fromCharCode("k".charCodeAt(0) ^ (1 << bit));
 }

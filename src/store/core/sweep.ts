@@ -54,8 +54,8 @@ export class Sweep {
 }
 
 /**
- * Drops old expiry tombstones from a copy that this member keeps for a departed holder, as long as no new holder
- * controls that copy. Returns how many were dropped.
+ * Drops the old tombstones of expired keys from a backup copy whose holder is gone. Does nothing if a new holder has
+ * taken control of the copy. Returns the number of dropped tombstones.
  */
 function forgetExpired({ copy, channel }: LocalCopy, now: number): number {
   if (channel?.isOver === false) return 0;

@@ -38,7 +38,7 @@ function failWith(code: string): () => never {
   };
 }
 
-/** A journal of one copy, on an in-memory disk that already has segments from earlier runs. */
+/** A test fixture: a journal for one shard copy, on an in-memory disk that already has segments from earlier runs. */
 class Rig {
   readonly clock = new ManualClock();
   readonly drive = new SimDisk();
@@ -279,7 +279,7 @@ describe("a sync", () => {
     expect(rig.synced).toEqual([...HEAD, "a", "b"]);
   });
 
-  test("a journal does not notify sync waiters until its files contain all copies", async () => {
+  test("a journal calls back the callers that await a sync only when its files contain all shard copies", async () => {
     const rig = new Rig({ isComplete: false });
     const calls = rig.awaitSync();
     await rig.clock.advance(MOMENT_MS);
@@ -288,7 +288,7 @@ describe("a sync", () => {
     expect(calls).toEqual([compacted()]);
   });
 
-  test("a journal releases its sync waiters after three seconds, even if the sync has not finished", async () => {
+  test("a journal unblocks the callers that await a sync after three seconds, even if the sync has not finished", async () => {
     const rig = await opened();
     rig.drive.syncMs = 5_000;
     rig.write("a");
@@ -398,7 +398,7 @@ describe("a compaction", () => {
     },
   );
 
-  test("a journal compaction is aborted when its member hands a copy over, and runs again when the member resumes taking work", async () => {
+  test("a journal aborts its compaction when a shard is handed over to another member, and compacts again when its own member accepts work again", async () => {
     const rig = await opened("a", "b", "c");
     rig.stepClock();
     await rig.clock.step();
@@ -411,7 +411,7 @@ describe("a compaction", () => {
     expect(await rig.compactsAt(0)).toBe(true);
   });
 
-  test("a journal keeps handed-over copies for a minute after the last hand-over, and logs a warning when a compaction then drops them", async () => {
+  test("a journal keeps shard copies on disk for a minute after their hand-over to another member, and then drops them with a warning", async () => {
     const rig = await opened("a");
     rig.isRetiring = true;
     rig.copy.discard();
@@ -469,7 +469,7 @@ describe("a compaction", () => {
 });
 
 describe("when the disk fails", () => {
-  test("a failed journal write marks the files as outdated before the flush returns, and releases the callers that await a sync", async () => {
+  test("a journal whose write fails renames its files to *.old before the flush returns, and unblocks the callers that await a sync", async () => {
     const rig = await opened("a");
     const calls = rig.awaitSync();
     rig.failWrite("b");
@@ -480,7 +480,7 @@ describe("when the disk fails", () => {
     expect(rig.filesNamed("")).toEqual([compacted("a", "b")]);
   });
 
-  test("after repeated sync failures, a journal keeps only its latest outdated files", async () => {
+  test("after repeated fsync failures, a journal keeps only the newest of the files that it has renamed to *.old", async () => {
     const rig = await opened();
     rig.sync.mockImplementation(async (name) => name && failWith("EIO")());
     for (const [index, key] of [..."abcd"].entries()) {
@@ -526,7 +526,7 @@ describe("when the disk fails", () => {
     expect(rig.journal.bytes).toBe(bytes);
   });
 
-  test("a journal sync from before a disk failure does not count as completing the compaction that follows the failure", async () => {
+  test("a journal does not treat a compaction as synced when an fsync that began before a disk failure completes", async () => {
     const rig = await opened("a");
     rig.drive.syncMs = 1_200;
     rig.stepClock();
@@ -566,7 +566,7 @@ describe("when the disk fails", () => {
     ["150 ms appends that are two seconds apart", Array(11).fill(150), 2_000, false],
     ["very slow appends that are interrupted by a fast one", [9_000, 9_000, 1, 9_000], 0, false],
   ])(
-    "a journal fails only if slow appends keep blocking the process: %s",
+    "a journal reports a fault for slow appends only if they keep blocking the process: %s",
     async (_, durationsMs, gapMs, isFault) => {
       const rig = await opened();
       for (const appendMs of durationsMs) {
@@ -578,7 +578,7 @@ describe("when the disk fails", () => {
     },
   );
 
-  test("a journal that was suspended for being slow resumes when the other holders' journals become slow too", async () => {
+  test("a journal that was suspended for being slow resumes when the other members' journals become slow too", async () => {
     const rig = await opened();
     rig.appendMs = 150;
     while (rig.journal.isWhole) rig.write("a");
@@ -588,7 +588,7 @@ describe("when the disk fails", () => {
     expect(rig.journal.isWhole).toBe(true);
   });
 
-  test("a failed journal keeps the files with handed-over copies, instead of rewriting them, while its member hands its shards over", async () => {
+  test("a journal whose disk has failed keeps its old files while its member hands its shards over to other members", async () => {
     const rig = await opened("a");
     rig.failWrite("b");
     rig.isRetiring = true;
@@ -611,7 +611,7 @@ describe("when the disk fails", () => {
     expect(rig.onFailed).toHaveBeenCalledOnce();
   });
 
-  test("a journal rewrites all copies when its disk works again, and treats a later failure as a new failure", async () => {
+  test("a journal rewrites all shard copies when its disk works again, and treats a later failure as a new failure", async () => {
     const rig = await opened();
     for (const key of ["a", "b"]) {
       rig.failWrite(key);

@@ -7,13 +7,13 @@ import { HARMLESS_BYTES } from "../core/memory/memory-guard.js";
 import type { ChangeLog } from "../core/model/change-log.js";
 import { shift } from "../core/model/store-frames.js";
 
-/** The loaded copies of one store. */
+/** The shard copies of one store that were loaded from disk. */
 export class LoadedCopies {
   readonly all = new Map<number, Copy>();
   readonly shardCount: number;
   /**
-   * The outdated copies, by shard: those for which the journal lacks later changes. Each is kept until a complete copy
-   * replaces it.
+   * The outdated copies, by shard. A copy is outdated if later changes to it are missing from the journal. Each is kept
+   * until a complete copy replaces it.
    */
   readonly #old = new Map<number, Copy>();
   readonly #usage: Usage;
@@ -65,8 +65,8 @@ export class LoadedCopies {
   }
 
   /**
-   * Restores the outdated copies that were set aside, merged with the changes that followed them. Returns true if there
-   * were any.
+   * Restores the outdated shard copies that `setAsOld` set aside, and merges into each the changes that were loaded
+   * after it. Returns true if there were any such copies.
    */
   reviveOld(now: number): boolean {
     const hasOld = this.#old.size > 0;

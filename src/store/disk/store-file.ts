@@ -31,8 +31,8 @@ function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8A
   const clockMs = Math.floor(clock.wallClockMs());
   for (const copy of copies) {
     for (const page of pagesOf({ kind: "page", copy, summary: () => copy.summary }, own)) {
-      // Clone the stored write results (receipts) before converting their times. The records are fresh objects, but the
-      // receipts are shared with the copy.
+      // Clone the stored write results (`receipts`), because `shiftPage` changes their times in place and the live
+      // shard copy still uses them. The records need no cloning, because they are already fresh objects.
       const receipts = page.receipts.map((each) => ({ ...each, answer: { ...each.answer } }));
       const body = OLDEST_DIALECT.adapt({ ...page, receipts, kind: "page" }, own.ms);
       shiftPage(body, clockMs - own.ms);

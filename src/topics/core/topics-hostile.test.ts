@@ -41,7 +41,7 @@ it("a peer stays within maxTopics when a member sends messages on 100,000 topics
   expect([reader.take(), reader.take()]).toMatchObject([{ type: "message" }, { type: "message" }]);
 });
 
-it("a peer whose table of topic logs is full makes space for a new publisher by evicting a log of the member that filled the table", () => {
+it("a peer whose table of topic logs is full admits a new publisher by evicting a log of the publisher that filled the table", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 100 });
   lone.statuses.set(THIRD, "live");
   lone.link();
@@ -194,7 +194,7 @@ it("a publisher starts a new generation of its topic log when another member for
   expect(after.sequence).toBe(1);
 });
 
-it("a publisher starts its first topic log with a higher generation than a log that was already forged in its name", () => {
+it("a publisher starts its topic log at a higher generation than that of messages already forged in its name", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const later = 50_000;
@@ -204,7 +204,7 @@ it("a publisher starts its first topic log with a higher generation than a log t
   expect(log.generation).toBeGreaterThan(later);
 });
 
-it("a publisher keeps at most five generations of its topic log despite 50 forgeries in its name, and later expires the old generations", () => {
+it("a publisher keeps at most five generations of its topic log when 50 messages are forged in its name, and later expires the old generations", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const value = { encoding: "bytes", payload: Uint8Array.of(7) } as const;

@@ -90,12 +90,12 @@ export interface MessageReaderOptions {
   readonly maxFirstBytes?: number | undefined;
   /** Limits how many bytes may be decompressed for this client. By default there is no limit. */
   readonly inflation?: Inflation | undefined;
-  /** The encoding of compressed messages. */
+  /** The compression algorithm (`grpc-encoding`) of the stream's compressed messages. */
   readonly encoding: string | undefined;
   onMessage(message: Buffer): void;
 }
 
-/** Reassembles messages from chunks. */
+/** Reassembles gRPC messages from the chunks of an HTTP/2 stream. */
 export class MessageReader {
   readonly #options: MessageReaderOptions;
   /** The bytes received of the incomplete message. */
@@ -116,7 +116,7 @@ export class MessageReader {
     return this.#unfinished.byteLength;
   }
 
-  /** True between messages, where the stream may end. */
+  /** True if no partial message is buffered, so that the stream may validly end here. */
   get isBetween(): boolean {
     return this.#unfinished.byteLength === 0;
   }

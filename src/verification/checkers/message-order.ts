@@ -23,7 +23,7 @@ interface Subscribed {
 
 /** Checks that one subscriber reads each publisher's messages in order, across all topics. */
 export class PublisherOrder {
-  /** The clock of the latest message from each process instance of a publisher. */
+  /** The logical timestamp (`clock`) of the latest message from each process instance of a publisher. */
   readonly #clocks = new Map<string, number>();
 
   /** Records an event. Returns a violation message if it is out of order. */

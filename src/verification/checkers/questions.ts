@@ -1,5 +1,8 @@
-// Checks questions: each asked member replies once, each answer comes from that member's handler, a question runs at
-// most once at each member, and a question that is reported as not run never runs.
+// Checks the guarantees of questions, which are requests sent to many members with `ask`:
+//
+// - Each asked member replies once, and each answer comes from that member's handler.
+// - A member's handler runs at most once for each question.
+// - If the asker is told that a member's handler did not run, that handler never runs for the question.
 
 import type { FailureReason } from "../../base/core/errors.js";
 import type { QuestionReply } from "../../requests/requests.js";
@@ -12,21 +15,25 @@ export const NOT_RUN: ReadonlySet<FailureReason> = new Set([
   "unsupported",
 ]);
 
-/** The checker's record of one question: who asked it, which members have yet to reply, and where it ran. */
+/**
+ * The checker's record of one question (a request sent to many members): who sent it, which members have yet to reply,
+ * and where its handler ran.
+ */
 interface Asked {
   readonly asker: string;
   /** The members that have not replied. */
   readonly waiting: Set<string>;
   /**
-   * `ran` has the members whose handler ran the question, and `notRun` the members at which it was reported as not run.
+   * `ran` has the members whose handler ran for this request. `notRun` has the members whose handler, as reported to
+   * the sender, did not run.
    */
   readonly ran: Set<string>;
   readonly notRun: Set<string>;
 }
 
 /**
- * Records the questions that peers ask in a simulation, and checks their replies. Each question is identified by a
- * number.
+ * Records the questions (requests sent to many members) that peers ask in a simulation, and checks their replies. Each
+ * question is identified by a number.
  */
 export class QuestionAccount {
   readonly #violate: (message: string, address: string) => void;
@@ -41,7 +48,10 @@ export class QuestionAccount {
     this.#asked.set(number, { asker, waiting, ran: new Set(), notRun: new Set() });
   }
 
-  /** Called when a member's handler receives a question. Returns the answer that the handler must give. */
+  /**
+   * Called when a member's handler receives a question (a request sent to many members). Returns the answer that the
+   * handler must give.
+   */
   onServed(number: number, address: string): string {
     const asked = this.#asked.get(number);
     if (asked === undefined) this.#violate(`${address} was asked what nobody asked`, address);
@@ -70,19 +80,25 @@ export class QuestionAccount {
     }
   }
 
-  /** Called when a question has ended. Checks that every asked member has replied. */
+  /** Called when a question (a request sent to many members) has ended. Checks that every asked member has replied. */
   onEnded(number: number): void {
     const { waiting, asker } = this.#asked.get(number) ?? {};
     if (asker === undefined || waiting === undefined || waiting.size === 0) return;
     this.#violate(`question ${number} ended without a reply of ${[...waiting].join(", ")}`, asker);
   }
 
-  /** Called when the asker has died or has cancelled the question. No more replies are expected. */
+  /**
+   * Called when the member that sent a question (a request to many members) has died or has cancelled it. No more
+   * replies are expected.
+   */
   onGivenUp(number: number): void {
     this.#asked.get(number)?.waiting.clear();
   }
 
-  /** Reports each question that still lacks a reply. Call it after the timeouts of all questions have passed. */
+  /**
+   * Reports each question (a request sent to many members) that still lacks a reply. Call it after the timeouts of all
+   * questions have passed.
+   */
   checkEnded(): void {
     for (const [number, { asker, waiting }] of this.#asked) {
       if (waiting.size > 0) this.#violate(`question ${number} has not ended`, asker);

@@ -33,8 +33,8 @@ export interface Copy {
   /** The number of requests that this copy has served. */
   count: number;
   /**
-   * The members that had started before this copy's first holder, but were unknown to that holder when it opened the
-   * shard. One of those members may have held the shard at that time.
+   * The members that this copy's first holder did not know of when it opened the shard, although they had started
+   * before that holder. One of them may have held the shard at that time.
    */
   readonly overlooked: readonly ShardMember[];
   /** Other copies of the same shard that have existed at the same time as this copy. */
@@ -59,8 +59,8 @@ export class ShardAccount {
   #running: ShardMember[] = [];
   readonly #served = new Set<number>();
   /**
-   * The hand-overs in which a shard's state did not reach the next holder. The key is the member that closed the shard,
-   * and that member must report the loss. The value is the violation message to use if the member never reports it.
+   * The hand-overs in which a shard's state did not reach the next holder. Maps the member that closed the shard, which
+   * must report the loss, to the violation message to use if it never does.
    */
   readonly #losses = new Map<ShardMember, string>();
   readonly #reporters = new Set<ShardMember>();
@@ -124,7 +124,8 @@ export class ShardAccount {
   onEnd(member: ShardMember): void {
     this.#losses.delete(member);
     this.#running = this.#running.filter((other) => other !== member);
-    // Treat the member's copies as lost, including closed copies, whose state may not have been sent completely.
+    // The member has ended, so treat its shard copies as lost. That includes copies that it had closed for a hand-over,
+    // because their state may not have been sent completely.
     for (const copy of this.#live) if (keeperOf(copy) === member) this.onClosed(copy, false);
   }
 

@@ -25,8 +25,8 @@ const WARM_UP_MS = 15_000;
 const AFTER_MS = 5_000;
 const PART_PER_STRATUM = 3;
 /**
- * The size of a smaller cluster that is simulated as a fallback. The fallback runs only if the 128-member runs had no
- * case in which all healthy members detected a blocked member.
+ * The size of the smaller cluster that the experiment falls back to. It is used only if, in the runs with 128 members,
+ * no blocked member was ever detected by all healthy members.
  */
 const SMALL_MEMBERS = 16;
 const SMALL_RUNS = 10;
@@ -177,9 +177,9 @@ function rowsOf(
 }
 
 /**
- * Returns, for each blocked member that some healthy member detected, how long the block continued after that first
- * detection. Only runs in which no detection reached all healthy members are included. The values are lower bounds on
- * the time that a detection needs to reach all.
+ * Returns lower bounds on the time that a detection needs to spread to all healthy members. Each value is how long a
+ * member stayed blocked after the first healthy member had detected it. Only runs in which no blocked member was
+ * detected by all healthy members are used.
  */
 function unnoticedMs(results: readonly CellResult[]): number[] {
   return results.flatMap(({ firstMs, allMs, anomalousMs }) =>

@@ -99,7 +99,10 @@ function wallIn(cluster: Cluster, hit: SimPeer, budget: Budget): boolean {
   return cluster.pass(WATCHED_MS, budget);
 }
 
-/** Splits the cluster for an hour, and measures the time from healing until every peer lists every other again. */
+/**
+ * Splits the cluster for an hour. Then measures how long it takes, after the split has healed, until every peer lists
+ * every other peer again.
+ */
 function split(seed: number, budget: Budget): Result {
   const cluster = new Cluster({ seed, peers: SPLIT_PEERS, start: "converged" });
   const { sim } = cluster;

@@ -13,8 +13,8 @@ const BRIEF_MS = 300;
 export class CheckedKey {
   readonly name: string;
   /**
-   * If above 0, each number that is written to this key is stored as a string padded to this length, to make the value
-   * large.
+   * If above 0, the test stores each number that it writes to this key as a string padded to this length, to make the
+   * value large.
    */
   readonly valueBytes: number;
   readonly history: KeyHistory;

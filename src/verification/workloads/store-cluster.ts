@@ -16,7 +16,7 @@ const MACHINES = 40;
 const WAIT_MS = 120_000;
 const LOOK_MS = 250;
 
-/** The configuration of a store run. */
+/** The configuration of one simulation of the store. */
 export interface StoreShape {
   readonly members: number;
   readonly minMembers: number;
@@ -29,7 +29,7 @@ export interface StoreShape {
   readonly maxBytes: number | undefined;
 }
 
-/** One process with its store. */
+/** One simulated process, with the store that it has opened. */
 export interface StoreProcess {
   readonly peer: SimPeer;
   readonly store: Store;
@@ -39,7 +39,7 @@ export interface StoreProcess {
 /** Thrown to end a run at the first violated guarantee. */
 export class GuaranteeViolation extends Error {}
 
-/** The simulated cluster of one store run. */
+/** The simulated cluster in which one simulation of the store runs. */
 export class StoreCluster {
   readonly sim: Simulator;
   readonly shape: StoreShape;
@@ -96,7 +96,7 @@ export class StoreCluster {
     return mostMs * share * share * share;
   }
 
-  /** Returns a machine that has not been used yet. */
+  /** Returns a spare simulated peer that has not been used yet. */
   takeSpare(): SimPeer {
     return this.#spares.shift() as SimPeer;
   }
@@ -142,8 +142,8 @@ export class StoreCluster {
     await this.sim.runForAsync(durationMs);
     if (this.#failure !== undefined) throw this.#failure;
     for (const { peer, member } of this.processes.values()) {
-      // Skip a member that is replaying its journal: its copies already count towards its usage, but are not in
-      // `copies.all` yet.
+      // Do not check the invariants of a member that is replaying its journal. Its shard copies already count towards
+      // its memory usage, but are not in `copies.all` yet.
       if (member.core.copies.all.size === 0) continue;
       const fault = brokenInvariant(member.core);
       if (fault !== undefined) throw new GuaranteeViolation(`at ${peer.name}, ${fault}`);

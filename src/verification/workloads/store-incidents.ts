@@ -15,12 +15,13 @@ export const HOUR_MS = 3_600_000;
 const LONGEST_PAUSE_MS = 18 * HOUR_MS;
 const OUTAGE_MS = 25_000;
 /**
- * How long a member's messages are blocked: long enough for its shards to be taken over, but too short to count as a
- * split.
+ * How long the simulation blocks a member's incoming messages. That is long enough for its shards to be taken over, but
+ * too short to count as a split.
  */
 export const DEAF_MS = 1_450;
 /**
- * A failed holder returns at a random time within this period, which may be before, during or after its replacement.
+ * The maximum time after which the simulation brings a failed holder back. The actual time is random, so the holder may
+ * return before, during or after the takeover of its shards.
  */
 const TAKE_OVER_MS = 4_000;
 /**
@@ -195,8 +196,8 @@ export const pauseThroughDeploy: Incident = async (cluster, load) => {
   for (const { peer } of leavers) await dismiss(cluster, peer);
   load.callHotKeys([[client, set]]);
   await load.drain();
-  // Delay the answers of the running members, so that the resumed holder learns of the new holders only after it has
-  // found the old holders gone.
+  // Cut the resumed holder off from the running members for a moment. It then notices that the old holders are gone
+  // before it learns of the new holders.
   sim.partition([sleeper.peer], [client.peer, ...processes.keys()]);
   sim.resume(sleeper.peer);
   processes.set(sleeper.peer, sleeper);

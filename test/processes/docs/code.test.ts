@@ -127,9 +127,12 @@ test.each(DOCUMENTS)("every npm script and benchmark suite mentioned in %s exist
   expect(suites.filter((suite) => !exists(`bench/${suite}.ts`))).toEqual([]);
 });
 
-test.each(["npm ci && npm run demo", "npm ci && npm test"])("CI runs the README's `%s`", (line) => {
-  for (const path of ["README.md", ".ci/run"]) expect(read(path).split("\n")).toContain(line);
-});
+test.each(["npm ci && npm run demo", "npm ci && npm test"])(
+  "CI runs the command `%s` that the README shows",
+  (line) => {
+    for (const path of ["README.md", ".ci/run"]) expect(read(path).split("\n")).toContain(line);
+  },
+);
 
 test("the README's diff for migrating from Redis matches the Express guide's program", () => {
   const lines = blocksOf("README.md", "diff")[0].match(/(?<=^[+ ]).+/gm);

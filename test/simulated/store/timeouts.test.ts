@@ -64,7 +64,7 @@ test("a store call that times out while its shard is being transferred names the
   expect(failuresAt(own)).toEqual({ "timeout-transfer": 1 });
 });
 
-test("timeouts during a burst of writes at a store's only member are counted as timeout-queue, and not under any other reason", async () => {
+test("a single-member store counts all timeouts during a burst of writes under the failure reason timeout-queue", async () => {
   const { sim, run, store } = await cluster(1, { timeoutMs: 5 });
   await run(Promise.allSettled(range(100).map((key) => store.set(`${key}`, "x".repeat(100_000)))));
   expect(Object.keys(failuresAt(sim.peer(0)))).toEqual(["timeout-queue"]);

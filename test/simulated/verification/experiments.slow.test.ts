@@ -58,7 +58,7 @@ describe("the statistics of experiments", () => {
     expect(scaleCount(6, 36, 4_320)).toBe(720);
   });
 
-  test("scaleCount() estimates an upper bound (the statistical rule of three) when a sample of runs counted zero events, but returns zero if the sample includes all runs", () => {
+  test("scaleCount() extrapolates a count of zero to an upper bound (the statistical rule of three), unless the sample includes all runs", () => {
     expect(scaleCount(0, 30, 4_320)).toBe(432);
     expect(scaleCount(0, 4_320, 4_320)).toBe(0);
   });
@@ -69,7 +69,7 @@ describe("a sample of an experiment's grid of runs", () => {
     Array.from({ length: 50 }, (_, index) => ({ stratum, index })),
   );
 
-  test("drawPart() samples distinct experiment runs, and prefixes of the sample are balanced across the strata", () => {
+  test("drawPart() samples distinct experiment runs, and takes equally many from each group (stratum), even in a prefix of the sample", () => {
     const part = drawPart(strata, 10, 1);
     expect(new Set(part).size).toBe(30);
     for (const beginning of [3, 15, 30]) {
@@ -101,7 +101,7 @@ describe("false positives", () => {
     });
   });
 
-  test("an experiment counts a blocked peer's removals of healthy members in falsePositives, but not in healthyFalsePositives", () => {
+  test("an experiment counts a blocked peer's removal of a healthy member in falsePositives, but not in healthyFalsePositives", () => {
     // Use the legacy failure detection. With the native protocol, a peer that receives nothing from any member suspects
     // its own network first.
     const cluster = converged(12, { failureDetection: "immediate" });
@@ -215,7 +215,7 @@ describe("the rows of an experiment's report", () => {
     expect(formatRow({ ...row, ours: 3_201 }).isMet).toBe("no");
   });
 
-  test("an experiment's report shows an unfinished measurement as having missed its goal only if the measurement's lower bound already exceeds the goal", () => {
+  test("an experiment's report marks an unfinished measurement as failed only if its lower bound already exceeds the goal", () => {
     expect(formatRow({ ...row, ours: undefined })).toMatchObject({
       ours: "not finished",
       ratio: "–",

@@ -11,7 +11,7 @@ const LAST_SEED = 40;
 describe("random runs", () => {
   const fired = randomRuns(6, LAST_SEED);
 
-  test("later random runs violate no invariant under the kinds of fault that the earlier seeds never trigger", async () => {
+  test("additional random simulations cover every kind of fault that the earlier seeds never trigger, and violate no invariant", async () => {
     const missing = new Set(PLANNED_KINDS.filter((kind) => !fired.has(kind)));
     for (let seed = LAST_SEED + 1; missing.size > 0 && seed <= 1_000; seed += 1) {
       const { faultsEndMs: endMs, hasLiar, isCrowded } = drawShape({ seed });

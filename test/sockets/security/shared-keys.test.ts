@@ -75,7 +75,7 @@ test("a peer with a shared key does not blame a certificate in its log when a ca
   const member = await startPeer({ keys: [NEW], logger });
   const caller = connectTcp(portOf(member), "127.0.0.1").on("error", () => {});
   onTestFinished(() => void caller.destroy());
-  // The start of a TLS record.
+  // Send only the first bytes of a TLS record, and then close the connection.
   caller.end(Uint8Array.of(22, 3, 1, 1, 0, 1));
   await eventually(() => expect(logger.messages.join()).toMatch(/broke off the handshake/));
   expect(logger.messages.join()).not.toMatch(/certificate/);

@@ -12,7 +12,7 @@ import { answering, answerNow, TestHttp2Server } from "./http2-server.js";
 interface PatientServer {
   readonly server: TestHttp2Server;
   readonly address: string;
-  /** Calls that wait for their answer. */
+  /** The calls that this server has received and not answered yet. */
   readonly waiting: ServerHttp2Stream[];
   answerAll(): void;
 }
@@ -147,7 +147,8 @@ test("a connection that is abandoned after a timeout counts against maxConnectio
   expect(errorOf(await callBy(caller, { address: slow.address, timeoutMs: 200 })).code).toBe(
     "CALL_TIMEOUT",
   );
-  // The timeout has retired the connection that `kept` is using, so this call opens a second connection.
+  // After the timeout, the pool starts no new calls on the connection that `kept` is using. So this call opens a second
+  // connection.
   const renewed = callBy(caller, { address: slow.address });
   await eventually(() => expect(slow.server.sessions.size).toBe(2));
   expect(caller.connectionCount).toBe(2);

@@ -13,7 +13,7 @@ import { type Reach, reachMessage } from "../common/messages.js";
 
 /** The number of concurrent queries per client, so that a silent member does not delay queries to other members. */
 const MAX_PENDING = 8;
-/** How long a member may take to answer. */
+/** How long a member may take to answer a reachability query. */
 const ASK_TIMEOUT_MS = 2_000;
 /** The minimum time between the starts of two polls of all members. */
 const ROUND_PERIOD_MS = 2_000;
@@ -21,7 +21,7 @@ const ROUND_PERIOD_MS = 2_000;
 /** The longest time that a round-trip measurement may wait for the rate limit. */
 const MAX_RATE_LIMIT_WAIT_MS = 2_000;
 
-/** A request name without a handler: the "no-handler" reply is enough to time a round trip. */
+/** The name of a request that no member has a handler for. The "no-handler" reply is enough to time a round trip. */
 const NOTHING = "gossip.nothing";
 
 type Asker = Pick<Peer, "address" | "details" | "links" | "askLinks" | "request">;

@@ -1,4 +1,5 @@
-// A handler whose code runs in a client of the admin service. Requests wait here until the client takes and answers them.
+// A request handler whose code runs in a client of the admin service. Requests are queued here until the client fetches
+// and answers them.
 
 import { randomUUID } from "node:crypto";
 import { create } from "@bufbuild/protobuf";
@@ -29,7 +30,7 @@ export interface RemoteHandlerOptions {
   readonly onCancelled?: (id: string) => void;
 }
 
-/** Holds the open requests for one request name, and hands each to the client exactly once. */
+/** Holds the unanswered requests of one name, and hands each to the admin client that handles them, exactly once. */
 export class RemoteHandler {
   readonly #waiting = new Map<string, OpenRequest>();
   readonly #taken = new Map<string, OpenRequest>();

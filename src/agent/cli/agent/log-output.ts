@@ -3,7 +3,7 @@
 
 import { fstatSync, writeFile } from "node:fs";
 
-/** The maximum number of bytes queued for the reader. */
+/** The maximum number of bytes of log lines that may wait to be written to standard output. */
 const MAX_WAITING_BYTES = 1_048_576;
 const STANDARD_OUTPUT = 1;
 

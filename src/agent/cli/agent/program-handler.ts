@@ -15,7 +15,7 @@ import { programEnd, SUPERVISED } from "./program-run.js";
 
 /** The number of programs that one handler runs concurrently. Further requests are queued. */
 export const PROGRAM_CONCURRENCY = 4;
-/** The size limit of one answer. */
+/** The size limit of the output with which a program answers one request. */
 const MAX_ANSWER_BYTES = 1_048_576;
 /** How many characters from the end of a program's standard error are kept, to explain its failure. */
 const MAX_ERROR_CHARACTERS = 1_024;
@@ -39,7 +39,7 @@ export function programHandler(
   };
 }
 
-/** The options of a program that runs for the messages of a topic. */
+/** The options for running an external program once for each message of a topic. */
 export interface ListenerParts {
   readonly topic: string;
   readonly command: string;
@@ -94,11 +94,11 @@ export async function runForEach(
 }
 
 interface ProgramTask {
-  /** Written to standard input. */
+  /** The bytes to write to the program's standard input. */
   readonly input: Uint8Array;
   readonly variables: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
-  /** Kills the program. */
+  /** Kills the program when it aborts. */
   readonly signal?: AbortSignal | undefined;
 }
 

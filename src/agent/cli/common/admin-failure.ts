@@ -13,7 +13,7 @@ export class AdminRefusal extends CommandFailed {
   }
 }
 
-/** The codes with which the agent refuses a call; its message gives the reason. */
+/** The gRPC status codes with which the agent refuses a call. The error's message gives the reason. */
 const REFUSALS: ReadonlySet<Code> = new Set([
   Code.AlreadyExists,
   Code.FailedPrecondition,

@@ -22,7 +22,7 @@ export interface ValueFlags {
   readonly raw?: true;
 }
 
-/** Adds the argument and the flags that supply a value. */
+/** Adds the `[value]` argument and the `--file` and `--raw` flags to a command that sends a value. */
 export function addValueArguments(command: Command): Command {
   return command
     .argument(

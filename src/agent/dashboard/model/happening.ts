@@ -11,7 +11,7 @@ import { EVENTS_KEPT, FLUSH_PERIOD_MS, SPREADING_MS } from "./common/limits.js";
 import { epochMs, memberView } from "./members/member-view.js";
 import { healthName, PHASE_NAMES } from "./members/status.js";
 
-/** The kinds of events that are shown. */
+/** The kinds of cluster event that the dashboard shows. */
 export type HappeningType = keyof typeof HAPPENING_NAMES;
 
 /** One event, ready to be shown. */
@@ -26,7 +26,7 @@ export interface Happening {
   readonly label: string;
 }
 
-/** The display name of each kind, in the order of the timeline. */
+/** The display name of each kind of cluster event, in the order in which the timeline shows the kinds. */
 export const HAPPENING_NAMES = {
   joined: "Joined",
   updated: "Updated",
@@ -105,7 +105,7 @@ export function takeEvent(answer: WatchEventsResponse): void {
   const now = agentNowMs();
   const happening = happeningFrom(answer, now);
   if (happening === undefined) return;
-  // Do not animate past events, which the agent sends at the start and after the tab was hidden.
+  // Do not animate old events. The agent sends a backlog of them when the page connects, and after the tab was hidden.
   if (now - happening.atMs < SPREADING_MS && happening.type !== "moved")
     latestHappening.value = happening;
   if (gathered.unshift(happening) === 1) setTimeout(showGathered, FLUSH_PERIOD_MS);

@@ -8,7 +8,10 @@ const SHARE = 1 / 4;
 /** Maximum number of callers tracked. The oldest is evicted first. */
 export const MAX_CALLERS = 1_024;
 
-/** A rate limit for all callers together, with a limit for each caller that applies when the budget is scarce. */
+/**
+ * A per-second budget that all callers share. When less than half of the budget is left, each caller is also limited
+ * individually.
+ */
 export class SharedRate {
   readonly #perSecond: number;
   readonly #all: RateLimit;
@@ -42,7 +45,7 @@ export class SharedRate {
     this.#rateOf(caller, now).use(amount, now);
   }
 
-  /** How much of one second's budget is in use. */
+  /** Returns how much of the shared per-second budget is currently used up. */
   used(now: number): number {
     return Math.round(this.#perSecond - this.#all.left(now));
   }

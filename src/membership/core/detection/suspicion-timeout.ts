@@ -3,8 +3,8 @@
 import type { NativeTiming } from "../../../base/core/timing/native-timing.js";
 
 /**
- * Returns how many confirmations reduce the suspicion timeout to its minimum: half of the other watchers, rounded up,
- * and at least one.
+ * Returns how many confirmations reduce the suspicion timeout to its minimum. That is half of the suspect's other
+ * watchers, rounded up, and at least one.
  */
 export function confirmationsNeeded(watchers: number): number {
   return Math.max(1, Math.ceil(watchers / 2));

@@ -1,7 +1,10 @@
-// Picks the partners for anti-entropy exchanges. Each member assigns its watchers evenly spaced time slots, called
-// turns, in which to probe it, so that its silence is detected within one slot. Outside these slots, this peer picks
-// the least recently contacted of the neighbours that have assigned it no slot, as the legacy protocol does.
-// Occasionally it picks a non-neighbour in the same way.
+// Picks the partners for anti-entropy exchanges.
+//
+// Each member assigns its watchers evenly spaced time slots, called turns, in which they probe it. If the member stops
+// answering, a watcher therefore notices within one slot.
+//
+// Some neighbours have assigned this peer no slot. Among those, it picks the least recently contacted, as the legacy
+// protocol does. Occasionally it also picks the least recently contacted non-neighbour.
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";
@@ -47,8 +50,8 @@ export class ExchangePartner {
     if (rank < 0) return undefined;
     const turnMs = PROBE_INTERVAL_PERIODS * pingPeriodMs;
     const roundMs = watchers.length * turnMs;
-    // Offset the schedule by a hash of our address, so that peers with the same clock are not all probed at the same
-    // instant.
+    // Offset the times at which our watchers probe us by a hash of our address. Otherwise all peers with the same clock
+    // would be probed at the same instant.
     const sinceMs = now + (hashText(this.#table.own.address, 0) >>> 0) + rank * turnMs;
     return Math.ceil(roundMs - (sinceMs % roundMs));
   }
@@ -99,8 +102,8 @@ export class ExchangePartner {
   }
 
   /**
-   * Returns the least recently contacted neighbour. With `"without-turn"`, only neighbours that have not assigned us a
-   * time for our next probe are considered.
+   * Returns the least recently contacted neighbour. With `"without-turn"`, it skips the neighbours that have already
+   * told us when to probe them next.
    */
   leastRecentNeighbour(among: "all" | "without-turn", now: number): string | undefined {
     return this.#leastRecentlyContacted(this.#table.neighbours(), (address) => {

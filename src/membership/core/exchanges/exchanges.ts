@@ -41,8 +41,8 @@ const RECORDS_PER_FRAME = 256;
  */
 const MAX_COUNT_DIFFERENCE = 64;
 /**
- * The rate limit on member records that are sent as part of whole member lists. Above it, we redirect the requester to
- * other members.
+ * The maximum number of member records per second that we send in full member lists. Above this rate, we redirect a
+ * peer that requests the list to other members.
  */
 const LIST_RECORDS_PER_SECOND = 50_000;
 /**
@@ -50,7 +50,10 @@ const LIST_RECORDS_PER_SECOND = 50_000;
  * peers may join at once, and each peer that is redirected to another member costs another dial and a second list.
  */
 const LIST_RECORDS_AT_ONCE = 4 * LIST_RECORDS_PER_SECOND;
-/** The rate limit on metadata bytes sent in whole lists. Compression handles about ten megabytes per second. */
+/**
+ * The maximum number of metadata bytes per second that we send in full member lists. For comparison, compression
+ * handles about ten megabytes per second.
+ */
 const LIST_BYTES_PER_SECOND = 2_097_152;
 /** The number of other members that a peer names as alternatives when it is too busy to send its whole member list. */
 const NAMED_OTHERS = 8;
@@ -124,8 +127,8 @@ export class Exchanges implements Module {
   }
 
   /**
-   * Answers a probe with the result of comparing its fingerprint with that of our member list. If the result is
-   * `whole-list`, our whole list is sent after the answer.
+   * Answers a probe, which may carry a fingerprint of the sender's member list, with the result of comparing that
+   * fingerprint with ours. If the result is `whole-list`, our whole list is sent after the answer.
    */
   onProbe(link: LinkState, probe: Probe, now: number, turnInMs?: number): void {
     const { table, counters, control } = this.#context;
@@ -247,8 +250,8 @@ export class Exchanges implements Module {
     const { fingerprint, payloadBytes } = this.#context.table;
     if (this.#listRate.left(now) < 1 || this.#listByteRate.left(now) < 1) return false;
     this.#listRate.use(fingerprint.count, now);
-    // Every record has one metadata key for its capabilities. The record rate limit already covers that key, so its
-    // bytes are not charged.
+    // Do not charge the byte rate limit for the metadata key that lists a member's capabilities. Every record has that
+    // key, so the limit on the number of records already covers it.
     this.#listByteRate.use(Math.max(0, payloadBytes - fingerprint.count * KEY_COST_BYTES), now);
     return true;
   }
@@ -308,10 +311,10 @@ export class Exchanges implements Module {
   #finish(link: LinkState, session: Session): void {
     this.#sessions.delete(link.id);
     const { ours, asked, received, receivedOf } = session;
-    // The responder sent none of the records that we requested, so all of them have changed at the responder since it
-    // answered our probe. In that case it has probably also received the records that it lacked, so skip sending them.
-    // On a slow connection, sending them would delay our answers to other peers. The next exchange repairs any
-    // remaining difference.
+    // If the responder sent none of the records that we requested, do not send it our records. The requested records
+    // have all changed since it answered our probe, so it has probably also received the records that it lacked. On a
+    // slow connection, sending ours would delay our answers to other peers. The next exchange repairs any remaining
+    // difference.
     if (asked > 0 && received.size === 0) return;
     const wanted = ours === undefined ? undefined : namesOf(ours);
     const lacking = this.#context.table.records().filter((record) => {

@@ -22,7 +22,7 @@ function silentNeighbour() {
 }
 
 test.each([true, false])(
-  "a failure rumor that was held back for a silent neighbour is sent once, unchanged, when the neighbour answers again (unconfirmed: %s)",
+  "a peer delays a failure rumor for an unresponsive neighbour, and sends it exactly once when the neighbour responds again (unconfirmed: %s)",
   (unconfirmed) => {
     const { link, hold, take } = silentNeighbour();
     expect(hold({ status: "failed" }, { unconfirmed })).toBe(true);
@@ -33,7 +33,7 @@ test.each([true, false])(
   },
 );
 
-test("a member's refutation replaces the failure rumor about that member in the queue of rumors held for a silent neighbour", () => {
+test("a peer that has queued a failure rumor for an unresponsive neighbour sends only the refutation if the failure is refuted first", () => {
   const { link, hold, take } = silentNeighbour();
   hold({ status: "failed" });
   hold({ incarnation: 1 });
@@ -45,6 +45,6 @@ test.each([
   ["a rumor of a join", {}, {}],
   ["a rumor of a leave", { status: "left" }, {}],
   ["a failure declaration that originates at this peer", { status: "failed" }, { first: true }],
-])("%s is not held back for a silent neighbour", (_, fields, kind) => {
+])("a peer does not delay sending %s to an unresponsive neighbour", (_, fields, kind) => {
   expect(silentNeighbour().hold(fields, kind)).toBe(false);
 });

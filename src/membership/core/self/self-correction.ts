@@ -1,5 +1,5 @@
-// Handles the records that other peers hold for this peer's address. Such a record is a claim about this peer, a
-// leftover of an earlier process instance, or the record of a rival process.
+// Handles the member records that other peers hold for this peer's address. Such a record may describe this peer, an
+// earlier process instance at this address, or another running process that uses the same address.
 
 import { FUTURE_WARNING_MS } from "../../../base/core/timing/native-timing.js";
 import { type LinkControl, YIELDED_REASON } from "../links/link-control.js";
@@ -32,7 +32,8 @@ export class SelfCorrection implements Module, ConflictActions {
 
   readonly facts: FactHandlers = {
     "own-address-claimed": ({ link, hello: { generation }, isOurs }, now) => {
-      // Only a dial to our own address shows which process is reachable there.
+      // Check whether we opened this link by dialling our own address. Only such a link shows which process is
+      // reachable at that address.
       const isAtOurs = link.isOutbound && link.address === this.#context.address;
       const ip = link.isOutbound ? undefined : link.host;
       this.#conflict.onAnswer({ isOurs, generation, ip }, isAtOurs, now);
@@ -80,7 +81,8 @@ export class SelfCorrection implements Module, ConflictActions {
     const isOutdone = isOther && superseding(table.own, record) !== undefined;
     if (isOutdone) this.#conflict.onSuperseded(record, now);
     else if (record.status === "live" && claimKind === "reported") {
-      // A linked peer that received our update from a third party is waiting for us to confirm it.
+      // Send our current record to this peer. It received our update from a third party, and is waiting for us to
+      // confirm the update.
       const link = links.readyTo(from);
       if (link !== undefined) control.sendRecord(link, table.own);
     } else refutation.onClaim(record, claimKind, from, now);
@@ -119,14 +121,17 @@ export class SelfCorrection implements Module, ConflictActions {
   }
 
   /**
-   * Raises the warning that another process uses our address. The process that has gone silent dials the address
-   * periodically, which renews the warning in both processes for as long as both run.
+   * Raises the warning that another process uses our address. Of the two processes, the one that has withdrawn from the
+   * cluster dials the address periodically. Each dial renews the warning in both processes, for as long as both run.
    */
   onConflict(message: string, now: number): void {
     this.#context.warnings.raise("address-taken", "", message, now);
   }
 
-  /** Goes quiet, because another process answers at our address, and peers that dial us would reach that process. */
+  /**
+   * Closes all links and marks all other members as unreachable, because another process answers at our address. Peers
+   * that dial us would reach that process.
+   */
   onYield(now: number): void {
     const { table, links, control, history, seedSchedule, state } = this.#context;
     state.hasYielded = true;

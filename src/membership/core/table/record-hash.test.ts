@@ -91,7 +91,7 @@ test("a record's metadata counts against the metadata budget with its bytes plus
   expect(hashOf(nativeRecord(ADDRESS)).payloadBytes).toBe(0);
 });
 
-test("hashes of similar records collide no more often than by chance", () => {
+test("hashes of similar member records collide no more often than by chance", () => {
   const lanes = [new Set<number>(), new Set<number>(), new Set<number>(), new Set<number>()];
   const [names, checks] = [new Set<string>(), new Set<number>()];
   const [addresses, versions] = [400, 250];
@@ -104,7 +104,8 @@ test("hashes of similar records collide no more often than by chance", () => {
     names.add(`${hashed.item.high}:${hashed.item.low}`);
     checks.add(hashed.item.check);
   }
-  // Among n uniform 32-bit hashes, n^2 / 2^33 pairs collide: here one or two. 15 is far beyond chance.
+  // Among n uniform 32-bit hashes, about n^2 / 2^33 pairs collide, which is one or two pairs here. So 15 collisions
+  // would be far more than chance explains.
   for (const values of [...lanes, checks]) expect(records - values.size).toBeLessThan(15);
   expect(names.size).toBe(records);
 });

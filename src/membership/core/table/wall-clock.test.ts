@@ -89,7 +89,7 @@ describe("other members' clocks", () => {
     },
   );
 
-  test("a peer undoes a forward jump of its system clock if another member's clock still shows the time from before the jump", () => {
+  test("a peer reverts its time after a forward jump of the system clock if another member's clock has not jumped", () => {
     const days = wallClock();
     days.step(2 * DAY_MS, false);
     expect(days.wallMs(0)).toBe(START + 2 * DAY_MS);
@@ -107,7 +107,7 @@ describe("other members' clocks", () => {
   });
 });
 
-test("a peer validates a claim about itself against the other members' median time instead of its own clock", () => {
+test("a peer checks a received record about itself for a future start time against the members' median time, not its own clock", () => {
   const days = wallClock();
   const faultOf = (leadMs: number) =>
     days.ownFaultOf(nativeRecord("10.0.0.1:7946", { generation: START + leadMs }), 0);
@@ -139,13 +139,13 @@ describe("a jump of the system clock", () => {
       0,
     ],
     [
-      "a peer's time follows the system clock when two forward jumps of eight hours add up to sixteen",
+      "a peer's time follows the system clock after that clock has jumped forwards twice, by eight hours each time",
       [8 * HOUR_MS, 8 * HOUR_MS],
       false,
       16 * HOUR_MS,
     ],
     [
-      "a peer with other members keeps its time when the system clock is set back by more than a day",
+      "a peer that is not alone ignores the change when the system clock is set back by more than a day",
       [-25 * HOUR_MS],
       false,
       0,
@@ -202,7 +202,7 @@ describe("a jump of the system clock", () => {
     }
   });
 
-  test("a peer undoes a jump of its system clock if most members' clocks disagree with it, and reports the system clock as wrong", () => {
+  test("a peer reverts its time after a jump of the system clock if most members' clocks disagree, and reports the system clock as wrong", () => {
     const days = wallClock();
     expect(days.step(72 * HOUR_MS, false)).toBe(true);
     expect(days.systemFault).toBeUndefined();
@@ -214,7 +214,7 @@ describe("a jump of the system clock", () => {
   });
 });
 
-test("a peer validates records against the median of nearby clocks, and ignores clocks that are days away from its own", () => {
+test("a peer's estimate of the cluster's time is the median of the members' clocks, ignoring clocks that are days away from its own", () => {
   const clock = wallClock();
   clock.hear(
     [HOUR_MS, HOUR_MS, 3 * DAY_MS, 3 * DAY_MS, 3 * DAY_MS].map((leadMs) => START + leadMs),

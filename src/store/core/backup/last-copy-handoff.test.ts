@@ -29,7 +29,7 @@ function begun() {
   return { handoff, channels, wanted, states, onEnd, heirsAfterAck, ...channels };
 }
 
-test("a leaving member's handoff of its last copies completes exactly once, when two members have acknowledged every copy", () => {
+test("a leaving member finishes handing off the last remaining copies of its shards exactly once, when two members have acknowledged every copy", () => {
   const { handoff, a, b, c, wanted, onEnd, heirsAfterAck } = begun();
   expect([a, b, a].map(heirsAfterAck)).toEqual([0, 0, 1]);
   expect(onEnd).not.toHaveBeenCalled();
@@ -41,7 +41,7 @@ test("a leaving member's handoff of its last copies completes exactly once, when
 });
 
 test.each(["silent", "failed", "refusing"])(
-  "a leaving member sends its last shard copies to the next candidate if a chosen recipient is %s",
+  "a leaving member hands the last remaining copies of its shards to a different member if the chosen recipient is %s",
   (state) => {
     const { handoff, a, wanted, states, heirsAfterAck } = begun();
     states.a = state;
@@ -52,7 +52,7 @@ test.each(["silent", "failed", "refusing"])(
   },
 );
 
-test("when the link to a recipient changes, a leaving member resends its last copies and ignores acknowledgements on the old link", () => {
+test("a leaving member resends its shard copies when the link to their recipient is replaced, and ignores acknowledgements on the old link", () => {
   const { handoff, channels, a, heirsAfterAck } = begun();
   for (const channel of [undefined, recordingChannel("a")]) {
     channels.a = channel;

@@ -18,7 +18,9 @@ import { NO_EXCLUSION } from "./exclusion.js";
  * and the value is the member's options for it.
  */
 export const HOLDERS_TABLE = "store-holders";
-/** The registry table with one entry for each copy of a shard. The key is the same as the key of the shard's claim. */
+/**
+ * The registry table with one entry for each copy of a shard. A shard has the same key here as in the table of claims.
+ */
 export const COPIES_TABLE = "store-copies";
 /**
  * The registry table with one entry for each member that has loaded its journal, or is waiting for other members'
@@ -38,9 +40,9 @@ export const SHORT_TIMEOUTS_TABLE = "store-hurried";
  */
 export const NOTICES_TABLE = "store-moves";
 
-/** The restrictions that a member with low memory asks the holders to observe. */
+/** The restrictions that a member announces when it is low on memory, and that the shards' holders must observe. */
 export interface Shortage {
-  /** The maximum size of each of the member's copies. It applies only to a store that evicts. */
+  /** The maximum size of each shard copy that the member keeps. It applies only to a store that evicts values. */
   readonly maxCopyBytes: number;
   readonly refusesWrites: boolean;
   readonly refusesCopies: boolean;
@@ -61,7 +63,7 @@ export const NO_SHORTAGE: Shortage = {
 const COPY_STATES = ["partial", "whole", "current"] as const;
 
 /**
- * The maximum number of decoded registry entries about copies that are cached. The cache is large enough for the copies
+ * The size limit of the cache of decoded registry entries that describe shard copies. It is large enough for the copies
  * of all shards during a move.
  */
 const MAX_DECODED_LISTINGS = 512;
@@ -73,8 +75,8 @@ export interface Listing {
    */
   readonly holderEpoch: number;
   /**
-   * The sequence number of the `adopt` frame with which the holder took control of the copy. It increases within one
-   * `holderEpoch`. Undefined if the copy is the holder's own, or if no holder controls it.
+   * Numbers the request (an `adopt` frame) with which the shard's holder made this copy its backup. The number
+   * increases within one `holderEpoch`. Undefined if the copy is the holder's own, or if no holder controls it.
    */
   readonly round: number | undefined;
   readonly state: (typeof COPY_STATES)[number];
@@ -91,7 +93,10 @@ export function storeNameIn(group = ""): string {
   return group.startsWith("store/") ? group.slice("store/".length) : "";
 }
 
-/** Whether the registry entry describes a holder's own copy after that holder has started to serve. */
+/**
+ * Whether the registry entry describes the copy at a shard's holder, rather than at a backup, and that holder has
+ * started to serve calls.
+ */
 export function isServed(listing: Listing | undefined): boolean {
   return listing?.state === "current" && listing.round === undefined;
 }
@@ -131,7 +136,7 @@ function decodeShortage(text: string): Shortage {
 
 /** The cluster-wide state of one store, as this member sees it in the registry. */
 export class StoreDirectory {
-  /** The announced memory shortages, by address. */
+  /** The memory shortages that members have announced in the registry, by member address. */
   shortages: ReadonlyMap<string, Shortage> = new Map();
   readonly name: string;
   readonly group: GroupId;
@@ -147,7 +152,7 @@ export class StoreDirectory {
    */
   #weights = "";
   #areTakersStale = true;
-  /** The shard at which {@link hasAllCopies} last failed. The next check starts there. */
+  /** The shard for which {@link hasAllCopies} last returned false. The next check starts at this shard. */
   #lackingShard = 0;
   #exclusion = NO_EXCLUSION;
 
@@ -160,7 +165,7 @@ export class StoreDirectory {
       this.onNoticeChanged(address);
   }
 
-  /** The options of each holder that is not leaving. */
+  /** The members that hold this store and are not leaving, each with its options for the store. */
   get holders(): Owners {
     return this.#sources.registry.ownersOf(HOLDERS_TABLE, this.name);
   }
@@ -169,7 +174,7 @@ export class StoreDirectory {
     return this.#sources.registry.ownersOf(JOURNALS_TABLE, this.name);
   }
 
-  /** All holders, including those that are leaving. */
+  /** All members that hold this store, including those that are leaving. */
   get candidates(): ReadonlyMap<string, Candidacy> {
     return this.#sources.shards.candidatesOf(this.group);
   }
@@ -220,8 +225,9 @@ export class StoreDirectory {
   }
 
   /**
-   * Sets which blocked holders are excluded from holding shards. Call it whenever a holder or a holder's weight has
-   * changed. Returns true if the excluded members, or the protocol features that all holders support, have changed.
+   * Sets which holders may not hold shards because their event loops are blocked. Call it whenever a holder or a
+   * holder's weight has changed. Returns true if the excluded members have changed, or if the protocol features that
+   * all holders support have changed.
    */
   setExclusion(exclusion: Exclusion): boolean {
     const { dialect, excluded } = this.#exclusion;
@@ -274,8 +280,9 @@ export class StoreDirectory {
   }
 
   /**
-   * The members that still have the shard open although another holder has taken it over. They are recognised by a
-   * claim whose `origin` differs from that of the holder's claim. A voluntary hand-over preserves the `origin`.
+   * The members that still have the shard open although another holder has taken it over. A voluntary hand-over passes
+   * the claim's `origin` on to the next holder, but a takeover does not. So these members are recognised by an `origin`
+   * that differs from the current holder's.
    */
   replacedHoldersOf(shard: number): string[] {
     const claims = this.claimsOf(shard);
@@ -294,7 +301,10 @@ export class StoreDirectory {
     );
   }
 
-  /** Whether all holders know the member as a holder, and therefore wait for it to confirm their claims. */
+  /**
+   * Whether all other holders of the store know that this member is a holder too. They then wait for its confirmation
+   * when they claim a shard.
+   */
   isAdmitted(address: string): boolean {
     return this.candidates.get(address)?.isAdmitted === true;
   }
@@ -327,8 +337,9 @@ export class StoreDirectory {
     const { silent } = this.noticeOf(holder);
     let currentCount = 0;
     for (const [address, { holderEpoch, state }] of copies) {
-      // A third copy that is still being transferred does not make the shard unbacked, because the holder keeps its
-      // existing backup. Older library versions (without `movesByCopy`) drop that backup first, so with them it does.
+      // A third copy that is still being transferred does not leave the shard without a backup, because the holder
+      // keeps its existing backup until then. Older releases (without `movesByCopy`) drop the existing backup first, so
+      // with them the shard counts as `unbacked`.
       const isArriving = state === "partial" && this.dialect.movesByCopy;
       if (holderEpoch !== own.holderEpoch || (state !== "current" && !isArriving))
         return "unbacked";
@@ -348,7 +359,10 @@ export class StoreDirectory {
     return true;
   }
 
-  /** Whether every shard has its copies, and none is about to move. */
+  /**
+   * Whether the store is stable: every shard is open and has the backup that it needs, and no holder reports a pending
+   * move.
+   */
   isAtRest(shardCount: number): boolean {
     for (const [address, { isMoving }] of this.#notices)
       if (isMoving && !this.excluded.has(address)) return false;
@@ -362,8 +376,8 @@ export class StoreDirectory {
   }
 
   /**
-   * The member's placement weight, or 0 if it takes no work. For a member that is still joining or whose application
-   * keeps failing, this is its `reserveWeight`.
+   * The member's weight in shard placement, or 0 if it accepts no work. A member that is still joining, or whose
+   * application keeps failing, has only a fallback weight (`reserveWeight`), which is returned instead.
    */
   weightOf(address: string): number {
     const candidacy = this.candidates.get(address);

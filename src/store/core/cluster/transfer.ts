@@ -1,6 +1,6 @@
-// Sends a shard's copy to another member in batches (pages). For a record that the receiver has already seen, a resync
-// sends only the record's "name": its hashes and its expiry time. If the receiver lacks a named record, the resync
-// starts again with all records in full.
+// Sends a shard's copy to another member in batches (pages). When it resynchronises an existing copy, it abbreviates
+// each record that the receiver has already seen to the record's hashes and expiry time (called its "name"). If the
+// receiver turns out to lack such a record, the transfer restarts with all records in full.
 //
 // Invariant: the set of keys is fixed when the first page is sent, and each page contains its records as they are when
 // that page is sent.
@@ -24,7 +24,7 @@ import type { Channel } from "./channel.js";
  */
 const WINDOW_BYTES_OF = { record: 1_400, name: 50 };
 const NAME_BYTES = 15;
-/** A value may expire this much earlier at one copy than at another. */
+/** The maximum time by which a value may expire earlier in one copy of a shard than in another. */
 export const EXPIRY_LAG_MS = 5_000;
 
 /** One transfer of a copy to another member. */
@@ -33,8 +33,8 @@ export interface Transfer {
   readonly round?: number | undefined;
   readonly copy: Copy;
   /**
-   * The digest and version vector that the receiver has reported for its own copy. Set only for the first attempt of a
-   * resync.
+   * What the receiver has reported about its existing copy: a hash of its records (digest) and its version vector. Set
+   * only for the first attempt to resynchronise that copy.
    */
   readonly theirs?: Summary | undefined;
   summary(): Summary;
@@ -80,8 +80,9 @@ export function* pagesOf(
 }
 
 /**
- * Returns the summary with only those version vector entries that a backup needs before the resync's last frame. They
- * show the backup which writes of the holder's current term the holder had already committed.
+ * Returns the copy's metadata (`summary`) with a shortened version vector, for the frames of a resync before the last.
+ * The remaining entries show the backup which writes the holder has committed in its current uninterrupted run of
+ * writes (its term).
  */
 function withOpenMarks(summary: Summary): Summary {
   const marks = summary.marks?.filter(({ term }) => term === summary.openTerm || term === NO_TERM);

@@ -5,14 +5,16 @@ import type { StoreRecord } from "../model/store-record.js";
 import { lastChangeOf } from "../model/store-record.js";
 
 /**
- * The `term` (the ID of a holder's run of writes) given to records from library version 0.3.0, which has no terms. The
- * version vector's entry for it is the highest timestamp that holders of that version have dropped.
+ * The `term` of records that were written by release 0.3.0, which has no terms. A term is the ID of one uninterrupted
+ * run of writes by a holder. For this term, the version vector stores the highest timestamp that holders running 0.3.0
+ * have dropped.
  */
 export const NO_TERM = 0;
 
 /**
- * Whether a copy that lacks the record is assumed to have had it and dropped it. `since` is the timestamp at which the
- * copy opened empty, and `floor` is the highest timestamp of any record that the copy has dropped.
+ * Whether a shard copy that lacks this record is assumed to have dropped it, rather than never received it. `since` is
+ * the timestamp at which the copy was created empty. `floor` is the highest timestamp of any record that the copy has
+ * dropped.
  */
 export function isBelowFloor(record: StoreRecord, since: number, floor: number): boolean {
   return record.stamp > since && lastChangeOf(record) <= floor;
@@ -29,8 +31,10 @@ export class FloorRule {
 
   /**
    * Returns the timestamp to which the copy's floor (its highest dropped timestamp) rises when this record is dropped.
-   * For an expired key, the result is capped at the latest stored record from library version 0.3.0. That version
-   * purges expired keys much later, and a higher floor would make its unseen records count as deleted.
+   *
+   * For an expired key, the result is at most the timestamp of the newest stored record that was written by release
+   * 0.3.0. That release purges expired keys much later. With a higher floor, its records that this copy has not
+   * received yet would count as deleted.
    */
   floorAfter({ kind, stamp }: StoreRecord): number {
     return kind === "expired" ? Math.min(stamp, this.#latestWithoutTerm) : stamp;

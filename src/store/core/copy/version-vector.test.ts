@@ -8,7 +8,7 @@ function vector(fields: Partial<VectorSummary> = {}): VersionVector {
   return VersionVector.from(summary(fields));
 }
 
-test("a new version vector is empty, and absorbs nothing from an incomplete copy", () => {
+test("a new version vector stays empty when it merges the vector of an incomplete shard copy", () => {
   expect(vector({ isComplete: false, floor: 5, marks: [mark(1, 5)] }).summary).toEqual({
     isComplete: false,
     since: 0,
@@ -20,7 +20,7 @@ test("a new version vector is empty, and absorbs nothing from an incomplete copy
   });
 });
 
-test("a summary is a snapshot that later changes to the vector do not affect", () => {
+test("a version vector's summary property returns a snapshot that later changes to the vector do not affect", () => {
   const versions = vector({ marks: [mark(1, 5)] });
   const { marks } = versions.summary;
   versions.see(1, 9);
@@ -40,13 +40,13 @@ test.each([
   },
 );
 
-test("a version 0.3.0 record counts as dropped by a copy if its timestamp lies after the copy's start and at or below the copy's highest dropped timestamp", () => {
+test("a record from release 0.3.0 counts as dropped if it is newer than the shard copy's start, but not newer than the last dropped timestamp", () => {
   const versions = vector({ since: 3, floor: 5, marks: [mark(NO_TERM, 4)] });
   const hasDropped = (stamp: number) => versions.hasDropped(record(stamp, { term: NO_TERM }));
   expect([3, 4, 5, 6].filter(hasDropped)).toEqual([4, 5]);
 });
 
-test("a version 0.3.0 copy, which has no version vector, counts as having dropped every record up to its highest dropped timestamp", () => {
+test("a shard copy from release 0.3.0 has no version vector, so every record up to its highest dropped timestamp counts as dropped", () => {
   const versions = vector({ floor: 5, marks: undefined });
   expect([5, 6].filter((stamp) => versions.hasDropped(record(stamp)))).toEqual([5]);
   expect(versions.summary.marks).toEqual([mark(NO_TERM, 5)]);
@@ -67,7 +67,7 @@ test.each([
   },
 );
 
-test("a version vector's includes() treats its own pruned entries as seen, if the other, outdated vector also has a recent entry", () => {
+test("a version vector's includes() assumes that it has seen entries it has pruned, provided that the compared vector also has a recent entry", () => {
   const versions = vector({ foldedUntil: 5, marks: [mark(2, 7)] });
   const includes = (...marks) => versions.includes(summary({ isOld: true, marks }));
   expect([includes(mark(1, 5), mark(2, 6)), includes(mark(1, 5))]).toEqual([true, false]);
@@ -98,7 +98,7 @@ test("a version vector keeps its wasLost flag when it merges a vector with the s
   expect(versions.wasLost).toBe(true);
 });
 
-test("a version vector ignores an empty entry, and a purged delete from version 0.3.0", () => {
+test("a version vector stores no entry that is empty, or that only records a tombstone purged by release 0.3.0", () => {
   expect(vector({ marks: [mark(1, 0), mark(NO_TERM, 0, 5)] }).summary.marks).toEqual([]);
 });
 
@@ -115,13 +115,13 @@ describe("the latest purged delete that another copy has missed", () => {
     [0, "began later, as a cluster of its own", { since: 2 }],
     [20, "began later, after a data loss", { since: 2, wasLost: true }],
   ])(
-    "of two purged deletes, at timestamps 10 and 20, latestDeleteMissedBy() returns %i if the other copy %s",
+    "given tombstones purged at timestamps 10 and 20, latestDeleteMissedBy() returns %i for a shard copy that %s",
     (stamp, _, other) => {
       expect(vector({ marks }).latestDeleteMissedBy(vector(other))).toBe(stamp);
     },
   );
 
-  test("a younger copy's purged delete counts as missed by an older copy only if the younger copy opened empty after a known data loss", () => {
+  test("an older shard copy counts as having missed a newer copy's purged tombstone only if the newer copy was created after a data loss", () => {
     const younger = [true, false].map((wasLost) => vector({ since: 2, wasLost, marks }));
     expect(younger.map((each) => each.latestDeleteMissedBy(vector()))).toEqual([20, 0]);
   });
@@ -156,7 +156,7 @@ describe("pruning old entries of a version vector", () => {
     expect(versions.summary.foldedUntil).toBe(1_290);
   });
 
-  test("pruning keeps an old version vector entry if a value belongs to it, or if it records the latest purged delete", () => {
+  test("pruning a version vector keeps an old entry if a stored value depends on it, or if it records the latest purged tombstone", () => {
     const versions = withTerms(257);
     versions.onDeleteForgotten(4, 40);
     versions.onDeleteForgotten(5, 50);
@@ -164,7 +164,7 @@ describe("pruning old entries of a version vector", () => {
     expect(termsOf(versions)).toEqual([2, 5, ...range(130, 257)]);
   });
 
-  test("pruning a version vector keeps the record of when an outdated copy began to serve, if a stored value depends on it", () => {
+  test("pruning a version vector keeps the entry that marks where a stale shard copy diverged, if a stored value depends on that entry", () => {
     const versions = withTerms(257);
     versions.beginFork(301, 5_000);
     versions.beginFork(401, 6_000);

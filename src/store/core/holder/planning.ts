@@ -27,14 +27,14 @@ const PAUSE = { perPairMs: 15, mostMs: 5_000 };
 
 type Context = Pick<StoreContext, "mesh" | "directory" | "shardCount" | "silence" | "timers">;
 
-/** A shard that this member claims. */
+/** A shard that this member has claimed, as seen by the code that plans shard moves. */
 export interface MovableShard {
   readonly copy: Copy;
-  /** Undefined while the shard is closed. */
+  /** The state of the shard's replication to its backups. Undefined while the shard is closed. */
   readonly replicas: ShardReplicas | undefined;
 }
 
-/** The holder's state that planning reads. */
+/** The parts of the holder's state from which the shard placement plan is computed. */
 export interface PlanningParts {
   readonly held: ReadonlyMap<number, MovableShard>;
   readonly targets: ShardTargets;
@@ -46,7 +46,10 @@ export interface Plan {
   readonly survey: Survey;
   readonly situation: Situation;
   readonly shards: readonly ShardPlan[];
-  /** For each shard that was open here at planning time, the holders that listed a copy of it. */
+  /**
+   * For each shard that was open at this member when the plan was computed, the holders that had announced a copy of it
+   * in the registry.
+   */
   readonly listers: WeakMap<ShardReplicas, readonly string[]>;
 }
 

@@ -7,7 +7,7 @@ const TOLERANCE = 0.08;
 
 type Weighted = Pick<Site, "hash" | "weight">;
 
-/** The number of copies or shards at each member. */
+/** Counts the shards, or the shard copies, that each member has. */
 export class Loads {
   readonly #counts = new Map<Weighted, number>();
 

@@ -8,8 +8,8 @@ import type { PartsContext } from "../state/parts-context.js";
 import type { TopicOverlay } from "./topic-overlay.js";
 
 /**
- * The maximum number of log positions (heads) that unconfirmed delivery checks may list, over all links together. Each
- * check itself counts as one extra position.
+ * A publisher's delivery check lists topic logs, each with a sequence number (head) that must have arrived. This is the
+ * maximum number of such heads in all unconfirmed checks, over all links together. Each check counts as one extra head.
  */
 const MAX_WAITING_HEADS = 524_288;
 
@@ -20,17 +20,17 @@ const MAX_WAITING_HEADS = 524_288;
 interface PendingChecks {
   readonly checks: TopicCheck[];
   /**
-   * Progress on the oldest delivery check, which lists a required sequence number for each of several logs. `index` is
-   * the position in that list of the first log for which we still lack messages. `reached` is the sequence number up to
-   * which we have received that log.
+   * A publisher's delivery check asks whether we have received several topic logs, each up to a given sequence number.
+   * For the oldest pending check, `index` is the position of the first log that still lacks messages. `reached` is the
+   * sequence number up to which we have received that log.
    */
   index: number;
   reached: number;
   movedAtMs: number;
   announceAtMs: number;
   /**
-   * Whether we have started to request the messages that are missing for the oldest delivery check. To do so, the
-   * check's sequence numbers are handled as if the publisher had announced them.
+   * Whether we have started to request the messages that we need in order to confirm the publisher's oldest pending
+   * delivery check. To request them, we handle the check's sequence numbers as if the publisher had announced them.
    */
   isAnnounced: boolean;
 }
@@ -78,7 +78,8 @@ export class DeliveryChecks {
   }
 
   /**
-   * Confirms each delivery check whose messages have all arrived. Call it after each event that the core has handled.
+   * Confirms each of the publishers' pending delivery checks for which all the listed messages have arrived. Call it
+   * after each event that the core has handled.
    */
   update(now: number): void {
     for (const [linkId, waiting] of this.#waiting) {
@@ -102,8 +103,8 @@ export class DeliveryChecks {
     const { table } = this.#context;
     for (let head = heads[waiting.index]; head !== undefined; head = heads[waiting.index]) {
       const reached = table.find(head)?.log.head;
-      // If the log table is full and has refused this log, the log's messages can never be stored, so stop waiting for
-      // them. The log's subscribers get a gap.
+      // Stop waiting for a topic log that the full log table has no space for, because its messages can never be
+      // stored. The log's subscribers get a gap.
       const isRefused = reached === undefined && waiting.isAnnounced && table.isFull;
       const isDone = (reached ?? 0) >= head.head || isRefused;
       if (isDone || (reached ?? 0) !== waiting.reached) {

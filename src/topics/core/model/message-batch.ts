@@ -22,7 +22,10 @@ export interface Entries {
   readonly clock: number;
   readonly latestClock: number;
   readonly payloadBytes: number;
-  /** Whether the messages were relayed by a peer of release 070bc21, which drops headers. */
+  /**
+   * Whether the messages may have lost their headers, because they were relayed by a peer of an old release (commit
+   * 070bc21) that drops headers.
+   */
   readonly isStripped: boolean;
 }
 

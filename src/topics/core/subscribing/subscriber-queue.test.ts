@@ -35,7 +35,7 @@ test("a subscriber keeps receiving a publisher's messages after a wrong clock br
   expect(reader.take()?.type).toBe("message");
 });
 
-test("a subscriber forgets a publisher generation that lies in the future after the local clock is set back, and accepts messages of a lower generation", () => {
+test("a subscriber accepts a publisher's lower generation after the local clock is set back, if the known generation then lies in the future", () => {
   let latest = 1_000;
   const reader = readerUpTo(() => latest);
   reader.onUpdate({ ...LOG, generation: 500 }, message(1, 1), 1);

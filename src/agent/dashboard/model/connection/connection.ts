@@ -13,13 +13,13 @@ export type Connection =
   | { readonly type: "connected" }
   | { readonly type: "lost"; readonly sinceMs: number; readonly reason: string };
 
-/** The current connection state. */
+/** The current state of the page's connection to the agent. */
 export const connection = signal<Connection>({ type: "connecting" });
 
 /** The agent's latest health response. */
 export const health = signal<GetHealthResponse | undefined>(undefined);
 
-/** Polls for as long as the page is open. */
+/** Polls the agent's health for as long as the page is open. */
 export async function keepAskingForHealth(): Promise<never> {
   for (;;) {
     await askForHealth();
@@ -28,7 +28,7 @@ export async function keepAskingForHealth(): Promise<never> {
   }
 }
 
-/** Requests the health once, for example after an action that changes it. */
+/** Requests the agent's health one time, for example after an action that changes it. */
 export async function askForHealth(): Promise<void> {
   try {
     health.value = await admin.getHealth({}, { timeoutMs: HEALTH_TIMEOUT_MS });

@@ -4,7 +4,10 @@
 import type { MemberView } from "../members/member-view.js";
 import { PHASE_NAMES, PHASES, STATUS_NAMES, STATUSES } from "../members/status.js";
 
-/** The field name of a metadata key. The prefix keeps keys from colliding with the built-in fields. */
+/**
+ * The name of a member table field that shows one metadata key. The `meta.` prefix keeps such names from colliding with
+ * the built-in fields.
+ */
 export type KeyField = `meta.${string}`;
 
 /** A field that can be a column beside the member's name. */
@@ -55,27 +58,30 @@ const WORDS: ReadonlyMap<string, string> = new Map(
   Object.entries({ ...STATUS_NAMES, ...PHASE_NAMES }),
 );
 
-/** The field of a metadata key. */
+/** Returns the name of the member table field that shows the metadata key `key`. */
 export function keyField(key: string): KeyField {
   return `${PREFIX}${key}`;
 }
 
-/** The metadata key of a field. */
+/** Returns the metadata key that a member table field shows, by removing the field's prefix. */
 export function keyOf(field: KeyField): string {
   return field.slice(PREFIX.length);
 }
 
-/** Whether the text names the field of a metadata key. */
+/**
+ * Whether `text` identifies a member table field that shows a metadata value, that is, `PREFIX` followed by a metadata
+ * key.
+ */
 export function isKeyField(text: string): text is KeyField {
   return text.startsWith(PREFIX) && text.length > PREFIX.length;
 }
 
-/** Whether the text names a column. */
+/** Whether `text` names a field that the member table can show as a column. */
 export function isColumnField(text: string): text is ColumnField {
   return isKeyField(text) || COMMON_COLUMNS.some((column) => column === text);
 }
 
-/** Whether the text names a field that can be filtered by value. */
+/** Whether `text` names a field by whose values the member table can be filtered. */
 export function isChoiceField(text: string): text is ChoiceField {
   return text === "status" || text === "phase" || isKeyField(text);
 }
@@ -85,7 +91,7 @@ export function fieldName(field: ColumnField): string {
   return isKeyField(field) ? keyOf(field) : COMMON_NAMES[field];
 }
 
-/** A member's value of a field; empty if it has none. */
+/** Returns the value of a member table field for one member, or an empty string if the member has none. */
 export function valueIn(member: MemberView, field: ChoiceField): string {
   if (field === "status") return member.status;
   if (field === "phase") return member.phase ?? "";
@@ -93,13 +99,13 @@ export function valueIn(member: MemberView, field: ChoiceField): string {
   return member.metadata.find((entry) => entry.key === key)?.value ?? "";
 }
 
-/** The values that are always offered, even if no member has them. */
+/** Returns the values that the member table's filter for `field` always offers, even if no member has them. */
 export function fixedValues(field: ChoiceField): readonly string[] {
   if (field === "status") return STATUSES;
   return field === "phase" ? PHASES : [];
 }
 
-/** The display name of a value. */
+/** Returns the text that the member table displays for a field's value. */
 export function valueName(field: ChoiceField, value: string): string {
   if (value === "") return "none";
   return isKeyField(field) ? value : (WORDS.get(value) ?? value);

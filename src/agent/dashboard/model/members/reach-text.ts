@@ -20,7 +20,7 @@ export function reachTime(map: ReachMap, from: string, to: string): string {
   return isReached ? milliseconds(roundTripMs) : "";
 }
 
-/** The tooltip of a matrix cell. */
+/** Returns the tooltip for one cell of the reachability matrix, which says whether `from` reaches `to`. */
 export function reachText(map: ReachMap, from: MemberView, to: MemberView): string {
   if (from.address === to.address) return `${from.title} itself`;
   const words = REACH_WORDS[reachState(map, from.address, to.address)];

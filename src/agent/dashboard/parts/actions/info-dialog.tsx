@@ -15,7 +15,7 @@ function row(key: string, value: string): InfoRow {
   return { id: nextRow++, key, value };
 }
 
-/** The dialog, which starts with the agent's current info. */
+/** A dialog for editing the agent's name and metadata, prefilled with their current values. */
 export function InfoDialog() {
   const [before] = useState(self.peek());
   const [name, setName] = useState(before?.name ?? "");

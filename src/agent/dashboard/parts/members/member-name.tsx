@@ -6,7 +6,7 @@ import { nameParts } from "../../model/members/member-snapshot.js";
 /** Names up to this length fit everywhere, and are never truncated. */
 const LONG_NAME = 16;
 
-/** The name, with the full text as its tooltip. */
+/** Shows a member's name. A long name may be truncated, and has the full name as its tooltip. */
 export function MemberName({ title }: { readonly title: string }) {
   const parts = title.length > LONG_NAME ? nameParts.value.get(title) : undefined;
   if (parts === undefined) return <>{title}</>;

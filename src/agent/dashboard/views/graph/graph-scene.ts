@@ -114,7 +114,7 @@ export class GraphScene {
     this.#redraw();
   }
 
-  /** How many animations are running. */
+  /** The number of running animations that show a change spreading through the cluster. */
   get spreading(): number {
     return this.#spreads.length;
   }
