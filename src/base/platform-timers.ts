@@ -28,9 +28,9 @@ export function renewTimers(): void {
 }
 
 /**
- * Calls `onTime` soon, exactly once, using the timers that this module captured. If those timers no longer fire, as
- * with fake timers that a test has removed, it captures and uses the current global timers. Returns a function that
- * cancels the call.
+ * Calls `onTime` soon, exactly once, even if the timer functions that this module saved have stopped working. That
+ * happens when a test removes its fake timers, and the module then switches to the current global timers. Returns a
+ * function that cancels the call.
  */
 export function callSurely(onTime: () => void): () => void {
   const first = setTimeout(call, 0);

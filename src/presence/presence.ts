@@ -197,8 +197,8 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
 }
 
 /**
- * Throws if an options object is passed. Silently ignoring an option such as `seenBy` would let the caller believe that
- * other members have the entry.
+ * Throws if an options object is passed, because presence writes support no options. If an option such as `seenBy` were
+ * silently ignored, the caller would wrongly believe that other members have received the entry.
  */
 function refuseOptions(options: unknown): void {
   if (typeof options !== "object" || options === null) return;

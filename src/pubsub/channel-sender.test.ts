@@ -77,7 +77,7 @@ test("a publisher buffers pub/sub messages in order until it first learns the su
   expect(peer.parcels).toEqual(["a: 1,2", "a: 3"]);
 });
 
-test("a publisher that was alone resumes buffering pub/sub messages when it loses track of the subscribers, and a flush sends the buffer to all members", async () => {
+test("a publisher that was alone buffers messages again while the subscribers are unknown, and sends the buffered messages to all members when flushed", async () => {
   const { peer, send, flush } = rig({ members: new Map() });
   await peer.outcomeOf(send("a", 1));
   peer.knowsSubscribers = false;
@@ -104,7 +104,7 @@ test.each([
   ["failed", HEAD_KEPT_MS, 0],
   ["live", 0, 0],
 ])(
-  "a publisher sees a failed member as %s after %i ms, and then remembers %i of that member's two pub/sub subscriptions",
+  "a publisher keeps a failed member's subscriptions only until a timeout or a rejoin (status %s after %i ms: %i of 2 kept)",
   (status, ms, count) => {
     const { peer, directory } = rig();
     peer.hear("a", "globs", "a*", 1);
@@ -126,7 +126,7 @@ test("a new ChannelDirectory loads the subscriptions that are already in the reg
   ]);
 });
 
-test("a publisher delays pub/sub messages after a stall until it has read its sockets, unless it is flushed or more than 256 messages are waiting", async () => {
+test("after a stall, a publisher delays messages until it has read incoming subscription changes, unless a flush or a full buffer forces the send", async () => {
   const { peer, send, flush } = rig();
   const afterInput = [];
   peer.environment.afterInput = (call) => afterInput.push(call);
@@ -142,7 +142,7 @@ test("a publisher delays pub/sub messages after a stall until it has read its so
   expect(peer.parcels).toHaveLength(4);
 });
 
-test("a publisher records that a late subscriber missed a message, even after evicting the channel from its table of recent channels", () => {
+test("a publisher detects that it learned of a subscription too late for a message, even if it has since published to 2,000 channels", () => {
   const { peer, directory, send } = rig();
   peer.environment.nowMs = 7;
   for (let channel = 0; channel < 2_000; channel += 1) void send(channel);

@@ -19,7 +19,7 @@ import {
   sizeOf,
 } from "./core/registry-frames.js";
 
-/** The tag of `Message.registry`. */
+/** The protobuf field tag of `Message.registry`. */
 const REGISTRY_TAG = 0x22;
 
 const KINDS = [

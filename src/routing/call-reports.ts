@@ -78,7 +78,10 @@ export class CallReports {
     return this.#degraded.set(member.address, reports);
   }
 
-  /** Call this on any activity of the peer, in case the timer has failed to fire. */
+  /**
+   * Schedules the publication of this peer's call reports if their timer is long overdue. Call this on any activity of
+   * the peer, in case the timer has failed to fire.
+   */
   checkWake(): void {
     this.#wakeUp.check();
   }

@@ -15,8 +15,8 @@ export interface ShardHolder {
    */
   readonly state: "opening" | "open" | "failed" | "moving";
   /**
-   * Why `open` failed. For an open singleton: why its function is not running, or why it failed in the last few
-   * seconds.
+   * The reason why the shard's `open` callback failed. For a singleton that is open, it is the reason why the
+   * singleton's function is not running, or why that function failed in the last few seconds.
    */
   readonly fault?: string;
 }
@@ -35,13 +35,13 @@ export interface ShardMove {
 
 /** The statistics of one set of shards or one singleton, as returned by {@link Peer.shardStats}. */
 export interface ShardStats {
-  /** Whether it was created by `Peer.shards` or by `Peer.singleton`. */
+  /** Whether these statistics describe a set of shards (`Peer.shards`) or a singleton (`Peer.singleton`). */
   readonly kind: "shards" | "singleton";
   /** The name of the set of shards, or of the singleton. */
   readonly name: string;
   /** The number of shards; 1 for a singleton. */
   readonly count: number;
-  /** The sorted addresses of the members that can hold its shards or run the singleton. */
+  /** The sorted addresses of the members that can hold these shards or run this singleton. */
   readonly candidates: readonly string[];
   /**
    * The current holders, sorted by shard. A shard has no entry while no member holds it, and may have two during a move
@@ -61,8 +61,8 @@ export function stoppedShards({ count, holders }: ShardStats): number {
 }
 
 /**
- * Builds the statistics of a group, or returns undefined for an internal group. `wallOffsetMs` converts the peer's
- * monotonic time to wall-clock time.
+ * Builds the statistics of one set of shards or one singleton. Returns undefined if the library uses those shards
+ * internally. `wallOffsetMs` converts the peer's monotonic time to wall-clock time.
  */
 export function statsOf(
   group: GroupId,

@@ -14,8 +14,8 @@ export interface StoreState {
   readonly directory: StoreDirectory;
   readonly rules: StoreRules;
   /**
-   * `updates.size` counts the `update` calls, and the calls queued behind them, that wait in this member's per-key
-   * queue and are not in `core.calls`.
+   * The calling side of the store. `updates.size` is the number of calls in this member's per-key queues: `update`
+   * calls, and the calls that wait behind them. `core.calls` does not include those calls.
    */
   readonly caller: { readonly updates: { readonly size: number } };
   readonly waits: Waits;

@@ -89,7 +89,7 @@ export interface RandomRunResult {
   readonly faultsForMs: number | undefined;
   readonly fired: readonly PlannedKind[];
   readonly violations: readonly Violation[];
-  /** The exception that ended the run, or undefined if the run completed. */
+  /** The exception that ended the simulation, or undefined if the simulation completed. */
   readonly thrown: ThrownInRun | undefined;
   /**
    * The event log of the separate store simulation that followed this one. It is set only if that simulation failed.
@@ -236,7 +236,7 @@ class RandomWorld {
   }
 
   /**
-   * Starts the processes in the way that the simulation's configuration specifies: already converged, all at once, or
+   * Starts the processes as the simulation's configuration specifies: as an already converged cluster, all at once, or
    * at random times.
    */
   start(): void {
@@ -268,7 +268,8 @@ class RandomWorld {
     if (this.#shape.isCrowded) return this.#checkOverloadEnds();
     if (this.#shards !== undefined) {
       await this.#shards.finishLeaves();
-      // A seed may have finished leaving during that wait, so restart the seeds again.
+      // A seed may have left the cluster while we waited for the pending leaves. Call `#endFaults` again, because it
+      // restarts stopped seeds.
       this.#endFaults();
     }
     checkers.checkRecovery();

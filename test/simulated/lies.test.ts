@@ -47,7 +47,7 @@ function shareOf({ sim, honest }: Scene, forMs: number, isSo: (peer: SimPeer) =>
 }
 
 test(
-  "a liar cannot get a victim removed by ignoring the victim's probes and flooding it with indirect-probe requests",
+  "a malicious member cannot get a healthy member removed by ignoring its probes and flooding it with indirect-probe requests",
   TIMEOUT,
   () => {
     const it = scene(12);
@@ -73,7 +73,7 @@ test(
 );
 
 test(
-  "a peer does not give up its address when a member that it dials falsely claims that address in the handshake",
+  "a peer keeps its own address when another member falsely claims that address in a handshake",
   TIMEOUT,
   () => {
     const it = scene(8);
@@ -114,7 +114,7 @@ test(
 );
 
 test.each([true, false])(
-  "a peer preserves a failure report's `unconfirmed` flag (%s) when it forwards a report about an unlisted member",
+  "a peer forwards a failure report about an already removed member with the report's `unconfirmed` flag (%s) unchanged",
   (unconfirmed) => {
     const { sim, liar, victim, honest } = scene(24);
     sim.crash(victim);

@@ -188,7 +188,7 @@ test("a singleton that throws is reported, and restarts with a higher fencing to
   expect(errors[0]).toEqual(fault("SHARD_FAILED", "boom"));
 });
 
-test("a member aborts its singleton when the lease renewal hangs, before a separate cluster with the same lease starts that singleton", async () => {
+test("a member aborts its singleton when its lease renewal hangs, and does so before a member of another cluster takes over the lease", async () => {
   const [a, b] = [await startPeer(), await startPeer()];
   const records = new Map<string, StoredLease>();
   const [log, errors]: [string[], unknown[]] = [[], []];

@@ -27,7 +27,7 @@ export interface SessionStorage {
   write(id: string, session: unknown, stored: StoredSession): Promise<boolean>;
 }
 
-/** Saves sessions unless they were destroyed or regenerated. */
+/** Saves sessions to the store, and refuses to save a session that has been destroyed or regenerated. */
 export class SessionSaves {
   readonly #storage: SessionStorage;
   readonly #queues = new Map<string, Save[]>();

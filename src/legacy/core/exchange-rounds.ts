@@ -8,8 +8,8 @@ import type { ExchangeAnswer } from "./legacy-io.js";
 import type { LegacyState } from "./legacy-state.js";
 
 /**
- * The expected number of members that notify each legacy peer when a native peer (one that runs this library) dies.
- * Each member contacts a random sample of the legacy peers, and sizes the sample to reach this number.
+ * When a peer that runs this library dies, about this many members notify each legacy peer of the death. Every member
+ * contacts a random sample of the legacy peers, and chooses the sample size to reach this average.
  */
 const REPORTERS = 4;
 
@@ -54,8 +54,9 @@ export class ExchangeRounds {
   }
 
   /**
-   * Called when a peer of this library has died. Starts exchanges with a random sample of the legacy peers, so that a
-   * few members check at once whether each legacy peer still lists the dead peer.
+   * Called when a peer that runs this library has died. Starts exchanges with a random sample of the legacy peers, to
+   * find out whether they still list the dead peer. All members do this, so each legacy peer is checked promptly by a
+   * few of them.
    */
   onDead(now: number): void {
     const { members, natives, random } = this.#state;
@@ -78,7 +79,7 @@ export class ExchangeRounds {
     this.#correct(call, records, now);
   }
 
-  /** Sends tombstones to a legacy peer whose answer lists dead peers as live, one for each of those dead peers. */
+  /** Sends a legacy peer a tombstone for each dead peer that its answer still lists as live. */
   #correct({ address, purpose }: PendingCall, listed: readonly PeerRecord[], now: number): void {
     const { corrections, limits } = this.#state;
     if (purpose.type === "correction" || this.#calls.isInRotation(address)) return;

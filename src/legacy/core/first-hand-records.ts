@@ -54,8 +54,9 @@ export class FirstHandRecords {
   }
 
   /**
-   * Handles the answer to a ping. The answer carries no record, so a dialled address that is not yet live is added with
-   * the record that we had stored for it, or else with the record that another peer relayed.
+   * Handles the answer to a ping. If we dialled an address that is not a live member yet, the address is added as a
+   * member. A ping's answer carries no member record, so we use our stored record, or else a record that another peer
+   * relayed.
    */
   onPong(call: PendingCall, now: number): void {
     const { members } = this.#state;

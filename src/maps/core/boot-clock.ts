@@ -1,18 +1,22 @@
-// The ages of map keys that are loaded from disk are computed from the wall clock, which is often wrong right after a
-// host reboot and is corrected soon afterwards. So the loaded entries are kept for a few minutes, and their ages are
-// recomputed if the clock is corrected.
+// Corrects the ages of map keys that were loaded from disk. The ages are computed from the wall clock, which is often
+// wrong right after a host reboot and is corrected soon afterwards. The loaded entries are therefore kept for a few
+// minutes, and their ages are recomputed if the clock is corrected.
 
 import type { MapDelta } from "./map-frames.js";
 import { CLOCK_SLACK_MS } from "./sleep-watch.js";
 
 const CORRECTED_WITHIN_MS = 300_000;
 
-/** Keeps the loaded maps whose keys expire, for as long as the wall clock may still be corrected. */
+/**
+ * Corrects the ages of expiring map entries that were loaded from disk, if the wall clock is adjusted soon after
+ * startup. It keeps the loaded entries for as long as such an adjustment is expected.
+ */
 export class StartupClockCorrection {
   readonly untilMs: number;
   /**
-   * Set while the wall clock is known to be behind, because an entry loaded from disk has a timestamp in the future.
-   * The value is a time on the monotonic clock: entries written before it appear younger than they are.
+   * A time on the monotonic clock. The ages of entries that were written before this time are underestimated, because
+   * the wall clock is behind. Undefined unless the clock is known to be behind, which shows as a future timestamp in an
+   * entry loaded from disk.
    */
   tooYoungBeforeMs: number | undefined;
   readonly #saved: readonly MapDelta[];

@@ -29,11 +29,11 @@ export interface Membership {
    * capabilities.
    */
   liveMembers(): ReadonlyMap<string, LiveMember>;
-  /** The links among the members that support requests. Each call builds a new map. */
+  /** Returns the overlay graph, restricted to the members that support requests. Each call builds a new map. */
   overlay(): Overlay;
-  /** The time of day, in milliseconds since 2024. */
+  /** The wall-clock time, in milliseconds since the start of 2024. */
   wallMs(now: number): number;
-  /** The time of day according to the median of our clock and the clocks of linked members. */
+  /** The wall-clock time, taken as the median of our clock and the clocks of linked members. */
   commonMs(now: number): number;
   /** Our neighbours, whatever their capabilities. The set is replaced when they change. */
   neighbours(): ReadonlySet<string>;

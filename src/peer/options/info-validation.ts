@@ -16,7 +16,7 @@ export interface InfoChange {
   readonly metadata?: Readonly<Record<string, MetadataValue | undefined>> | undefined;
 }
 
-/** Returns a new info with the change applied. */
+/** Returns a copy of the peer's name and metadata with the change applied. */
 export function changedInfo(info: PeerInfo, change: InfoChange): PeerInfo {
   checkParts(change);
   const { name = info.name, metadata } = change;
@@ -27,7 +27,7 @@ export function changedInfo(info: PeerInfo, change: InfoChange): PeerInfo {
     : { name, metadata: Object.fromEntries(kept) as PeerMetadata };
 }
 
-/** Validates a user-supplied info and returns a copy. Throws INVALID_INFO if it is invalid. */
+/** Validates a user-supplied name and metadata, and returns a copy. Throws INVALID_INFO if they are invalid. */
 export function checkInfo(info: PeerInfo, limits: Limits): PeerInfo {
   return readGiven("INVALID_INFO", "the info", () => checkedInfo(info, limits));
 }

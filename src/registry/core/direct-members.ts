@@ -13,9 +13,9 @@ import type { ServiceContext } from "../../mesh/core/service.js";
 type Context = Pick<ServiceContext, "membership" | "links" | "limits">;
 
 /**
- * The number of this peer's followers: the next members after it in address order. This peer announces every registry
- * change that it receives to its followers, in case the change's author cannot reach them. With only one follower each,
- * the member right after the author would depend on the author alone.
+ * The number of members to which this peer relays every registry change that it receives, in case the change's author
+ * cannot reach them. They are the next members after this peer in address order. With a value of 1, the member right
+ * after the author would have no source but the author.
  */
 const FOLLOWERS = 2;
 
@@ -32,9 +32,9 @@ export class DirectMembers {
   followers: readonly string[] = [];
   readonly #context: Context;
   /**
-   * The deadlines until which this peer waits for younger members to dial it, by address, earliest first. After a
-   * member's deadline, this peer dials that member itself. If both sides dialled immediately, each pair would connect
-   * twice.
+   * For each younger member, the deadline for that member to dial this peer, earliest first. After the deadline, this
+   * peer dials the member itself. The wait avoids duplicate connections, which would arise if both sides dialled
+   * immediately.
    */
   readonly #awaitedUntilMs = new Map<string, number>();
 

@@ -36,7 +36,7 @@ export interface CopiesParts {
   onChanged(owner: string, changes: readonly Change[], now: number): void;
 }
 
-/** The copies of other members' entries. */
+/** Maintains this peer's copies of the other members' registry entries. */
 export class RegistryCopies {
   readonly #parts: CopiesParts;
   /** The members whose registry entries may be out of date at this peer, because a neighbour may have a newer copy. */
@@ -60,8 +60,8 @@ export class RegistryCopies {
   }
 
   /**
-   * Whether our copy of a member's entries is at least at the given version. Returns true as well if those entries were
-   * rejected as too large, so that they do not block confirmations.
+   * Whether our copy of a member's registry entries is at least at the given version. Also returns true if we rejected
+   * those entries as too large, so that nothing waits for entries that we will not accept.
    */
   hasReached({ owner, generation, seq }: Head): boolean {
     if (this.#parts.context.members.generations.get(owner) !== generation) return false;
@@ -75,8 +75,8 @@ export class RegistryCopies {
     else if (link.offers.size < context.maxMembers || link.offers.has(owner)) {
       link.offers.set(owner, head);
     } else return context.reject("too-many-records", owner);
-    // End our fetch if the neighbour has dropped the copy that we asked for. The neighbour signals this by announcing a
-    // version that is no newer than ours, or that has a different generation.
+    // End our fetch if the neighbour has dropped the registry entries that we asked for. We can tell because its new
+    // announcement has a different generation, or a version that is no newer than ours.
     const isWithdrawn =
       head.generation !== context.members.generations.get(owner) ||
       head.seq <= (link.fetches.get(owner)?.seq ?? 0);
@@ -204,17 +204,18 @@ export class RegistryCopies {
   }
 
   /**
-   * Whether this peer must announce the received changes immediately. It must if it may be the only source of those
-   * changes for some member.
+   * Whether this peer must announce the received registry changes to its own neighbours immediately. That is required
+   * if some member might not get the changes from any other peer.
    */
   #needsRelay(source: RegistryLink, { head, from, isRelayed = false }: ChangesFrame): boolean {
     const { context, links } = this.#parts;
-    // These changes came through a relay, and not from the member that made them (their owner). In a small cluster, we
-    // need not relay an initial copy, because every member also gets it directly from the owner. We must relay a later
-    // change, because the owner's direct send evidently failed.
+    // These changes came through a relay, and not from the member that made them (their owner). In a small cluster, the
+    // owner sends its entries directly to every member, so we need not relay the initial transfer of those entries. We
+    // must relay a later change, because the owner's direct send evidently failed.
     if (source.address !== head.owner)
       return from > 0 || context.direct.addresses === undefined || !links.reaches([head.owner]);
-    // An older release does not set `isRelayed`, so infer it from whether we have a link to every member.
+    // Older releases do not set `isRelayed`. For changes from such a sender, relay unless we have a link to every
+    // member.
     return source.takesBundles ? isRelayed : !links.reachesAll;
   }
 

@@ -109,8 +109,8 @@ export class IncomingRequests {
   /** For each requesting member, the number of its requests that are queued or running. */
   readonly #openOf = new Map<string, number>();
   /**
-   * The completed requests that are kept for deduplication. There is one queue, oldest first, for each member that
-   * delivered requests.
+   * The completed requests that are kept for deduplication, oldest first. They are grouped by the member from which
+   * each request arrived, which may be a relay.
    */
   readonly #remembered = new Map<string, LinkedQueue<Incoming>>();
   readonly #kept = new LinkedQueue<Incoming>();
@@ -394,8 +394,8 @@ export class IncomingRequests {
     this.#dropAnswer(incoming);
     const held = this.#held.get(incoming.owner);
     held?.take(incoming.id);
-    // The periodic sweep normally removes a sender's table of requests after it has become empty. Remove it early if
-    // empty tables are piling up, as they could if a sender forged many process numbers.
+    // Delete the sender's empty table of requests right away if empty tables are piling up, as they could if a sender
+    // forged many process IDs. Normally the periodic sweep deletes empty tables.
     if (held?.size === 0 && this.#held.size > this.size + 1) this.#held.delete(incoming.owner);
     this.size -= 1;
   }
@@ -411,7 +411,10 @@ function add(counts: Map<string, number>, key: string, change: 1 | -1): void {
   else counts.delete(key);
 }
 
-/** Returns the key with the highest count, if that exceeds the count of `other` by more than one. */
+/**
+ * Returns the key with the highest count. Returns undefined unless that count is at least two more than the count of
+ * the key `other`.
+ */
 function heaviestBeside<Value>(
   values: ReadonlyMap<string, Value>,
   other: string,
@@ -440,9 +443,9 @@ const RESTARTED: FailedOutcome = {
 };
 
 /**
- * Returns the scope in which a request's id is unique. Older releases use odd ids, which are sequential and can be
- * guessed. Their scope therefore includes the sending member's address, so that no other member can cancel such a
- * request or fetch its answer.
+ * Returns the scope in which a request's id is unique, which is normally the requester's process. Requests from older
+ * releases, recognisable by their odd ids, have sequential ids that can be guessed. For those requests the scope also
+ * includes the sender's address, so that no other member can cancel the request or fetch its answer.
  */
 function ownerOf(from: string, question: QuestionId): Owner {
   return isToOne(question) ? `${question.process} ${from}` : question.process;

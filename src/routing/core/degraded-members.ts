@@ -16,8 +16,8 @@ import { majorityOf } from "./call-outcomes.js";
  */
 const MIN_CALLERS = 2;
 /**
- * Whether a member is degraded is decided by a sample of this many of its callers, so that with a thousand callers most
- * need not publish a report.
+ * The number of callers whose reports decide whether a member is degraded. Using only a sample means that most of a
+ * thousand callers need not publish a report.
  */
 const SAMPLE_SIZE = 9;
 const SAMPLE_SEED = 0x27d4_eb2f;
@@ -74,9 +74,9 @@ export class DegradedMembers {
     const reports = this.#byMember.get(address) ?? [];
     const others = reports.filter((report) => report.caller !== caller);
     if (outcome === "ok" && others.every((report) => report.outcome === "ok")) return false;
-    // Keep an already published report, even after it has dropped out of the sample of `SAMPLE_SIZE` reports that
-    // count. If it were withdrawn, other callers would withdraw the `ok` reports that counter it, and the reports would
-    // oscillate.
+    // A caller keeps a report that it has already published, even if the report is not among the `SAMPLE_SIZE` reports
+    // that decide the member's health. Withdrawing a failure report would make other callers withdraw their `ok`
+    // reports, and the reports would oscillate.
     if (others.length < reports.length) return true;
     return rankOf(caller, address) < (others[SAMPLE_SIZE - 1]?.rank ?? Number.POSITIVE_INFINITY);
   }

@@ -102,7 +102,7 @@ test.each(["wanted", "opening", "open", "failed", "moving"])(
   },
 );
 
-test("a member that has stalled opens a shard only on a claim confirmation that started after the stall", () => {
+test("after a stall, a member does not open a shard until the other members have confirmed its claim afresh", () => {
   const { claims, open, confirm } = claimant();
   claims.onStall();
   confirm();
@@ -136,7 +136,7 @@ test("after a stall, a holder neither serves nor hands over its shard until its 
   expect([claims.isPaused(0), claims.offer(0, NEXT, 0)]).toEqual([false, "pending"]);
 });
 
-test("a holder pauses its shard as soon as it sees a winning rival copy, and closes the shard only after a registry confirmation", () => {
+test("a holder pauses its shard immediately when it loses a conflict with another holder, and closes the shard only after other members confirm the conflict", () => {
   const { claims, other, close, confirm } = holder();
   other("next", 1e6, { state: "wanted" });
   other("rival", 1, { state: "open", origin: { atMs: 1, isMajority: false } });
@@ -170,7 +170,7 @@ const naming = (successor) => ({
   hasData: () => true,
 });
 
-test("a holder's named successor fetches the shard without a confirmation, unless a third member also claims the shard", () => {
+test("a holder's chosen successor fetches the shard without waiting for other members to confirm its claim, unless a third member also claims the shard", () => {
   const member = claimant(naming("own"));
   member.other("third", 1, { state: "wanted" });
   member.other("holder", 1, { state: "open" });
@@ -179,7 +179,7 @@ test("a holder's named successor fetches the shard without a confirmation, unles
   expect(member.fetch).toHaveBeenCalledOnce();
 });
 
-test("a holder keeps its shard open and delays its answer if the named successor's fetch arrives before the successor's claim", () => {
+test("a holder keeps its shard open and postpones the handover if its chosen successor requests the state before the successor's claim arrives", () => {
   const { claims, confirm } = claimant(naming("next"));
   confirm();
   claims.onOpened(0, 0);
@@ -187,7 +187,7 @@ test("a holder keeps its shard open and delays its answer if the named successor
   expect([claims.offer(0, NEXT, 0), claims.isOpen(0)]).toEqual(["pending", true]);
 });
 
-test("a new holder ignores the previous holder's stale claim, but treats the same claim as a conflict once it has been deleted and rewritten", () => {
+test("a new holder ignores the previous holder's leftover claim to the shard, but treats a renewed claim by that member as a conflict", () => {
   const { claims, other, confirm, close } = claimant();
   const claim = { state: "open", origin: { atMs: 50, isMajority: false } };
   other("giver", 0, claim);

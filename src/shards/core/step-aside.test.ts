@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { StepAside } from "./step-aside.js";
 
-test("a member yields its shards to other members for 30 s after one of its shards has failed continuously for 3 s", () => {
+test("a member lets other members hold its shards for 30 s if one of those shards keeps failing for 3 s", () => {
   const aside = new StepAside();
   aside.onFailure(0, 0, 0);
   aside.onSuccess(0);
@@ -11,7 +11,7 @@ test("a member yields its shards to other members for 30 s after one of its shar
   expect(aside.untilMs).toBe(38_000);
 });
 
-test("a failing member yields its shards for twice as long each time, up to ten minutes, and the period resets after ten minutes without failures", () => {
+test("the period in which a failing member avoids holding shards doubles each time, up to ten minutes, and resets after ten minutes without failures", () => {
   const aside = new StepAside();
   const seconds = [0, 0, 0, 0, 0, 0, 0, 600_000].map((calmMs) => {
     const now = Math.max(0, aside.untilMs) + calmMs;

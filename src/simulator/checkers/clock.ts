@@ -1,7 +1,7 @@
-// Checks the wall-clock time that a peer uses. That time must come from the peer's own clock or, if that clock is far
-// off, be no further off than the times of at least two other peers. A peer must therefore never adopt the one clock
-// that is furthest ahead or behind. A peer's time may jump forward as far as its machine's clock did, because the
-// machine may have been suspended.
+// Checks that a peer does not adopt an outlier's wall-clock time. A peer may use its own machine's clock, or correct
+// its time from other peers' clocks. After a correction, at least two other peers must have a time that is as far in
+// that direction, so the single fastest or slowest clock is never adopted. A peer's time may also jump forward together
+// with its machine's clock, because the machine may have been suspended.
 
 import type { StepObserver } from "../world/observers.js";
 import type { SimPeer } from "../world/sim-peer.js";
@@ -38,8 +38,8 @@ export class ClockChecker implements StepObserver {
    */
   readonly #alone = new Set<SimPeer>();
   /**
-   * For each peer, the wall-clock settings that it used before its recent time jumps. Each entry gives the lead over
-   * the simulation's true time, and the moment at which the peer stopped using that setting.
+   * For each peer, the clock offsets that it used before its recent time jumps. `leadMs` is how far the peer was ahead
+   * of the simulation's true time, and `untilMs` is when it stopped using that offset.
    */
   readonly #former = new Map<SimPeer, { readonly leadMs: number; readonly untilMs: number }[]>();
 
@@ -74,8 +74,8 @@ export class ClockChecker implements StepObserver {
     if (held === undefined) return;
     this.#remember(peer, held);
     if (offsetMs > held && Math.abs(offsetMs - held - machineStepMs) < SAME_MS) return;
-    // Skip the check for a peer that was alone until now, because it can compare its clock only with the first peer
-    // that it links to.
+    // Skip the check for a peer that has just stopped being alone. Such a peer has only one other clock to compare
+    // with: that of the first peer it links to.
     if (
       wasAlone ||
       this.#sim.running.length < FEW_PEERS ||

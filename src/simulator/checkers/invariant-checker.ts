@@ -40,7 +40,10 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
   readonly #records = new Map<string, Entry[]>();
   #steps = 0;
 
-  /** `rarer` multiplies the interval between the expensive checks of whole lists. */
+  /**
+   * The `rarer` argument is a factor by which to lengthen the interval between the expensive checks of whole member
+   * lists.
+   */
   constructor(sim: Simulator, options: InvariantOptions = {}, rarer = 1) {
     this.sim = sim;
     this.limits = options.limits ?? DEFAULT_LIMITS;

@@ -46,10 +46,13 @@ test.each([
     "a publisher restart that a gap announces",
     [message(4), gap(0, "publisher-restarted"), message(1, "b")],
   ],
-])("SubscriberAccount accepts a valid sequence of topic events: %s", (_, events) => {
-  const account = new SubscriberAccount();
-  expect(events.map((event) => account.onEvent(event)).filter(Boolean)).toEqual([]);
-});
+])(
+  "the simulator's subscriber checker accepts a valid sequence of topic events: %s",
+  (_, events) => {
+    const account = new SubscriberAccount();
+    expect(events.map((event) => account.onEvent(event)).filter(Boolean)).toEqual([]);
+  },
+);
 
 test.each([
   ["a duplicate message", [message(1), message(1)], /was given .*\/1 after number 1/],
@@ -65,7 +68,10 @@ test.each([
     [message(1), gap(1), message(4)],
     /that 1 are missing .* and 2 are/,
   ],
-])("SubscriberAccount rejects an invalid sequence of topic events: %s", (_, events, expected) => {
-  const account = new SubscriberAccount();
-  expect(events.map((event) => account.onEvent(event)).at(-1)).toMatch(expected);
-});
+])(
+  "the simulator's subscriber checker rejects an invalid sequence of topic events: %s",
+  (_, events, expected) => {
+    const account = new SubscriberAccount();
+    expect(events.map((event) => account.onEvent(event)).at(-1)).toMatch(expected);
+  },
+);

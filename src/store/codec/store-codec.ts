@@ -20,7 +20,7 @@ import { readAll } from "./item-fields.js";
 import { readResyncFields, writeResyncFields } from "./resync-fields.js";
 import * as items from "./store-items.js";
 
-/** The tag of `Message.store`. */
+/** The protobuf field tag of `Message.store`. */
 export const STORE_TAG = 0x142;
 
 const NOTICES: readonly string[] = [

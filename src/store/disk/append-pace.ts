@@ -9,9 +9,9 @@
 const UNUSABLE = { ms: 200, count: 3 };
 const SLOW = { ms: 100, bytesPerMs: 20_000 };
 /**
- * How long slow appends may block the process before the disk counts as hindering other members: the fraction `share`
- * of the elapsed time, plus a burst allowance of `spareMs`. The allowance gives other members time to announce that
- * their disks are slow too.
+ * How long slow journal appends may block the process before the disk counts as too slow for the other members. The
+ * limit is the fraction `share` of the elapsed time, plus a burst allowance of `spareMs`. The allowance gives other
+ * members time to announce that their disks are slow too.
  */
 const ALLOWED = { share: 0.1, spareMs: 1_500 };
 
@@ -27,8 +27,8 @@ export class AppendPace {
   }
 
   /**
-   * Whether slow appends have blocked this process for longer than `ALLOWED` permits, and so delay other members'
-   * writes. It stays true until an append is fast.
+   * Whether slow journal appends have blocked this process for so long that they delay other members' writes. `ALLOWED`
+   * sets the threshold. The value stays true until an append is fast.
    */
   get isHindering(): boolean {
     return this.#blockedMs > ALLOWED.spareMs;

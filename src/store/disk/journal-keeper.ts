@@ -18,7 +18,10 @@ const CHECK_PERIOD_MS = 5_000;
 export class JournalKeeper {
   journal: Journal | undefined;
   readonly manifest: Manifest;
-  /** Whether the journal has an up-to-date copy of every shard, and records no other member's journal to wait for. */
+  /**
+   * Whether this member was the store's last holder, according to its journal: the journal has an up-to-date copy of
+   * every shard, and names no other member's journal to wait for.
+   */
   wasLastHolder = false;
   readonly #folder: StoreFolder;
   readonly #store: SavedStore;
@@ -82,8 +85,8 @@ export class JournalKeeper {
   }
 
   /**
-   * Closes the journal. Before that, it records each outdated copy in the journal with a `keep` entry. Earlier library
-   * versions then drop the copy, instead of mistaking it for an up-to-date copy.
+   * Closes the journal. First it writes a `keep` entry for each shard whose local copy is outdated. Earlier library
+   * versions drop a copy when they read that entry, so they cannot mistake the copy for an up-to-date one.
    */
   close(): void {
     this.#isClosed = true;
@@ -93,7 +96,10 @@ export class JournalKeeper {
     this.journal?.close();
   }
 
-  /** Marks a snapshot from an earlier stop as outdated, and keeps it until the journal works again. */
+  /**
+   * Renames a snapshot file that an earlier shutdown saved, to mark the file as outdated. The file is kept until the
+   * journal works again.
+   */
   async keepSaved(name: string, bytes: number): Promise<void> {
     const oldName = oldSavedName(this.#folder.stemOf(this.#store.name));
     this.#segments?.addOld(oldName, bytes);

@@ -40,9 +40,8 @@ export class ReadingTurns {
   /** Starts timing a read. Call it before reading a chunk from any stream. */
   begin(): void {
     const now = monotonicMs();
-    // Reduce the used reading budget by the time that has passed since the last read, because other work could run
-    // during that time. As a result, a client that sends little is never paused, and causes no extra event-loop
-    // iteration.
+    // Subtract the time since the last read from the time spent on reading, because other work could run in that
+    // interval. As a result, a client that sends little is never paused, and causes no extra event-loop iteration.
     if (!this.#isNextScheduled) this.#spentMs = Math.max(0, this.#spentMs - (now - this.#atMs));
     this.#atMs = now;
   }

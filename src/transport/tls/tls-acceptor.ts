@@ -45,7 +45,7 @@ export class TlsAcceptor {
   readonly #options: TlsAcceptorOptions;
   readonly #server: Server;
   readonly #unfollow: () => void = () => {};
-  /** Connections still in their handshake, oldest first, by remote address. */
+  /** The connections that are still in their TLS handshake, oldest first, keyed by remote address. */
   readonly #pending = new Map<string, Socket>();
   /** For each socket, the certificate authorities that were trusted when its handshake began. */
   readonly #trusted = new WeakMap<Socket, unknown>();

@@ -37,8 +37,8 @@ export function drawPart<T>(
 }
 
 /**
- * Returns how many simulations to sample from one group of parameter combinations at the given scale. `all` is the size
- * of the group, and `part` is the sample size for the scale `part`.
+ * Returns how many simulations to sample from one group of parameter combinations. `all` is the size of the group. The
+ * scale `full` takes the whole group, `tenth` takes a tenth, and `part` takes the number given in the `part` argument.
  */
 export function runsPerStratum(scale: Scale, all: number, part: number): number {
   return { part, tenth: Math.ceil(all / 10), full: all }[scale];

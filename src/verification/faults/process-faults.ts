@@ -38,7 +38,10 @@ export const PROCESS_FAULTS = {
       return wasRunning;
     },
   },
-  /** A group of machines loses power at once. They come back one after the other, or never. */
+  /**
+   * A group of machines loses power at the same time. Either they restart one after another, or they stay down for
+   * good.
+   */
   "lost-rack": {
     weight: 2,
     fire(stage, fault) {

@@ -18,7 +18,7 @@ export interface SoakPlan {
 export interface SoakResult {
   /** The resource samples of each process. Sampling starts after a warm-up of one minute. */
   readonly samples: readonly (readonly Sample[])[];
-  /** The number of samples at the start and at the end that are compared to detect growth. */
+  /** Growth is detected by comparing this many samples from the start of the test with as many from its end. */
   readonly window: number;
   readonly falseFailures: readonly FalseFailure[];
   readonly replaced: number;
@@ -29,13 +29,19 @@ export interface SoakResult {
   readonly delays: readonly number[];
   readonly overtaken: number;
   readonly eventsDropped: number;
-  /** Describes each member or update that a peer's list wrongly has or lacks at the end. */
+  /**
+   * The errors in the peers' member lists at the end of the soak test, such as a dead member that is still listed, or a
+   * missing update.
+   */
   readonly differences: readonly string[];
 }
 
 const SAMPLE_EVERY_MS = 5_000;
 const WARM_UP_MS = 60_000;
-/** The largest comparison window: one minute of samples. */
+/**
+ * The soak test detects growth by comparing its first samples with its last. This is the maximum number of samples at
+ * each end: one minute's worth.
+ */
 const MAX_WINDOW = 60_000 / SAMPLE_EVERY_MS;
 /**
  * For this long after the test stops a peer, events that report the peer as dead are not counted as false failure

@@ -70,7 +70,7 @@ describe("decoding a list of legacy records again", () => {
     expect(again.bytes).toBe(lengthOf(backward[0]));
   });
 
-  test("the legacy record cache decodes a changed record in a known list correctly, and needs only one lookup when that list is repeated", () => {
+  test("the legacy record cache decodes a list correctly after one record changes, and needs only one lookup to decode the changed list again", () => {
     const codec = grownCodec(messages);
     decode(codec, messages);
     const changed = list.with(50, record(50, 1_001));

@@ -62,7 +62,7 @@ test.each([
   },
 );
 
-test("a caller without shards that reads a key ten times per second always hits its near cache, once that cache is warm", async () => {
+test("a store client that holds no shards serves every read from its warm near cache when it reads a key ten times per second", async () => {
   const { sim, stores } = await withCaller();
   const hitsAfter = async (reads) => {
     for (const _ of range(reads)) await Promise.all([stores[4].get("k0"), sim.runForAsync(100)]);
@@ -115,7 +115,7 @@ test.each([
   },
 );
 
-test("a store's founding holder serves no stale read when it resumes from a pause during which a second member took over", async () => {
+test("a store's first holder serves no stale read when it resumes from a pause during which a second member took over", async () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "stopped" });
   const [first, second] = sim.peers;
   sim.restart(first, { seeds: [] });

@@ -135,7 +135,7 @@ describe("moving a store's shard", () => {
     ]);
   });
 
-  test("a store shard's old backup keeps the current copy if the transfer to a new backup is abandoned", () => {
+  test("a store shard's old backup stays up to date if the transfer to a new backup is abandoned", () => {
     const { net, holder, backup, spare } = copying();
     const { round } = spare.core.copies.all.get(0);
     const write = holder.call("set", "k", { value: 2 });
@@ -337,7 +337,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(healed("k", "kept")).toEqual([undefined, "1"]);
   });
 
-  test("a store keeps its keys when it is joined by a holder that has garbage-collected tombstones in a separate cluster", () => {
+  test("a store keeps its keys when it merges with a separate cluster's store that has already garbage-collected tombstones", () => {
     const { net, caller } = store(2);
     const stranger = net.start({ side: 1 });
     net.moveTo(stranger);
@@ -380,7 +380,7 @@ test("a store's last holder hands its copy over to a non-holder member, and does
   expect([holder.core.handoff.heirCount, valueAt(caller, "k")]).toEqual([1, "1"]);
 });
 
-test("a member does not treat a store copy inherited from the last holder as complete if it refused part of the transfer", () => {
+test("a member marks its copy of a store shard as incomplete if it refused part of the handover from the last holder", () => {
   const { net, caller: heir, holder } = store(1);
   for (const key of range(3)) holder.run("set", `${key}`, { value: "x".repeat(FRAME_BYTES) });
   holder.core.handOffLastCopies([heir.address], () => {});
@@ -394,7 +394,7 @@ test("a member does not treat a store copy inherited from the last holder as com
   expect([holder.core.handoff.heirCount, heir.copy.versions.isComplete]).toEqual([0, false]);
 });
 
-test("a member that inherited a store copy from the last holder frees the expired keys in that copy, and keeps the rest", () => {
+test("a member that keeps a store's data for the departed last holder frees the expired keys, and keeps the other keys", () => {
   const { net, caller: heir, holder } = store(1);
   heir.run("set", "brief", { value: "x".repeat(1_000), ttlMs: MINUTE_MS });
   holder.core.handOffLastCopies([heir.address], () => {});
@@ -425,7 +425,7 @@ test("a store holder with a nearly full heap queues writes while the backup is s
   expect(calls.filter(({ result }) => result?.outcome === "done")).toHaveLength(40);
 });
 
-test("a store read waits for the unresponsive members with newer copies, and is not served from a stale copy that has a higher holder epoch", () => {
+test("a store read waits for unresponsive members that have the newest data, instead of using a stale copy that only appears newer", () => {
   const leads = range(6).map((seed) => {
     const net = new StoreNet(4, {}, seed);
     const { caller, holder, backup: stale } = net;

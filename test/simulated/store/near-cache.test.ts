@@ -134,7 +134,7 @@ test.each([
   ["touch without ifVersion", undefined, "touch", false],
   ["delete", undefined, "delete", false],
 ])(
-  "after a %s while a near cache's lease had lapsed, the near cache returns %s for that key once the lease is renewed",
+  "after a %s, a near cache whose lease had expired renews the lease and then returns %s for the affected key",
   (_, value, name, isConditional, ttlMs = 60_000) => {
     const { net, reader, hit, deliver } = cached({}, { ttlMs: 60_000 });
     const ifVersion = isConditional ? net.holder.copy.records.get("k").stamp : undefined;
@@ -146,7 +146,7 @@ test.each([
   },
 );
 
-test("a shard's new holder delays a write until the old value has expired from the near cache of a reader that missed the shard's move", () => {
+test("a shard's new holder delays a write until the old value has expired from the near cache of a reader that is unaware of the move", () => {
   const { net, reader, hit, avoidsReader } = cached();
   net.moveTo(net.backup, reader);
   const write = net.caller.call("set", "k", { value: 2 });
@@ -183,7 +183,7 @@ test.each([
   [100, true],
   [500, false],
 ])(
-  "the near cache stores a key that is read with expiryLagMs: 100 only if the reads are frequent enough (read every %i ms, cached: %s)",
+  "the near cache keeps a key only if it is read often enough for an expiryLagMs of 100 (read every %i ms, cached: %s)",
   (pauseMs, isCached) => {
     const { net, reader, deliver } = cached();
     const read = () => reader.call("get", "other", { expiryLagMs: 100 });

@@ -100,7 +100,7 @@ test.each([
   ["there", 2_000, 120],
   ["there", 101_000, 20],
 ])(
-  "the session store does not shorten a session's expiry when a request saves a copy that it loaded before another request's touch (saving replica: %s, %i ms later)",
+  "saving an outdated copy of a session does not undo another request's extension of the session (saving replica: %s, %i ms later)",
   async (where, delayMs, seconds) => {
     const all = await replicas();
     const held = await all.load(all[where]);
@@ -121,7 +121,7 @@ test.each([
   ],
   ["the session has expired and the second save has a new cookie", false, () => dataOf(MINUTE_MS)],
 ])(
-  "the session store keeps the second of two concurrent saves if the first has an expired cookie, when %s",
+  "the session store keeps the second of two concurrent saves, of which the first has an expired cookie (case: %s)",
   async (_, isUsed, next) => {
     const { sim, here, run, load } = await replicas({ maxAge: 10_000, idleMs: 5_000 });
     const held = await load();
@@ -166,7 +166,7 @@ test.each([-1, Number.NaN, "5", null])(
   },
 );
 
-test("saving a session without touching it does not extend the session, and does not undo a logout that follows the save", async () => {
+test("a session save without a touch neither extends the session nor undoes a concurrent logout", async () => {
   const { here, run, load, secondsLeft } = await replicas();
   await run(here.set("id", await load()));
   expect(await secondsLeft()).toBe(100);

@@ -63,7 +63,7 @@ test.each([
   ["nest", {}],
   ["nest", { blockMs: WINDOW_MS }],
 ])(
-  "the %s rate limiter with a tolerance needs no store write for the first few hits, and almost none to reject a flood of hits (options: %o)",
+  "the %s rate limiter's tolerance option avoids store writes for the first few hits, and nearly all store writes for rejected hits (options: %o)",
   async (host, rule) => {
     const { sim, store, here, there, run, admitted, writes } = await limiters(host, rule);
     expect(await admitted(there, 4)).toBe(4);
@@ -107,7 +107,7 @@ test("the Nest rate limiter restarts a client's hit count from zero after a shor
   expect(await admitted(here, LIMIT)).toBe(LIMIT);
 });
 
-test("two rate limiters with the same prefix on one member share one limit on the hits that are not yet written to the store", async () => {
+test("two rate limiters with the same prefix on one member share one allowance of hits that are counted only locally", async () => {
   const { here, twin, admitted, writes } = await limiters();
   await admitted(here, 4);
   await admitted(twin, 1);

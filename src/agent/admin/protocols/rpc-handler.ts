@@ -53,8 +53,8 @@ export class RpcHandler {
   readonly #acting: RequestBodies;
   readonly #reading: RequestBodies;
   /**
-   * The memory budget for the request bodies of subscriptions. It is separate because their cursors can be large, and
-   * count against the budget while the call waits.
+   * The memory budget for the request bodies of subscriptions. Subscriptions have their own budget, because a request
+   * can contain a large cursor, which counts against the budget while the call waits.
    */
   readonly #subscribing: RequestBodies;
   readonly #logger: Logger;
@@ -76,8 +76,8 @@ export class RpcHandler {
       interceptors: [errorInterceptor(logger)],
     });
     router.service(AdminService, methods);
-    // Register the methods that the first release had a second time, with handlers that ignore unknown JSON fields.
-    // These handlers replace the strict handlers for the same paths.
+    // The methods that already existed in the first release ignore unknown JSON fields. Register those methods again
+    // with lenient handlers, which replace the strict handlers registered above.
     router.service(LENIENT_SERVICE, methods, { jsonOptions: { ignoreUnknownFields: true } });
     // Raise the size limit for store writes, so that the largest allowed value fits.
     const roomy = { readMaxBytes: limits.maxRequestBytes + MAX_LINE_BYTES };
@@ -193,7 +193,8 @@ async function* withConvertedErrors<T>(
       isSending = false;
     }
   } catch (error) {
-    // Pass on errors that occur while sending unchanged: they only mean that the client has disconnected.
+    // Rethrow the error unchanged if it occurred while sending, because it then only means that the client has
+    // disconnected.
     throw isSending ? error : told(error);
   }
 }

@@ -183,7 +183,10 @@ class Hangups {
     if (this.#isWaiting) this.#onHangup();
   }
 
-  /** Never throws: a failed reload must not end the agent. */
+  /**
+   * Runs the SIGHUP handler, or remembers the signal if there is no handler yet. Never throws, because a failed reload
+   * must not end the agent.
+   */
   #onHangup(): void {
     if (this.#handler === undefined) {
       this.#isWaiting = true;
@@ -206,8 +209,8 @@ interface Running {
   /** Resolves once the last change of the peer's name and metadata has been written to the data directory. */
   readonly keeping: Promise<void> | undefined;
   /**
-   * One promise for each `--on` program. Such a program runs once per message of a topic, and its promise resolves
-   * after the run for the last message.
+   * One promise for each program given with `--on`. The agent runs such a program for each message of a topic. The
+   * promise resolves when the program has handled the last message.
    */
   readonly listening: readonly Promise<void>[];
   /** Aborted when the shutdown runs out of time, which kills the `--on` programs. */

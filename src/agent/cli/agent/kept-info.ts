@@ -1,5 +1,6 @@
-// Saves the changes made by `gossip info set` in the data directory, together with the name and metadata settings that
-// were in effect. If such a setting differs after a restart, it overrides the saved value, as it does in a reload.
+// Persists the name and metadata that `gossip info set` has changed, in the agent's data directory. The file also
+// records the configured name and metadata at that time. If a configured value has changed by the next start, it
+// overrides the saved value, as it does in a reload.
 
 import { unlink } from "node:fs/promises";
 import { join } from "node:path";
@@ -104,7 +105,7 @@ export interface KeptInfoContext {
   readonly logger: Logger;
 }
 
-/** Saves each change of the peer's info until the peer stops. Never rejects. */
+/** Saves each change of the peer's name or metadata to the data directory, until the peer stops. Never rejects. */
 export async function keepInfo(context: KeptInfoContext): Promise<void> {
   const { peer, dataDir, logger } = context;
   const file = fileIn(dataDir);

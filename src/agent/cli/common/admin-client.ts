@@ -253,7 +253,8 @@ function clockOffsetInterceptor(admin: string): Interceptor {
   return (next) => async (request) => {
     const response = await next(request);
     const leadMs = Date.parse(response.header.get("date") ?? "") - Date.now();
-    // Without a Date header, assume that the clocks agree.
+    // Record how far the agent's clock is ahead of ours. Use 0 if the offset is small, or if the response has no Date
+    // header.
     clockLeadsMs.set(admin, Math.abs(leadMs) > MAX_IGNORED_OFFSET_MS ? leadMs : 0);
     return response;
   };

@@ -43,7 +43,7 @@ export class RateLimit {
     this.#tokens -= amount;
   }
 
-  /** Refunds tokens. */
+  /** Refunds tokens to the bucket. */
   giveBack(amount = 1): void {
     this.#tokens += amount;
   }

@@ -5,8 +5,8 @@ import { LATE_ACK_MS } from "../../../base/core/timing/native-timing.js";
 import type { LinkState } from "../links/link-table.js";
 
 /**
- * Each stall of this process adds a grace period to a pending probe's deadline, but only for this many stalls. A peer
- * that stalls constantly therefore still detects failures.
+ * The maximum number of stalls of this process that each add a grace period to a pending probe's deadline. The limit
+ * ensures that a peer that stalls constantly still detects failures.
  */
 const FORGIVEN_STALLS = 8;
 
@@ -99,7 +99,10 @@ export class PendingProbes {
     return this.#isWaitingFor((probe) => probe.linkId === linkId && probe.isExchange);
   }
 
-  /** Whether an exchange that was delayed by a stall of this process is still waiting for its ack. */
+  /**
+   * Whether a probe that starts an anti-entropy exchange still awaits its ack, and this process has stalled since
+   * sending that probe.
+   */
   get isHeldUp(): boolean {
     return this.#isWaitingFor((probe) => probe.isExchange && probe.stalls > 0);
   }

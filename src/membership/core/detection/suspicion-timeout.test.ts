@@ -17,7 +17,7 @@ test.each([
   [7, 4],
   [8, 4],
 ])(
-  "a suspicion with %i other watchers reaches its minimum timeout after %i confirmations",
+  "suspecting a member that %i other peers also watch takes %i confirmations to reach the minimum suspicion timeout",
   (watchers, needed) => {
     expect(confirmationsNeeded(watchers)).toBe(needed);
   },

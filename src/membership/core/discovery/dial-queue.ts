@@ -84,7 +84,10 @@ export class DialQueue {
     return address;
   }
 
-  /** When {@link take} can next return an address; undefined if none waits, or a dial must end first. */
+  /**
+   * The earliest time at which {@link take} can return an address. Undefined if the queue is empty, or if the maximum
+   * number of dials is in flight.
+   */
   nextAtMs(now: number): number | undefined {
     if (this.#waiting.size === 0 || this.#underWay.size >= this.#limits.maxDials) return undefined;
     return this.#rate.nextAtMs(now);

@@ -55,7 +55,7 @@ export interface SeedDialsContext {
    * been found.
    */
   isAlone(): boolean;
-  /** True while this peer stays silent, because another process uses its address. */
+  /** True while this peer does not dial anyone, because another process uses this peer's address. */
   hasYielded(): boolean;
   /** Dials an address for a seed. The outcome is reported to {@link SeedDials.onDialEnded}. */
   dialSeed(address: string, seed: string, now: number): void;
@@ -66,13 +66,13 @@ export interface SeedDialsContext {
 export class SeedDials {
   readonly #context: SeedDialsContext;
   /**
-   * The addresses that do not speak the native protocol and have yet to be tried with the legacy protocol, each with
-   * the seeds for which it was dialled.
+   * The addresses that turned out not to speak the native protocol, and are still to be tried with the legacy protocol.
+   * Each address maps to the seeds that resolved to it.
    */
   readonly #untried = new Map<string, readonly string[]>();
   /**
-   * The result of the latest real dial to each address. The transport may skip a later dial because too many dials went
-   * unanswered, and this stored result is then reported in its place.
+   * The result of the latest dial to each address that was actually attempted. After too many unanswered dials the
+   * transport may skip a dial, and the stored result is then reported for the skipped dial.
    */
   readonly #failures = new Map<string, DialFailure | undefined>();
   #isEnded = false;
@@ -108,8 +108,8 @@ export class SeedDials {
   onResolved(input: SeedResolved, now: number): void {
     const { limits, schedule } = this.#context;
     const addresses = input.addresses.slice(0, limits.maxAddressesPerSeed);
-    // Addresses beyond `maxAddressesPerSeed` are never dialled, but a peer may be listening at one of them. Record the
-    // first skipped address as unanswered, so that this peer does not conclude that no cluster exists.
+    // Only the first `maxAddressesPerSeed` addresses are dialled, but a peer may be listening at a skipped address.
+    // Record the first skipped address as unanswered, so that this peer does not conclude that no cluster exists.
     const skipped = input.addresses[addresses.length];
     if (skipped !== undefined) schedule.onFound(input.seed, skipped, "unanswered");
     if (addresses.length > 0) return this.#onAddresses(input.seed, addresses, now);
@@ -134,9 +134,9 @@ export class SeedDials {
   }
 
   /**
-   * Handles the result of calling an address with the legacy protocol, after the address was found not to speak the
-   * native protocol. The legacy call shows whether a peer is there at all, because an unrelated gRPC server also
-   * responds to the native call.
+   * Handles the result of retrying a seed's address with the legacy protocol, after the address turned out not to speak
+   * the native protocol. Only this retry shows whether a peer is there, because an unrelated gRPC server responds to a
+   * native call just as a legacy peer does.
    */
   onTried(address: string, failure: string | undefined, now: number): void {
     const seeds = this.#untried.get(address) ?? [];
@@ -197,8 +197,8 @@ export class SeedDials {
   }
 
   /**
-   * Records that a seed answered. If this peer still lists no other member, the seed is retried soon, because the
-   * answer came from this peer itself or from another peer that is alone too.
+   * Records that a seed answered. If this peer still knows no other member, the answer came from this peer itself or
+   * from another lone peer, so the seed is retried soon.
    */
   #answered(seed: string, now: number): SeedOutcome | undefined {
     const { schedule, isAlone } = this.#context;

@@ -33,18 +33,21 @@ interface SeedEntry {
   pending: number;
   /** Whether one of the current attempt's dials was answered. */
   answered: boolean;
-  /** Whether any answered dial of the current attempt completed an exchange, and not just a ping. */
+  /**
+   * Whether the current attempt exchanged member lists with any of the seed's addresses. An answered ping does not
+   * count.
+   */
   exchanged: boolean;
   findings: Map<string, SeedFinding>;
   /**
-   * The error message of a dial that reached a listening program and was rejected, if the current attempt had such a
-   * dial. When the seed fails, this message is reported instead of a less informative error from another of its
-   * addresses, such as a closed port.
+   * The error from a dial in the current attempt that reached a listening program and was rejected. If the whole
+   * attempt fails, this error is reported, because it is more informative than errors such as a closed port at the
+   * seed's other addresses.
    */
   refusal?: string | undefined;
   /**
-   * Set after the death of a member that may be this seed. Until `untilMs`, the seed's retry backoff is capped at
-   * `maxMs`. `address` is the dead member's address, and is cleared when that member is listed again.
+   * Makes this seed be retried more often after the death of a member that may be this seed. Until `untilMs`, the retry
+   * backoff is capped at `maxMs`. `address` is the dead member's address, and is cleared when that member rejoins.
    */
   redial?: { address: string | undefined; readonly maxMs: number; readonly untilMs: number };
 }
@@ -263,8 +266,9 @@ export class SeedSchedule {
     entry.pending -= 1;
     if (entry.pending > 0) return false;
     const redial = now < (entry.redial?.untilMs ?? now) ? entry.redial : undefined;
-    // A seed that has announced its leave keeps answering for a moment. So if this seed resolves to the dead member's
-    // address, treat its answer as a failure, and keep redialling it frequently.
+    // A seed is redialled frequently after its member has died. A seed that has announced its leave still answers for a
+    // moment, and that answer must not stop the redialling. So count the attempt as failed if the seed resolves to the
+    // dead member's address.
     const isAway = entry.addresses?.some((address) => address === redial?.address) === true;
     if (entry.exchanged && !isAway) {
       entry.failures = 0;

@@ -51,14 +51,17 @@ test.each([
     2 ** 32 - 1,
     8 * TURN_MS,
   ],
-])("a neighbour that has acked an exchange is probed again after %s", (_, turnInMs, afterMs) => {
-  const made = contacts();
-  made.onExchanged(FIRST, turnInMs, PERIOD_MS, START_MS);
-  expect(made.takeTurns(START_MS + afterMs - 1)).toEqual([]);
-  expect(made.takeTurns(START_MS + afterMs)).toEqual([FIRST]);
-});
+])(
+  "after an anti-entropy exchange, a peer probes the neighbour again after %s",
+  (_, turnInMs, afterMs) => {
+    const made = contacts();
+    made.onExchanged(FIRST, turnInMs, PERIOD_MS, START_MS);
+    expect(made.takeTurns(START_MS + afterMs - 1)).toEqual([]);
+    expect(made.takeTurns(START_MS + afterMs)).toEqual([FIRST]);
+  },
+);
 
-test("a neighbour that does not ack its scheduled probe becomes a candidate for the peer's regular once-per-period exchange", () => {
+test("a peer may choose a neighbour for its periodic anti-entropy exchange after that neighbour has left a scheduled probe unanswered", () => {
   const made = contacts();
   for (const address of OTHERS)
     made.onExchanged(address, address === FIRST ? 1_000 : 5_000, PERIOD_MS, START_MS);

@@ -78,8 +78,8 @@ export class Handshake implements Module {
     if (originals.length > 0) outbox.emit({ type: "originals", addresses: originals });
     const held = table.get(address);
     if (held !== undefined && held.record.generation !== generation) {
-      // Our table holds a record of another process instance at the remote peer's address. Send that record to the
-      // remote peer, without the metadata, which it does not need.
+      // Our table holds a record of a different process at the remote peer's address, such as an earlier run. Send that
+      // record to the remote peer. Omit the metadata, which the remote peer does not need.
       control.sendRecord(link, { ...held.record, metadata: new Map() });
     } else if (held !== undefined && held.record.status !== "live") {
       control.sendRecord(link, held.record, held.isDoubted);
@@ -116,10 +116,10 @@ export class Handshake implements Module {
   }
 
   /**
-   * Whether a peer that shares no cluster id with us nevertheless belongs to our cluster. It does if we already list
-   * its process as a member, which happens when both peers joined through members that have no cluster ids. In a
-   * cluster with a name, it also does if exactly one of the two peers has no cluster ids, for example because it lost
-   * them in a restart.
+   * Whether a peer belongs to our cluster although it shares no cluster id with us. That is true in two cases:
+   *
+   * - We already list its process as a member. This happens when both peers joined through members without cluster ids.
+   * - The cluster has a name, and exactly one of the two peers has no cluster ids, for example after a restart.
    */
   #belongsHere({ address, generation, clusterIds }: Hello): boolean {
     const { table, identity } = this.#context;

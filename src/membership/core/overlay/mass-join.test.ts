@@ -51,7 +51,7 @@ test("during a mass join, a peer stops postponing dials to its neighbours if it 
   expect(told(99, 0, now).massJoin.postponedUntilMs(now)).toBe(MASS_JOIN_MS);
 });
 
-test("during a mass join, a peer waits a limited time for about half of the members to dial it, instead of dialling them", () => {
+test("during a mass join, a peer lets about half of the members dial it first, and stops waiting for their dials after a time limit", () => {
   const { massJoin, table } = told(999);
   const awaited = (now: number) =>
     table.records().filter(({ address }) => massJoin.awaitsDial(address, now)).length;
@@ -67,7 +67,7 @@ test("when many members start at once, a peer also sends rumors to linked non-ne
   expect(receivers).toEqual([[ALICE], [ALICE], [], [ALICE]]);
 });
 
-test("during a mass join, a peer postpones dialling its neighbours further after a stall, but not after a join reported by a non-seed peer", () => {
+test("during a mass join, a stall extends a peer's delay before dialling its neighbours, but a join reported by a non-seed peer does not", () => {
   const { massJoin } = told(99);
   massJoin.onNewMember(forged(BOB), BOB, 100);
   expect(massJoin.postponedUntilMs(100)).toBe(750);
@@ -75,7 +75,7 @@ test("during a mass join, a peer postpones dialling its neighbours further after
   expect(massJoin.postponedUntilMs(9_100)).toBe(9_750);
 });
 
-test("a seed with hundreds of newly started members keeps forwarding rumors to non-neighbours, even if further members join seconds apart", () => {
+test("a seed keeps forwarding rumors to non-neighbours after hundreds of members have joined, while further members join every few seconds", () => {
   const { massJoin } = told(499);
   for (let now = 0; now <= 3 * MASS_JOIN_MS; now += 2 * NEWCOMER_MS) {
     massJoin.onNewMember(forged(BOB, { generation: GENERATION }), BOB, now);
@@ -102,7 +102,7 @@ test.each([
   [20, true, [ALICE]],
   [99, false, [ALICE]],
 ])(
-  "during a mass join, a peer sends rumors over a non-neighbour's message link only in a large cluster or if the link is used for joining (%i new members, used for joining: %s)",
+  "during a mass join, a link to a non-neighbour also carries rumors only if the cluster is large or the link was used to join (%i new members, used to join: %s)",
   (count, isForJoining, receivers) => {
     const { massJoin, link } = told(count);
     Object.assign(link, { isForMessages: true, isForJoining });

@@ -25,9 +25,9 @@ export const MAX_DIRECT_MEMBERS = 32;
 
 /** A live member, as the layers above membership see it. */
 export interface LiveMember {
-  /** Start time of its process; a restart raises it. */
+  /** The start time of the member's process. It increases with each restart. */
   readonly generation: number;
-  /** A sum of {@link CAPABILITIES}. */
+  /** The member's optional protocol features, as a sum of {@link CAPABILITIES} flags. */
   readonly capabilities: number;
 }
 
@@ -45,9 +45,9 @@ export function hasRoomForDirectLinks(limits: Limits): boolean {
  * record.
  */
 export function withCapabilities(info: PeerInfo, limits: Limits): PeerInfo {
-  // If our inbound connection limit is too low for a direct registry link from every member, omit `registryBundles`
-  // from our metadata. That stops other peers, which cannot see our limit, from opening those links. They still send us
-  // bundled registry updates, because they decide that from the capabilities in our hello.
+  // In a small cluster, peers open a direct link to every member whose metadata lists the `registryBundles` capability.
+  // Omit that capability if our inbound connection limit is too low for so many links, because other peers cannot see
+  // the limit. Our handshake still lists the capability, so peers still send us registry updates in bundles.
   const withheld = hasRoomForDirectLinks(limits) ? 0 : CAPABILITIES.registryBundles;
   const metadata = { ...info.metadata, [CAPABILITIES_KEY]: `${OWN_CAPABILITIES - withheld}` };
   const entries = Object.entries<MetadataValue>(metadata);
@@ -57,7 +57,7 @@ export function withCapabilities(info: PeerInfo, limits: Limits): PeerInfo {
   return fits ? { ...info, metadata } : info;
 }
 
-/** The length in UTF-8. The core has no TextEncoder. */
+/** Returns the value's length in UTF-8 bytes. It is computed by hand, because core modules cannot use TextEncoder. */
 function bytesOf(value: MetadataValue): number {
   if (typeof value !== "string") return value.length;
   let bytes = 0;
@@ -68,7 +68,7 @@ function bytesOf(value: MetadataValue): number {
   return bytes;
 }
 
-/** The capabilities of the members of one table. */
+/** Tracks which optional protocol features (capabilities) each member in the membership table supports. */
 export class MemberCapabilities {
   readonly #table: MembershipTable;
   /**
@@ -106,9 +106,9 @@ export class MemberCapabilities {
   }
 
   /**
-   * Whether a live member may own keys. A member without the `requests` capability normally owns none. However, one
-   * older release counts such members as owners. While a member that runs that release is live, we count them too,
-   * because all peers must compute the same owners.
+   * Whether a live member may be chosen as the owner of keys. Normally only members with the `requests` capability may.
+   * One older release ignores that rule, and all peers must compute the same owners. So every live member may own keys
+   * while any live member runs that release.
    */
   mayOwn(address: string): boolean {
     if (this.#table.live(address) === undefined) return false;
@@ -119,7 +119,9 @@ export class MemberCapabilities {
     return this.#hasKeylessOwner;
   }
 
-  /** The overlay without the members that cannot relay a question. */
+  /**
+   * Returns the overlay graph without the members that lack the `requests` capability, and so cannot relay requests.
+   */
   requestOverlay(): ReadonlyMap<string, Iterable<string>> {
     const overlay = this.#table.overlay();
     if (this.#unannounced.size === 0) return overlay;
@@ -129,9 +131,9 @@ export class MemberCapabilities {
   }
 
   /**
-   * Our neighbours. The returned set is a new object whenever the neighbours change, and also after a hello changes a
-   * member's capabilities. When membership runs in a worker thread, the worker detects the new object and forwards the
-   * change to the main thread.
+   * Returns our neighbours. A new set is created whenever the neighbours change, or a handshake changes a member's
+   * capabilities. This matters when membership runs in a worker thread: the worker compares the sets by identity to
+   * decide when to send an update to the main thread.
    */
   neighbours(): ReadonlySet<string> {
     const all = this.#table.neighbours();
@@ -140,8 +142,8 @@ export class MemberCapabilities {
   }
 
   /**
-   * Returns the next members, in rotation, that must be dialled to obtain their hello. Without these dials, peers would
-   * disagree about those members' capabilities.
+   * Returns the next few members whose capabilities are unknown, in round-robin order. The caller dials them, to read
+   * their capabilities from the handshake. Without these dials, peers would disagree about those members' capabilities.
    */
   takeUnknown(): string[] {
     const taken: string[] = [];

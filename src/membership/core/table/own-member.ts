@@ -1,5 +1,5 @@
-// Functions on this peer's own record. Only this peer writes that record, and it supersedes any claim that other peers
-// make about it.
+// Functions that build and update this peer's own member record. Only this peer writes the record, and the record
+// overrides whatever other peers claim about this peer.
 
 import type { MetadataValue, PeerInfo } from "../../../base/core/members/record.js";
 import type { MemberRecord, MetadataEntry, SentRecord } from "./member-record.js";
@@ -9,13 +9,13 @@ import { compareInfo, compareLiveness } from "./merge.js";
 export const MAX_COUNTER = 2 ** 30;
 
 /**
- * The most by which a dead peer's version in the legacy peers' deletion records may exceed the last version that the
- * peer itself published. Each legacy peer that finds the peer dead adds one to the version.
+ * When legacy peers delete a dead peer, each that detects the death adds one to the version of its record. This is the
+ * most by which that version may exceed the last version that the dead peer published.
  */
 const DELETED_ABOVE = 2;
 /**
- * After a restart we raise our record's version above the previous process's version, but only if that version is at
- * most this limit. Otherwise less than half of the version range would be left for our own writes.
+ * After a restart we raise our record's version above the previous process's version, unless the previous version
+ * exceeds this limit. The limit keeps at least half of the version range free for our own writes.
  */
 const MAX_FORMER_VERSION = MAX_COUNTER / 2;
 
@@ -98,11 +98,12 @@ export function writeInfo(own: MemberRecord, info: PeerInfo): OwnWrite {
 export function superseding(own: MemberRecord, claim: MemberRecord): MemberRecord | undefined {
   if (claim.generation < own.generation) return undefined;
   if (claim.generation > own.generation) {
-    // The claim comes from an earlier process instance whose clock was ahead, or from another peer at our address.
+    // Another peer's record of us has a later generation than ours, so move past that generation. The record comes from
+    // an earlier process whose clock was ahead, or from another peer at our address.
     return { ...own, generation: claim.generation + 1, incarnation: 0 };
   }
-  // If the claim has different content at our version and wins the tie-break, it counts as newer, because every peer
-  // except us would keep the claim.
+  // Another peer's record of us (`claim`) also counts as newer if it has our version but different content, and wins
+  // the tie-break. Every other peer would keep that record instead of ours.
   const isNewerInfo = compareInfo(claim, own) > 0;
   const isNewerLife = compareLiveness(claim, own) > 0;
   if (!isNewerInfo && !isNewerLife) return undefined;
@@ -115,8 +116,8 @@ export function superseding(own: MemberRecord, claim: MemberRecord): MemberRecor
 }
 
 /**
- * Returns the version that this peer needs in order to override the legacy peers' deletion of an earlier process
- * instance at our address. `former` is that instance's last record. Returns undefined if our version is already high
+ * Returns the record version that this peer needs for legacy peers to list it again, after they deleted an earlier
+ * process at our address. `former` is that process's last record. Returns undefined if our version is already high
  * enough, if `former` is of our own generation, or if its version exceeds `MAX_FORMER_VERSION`.
  */
 export function versionAboveFormer(own: MemberRecord, former: MemberRecord): number | undefined {
@@ -136,8 +137,9 @@ export function completedRecord(
   if (sent.sinceVersion === 0) return sent;
   const { sinceVersion, deletedKeys, ...record } = sent;
   if (held === undefined || held.generation !== sent.generation) return undefined;
-  // A tombstone has no metadata to apply the delta to. If the delta has no higher incarnation, the tombstone wins the
-  // merge anyway, so the missing keys do not matter.
+  // We hold only a tombstone for the member, so there is no metadata to apply the delta to. A delta with a higher
+  // incarnation therefore cannot be completed. Any other delta loses to the tombstone in the merge, so it does not
+  // matter that its metadata is incomplete.
   if (held.status !== "live") return sent.incarnation > held.incarnation ? undefined : record;
   if (held.version < sinceVersion) return undefined;
   if (held.version >= sent.version) return { ...held, incarnation: sent.incarnation };

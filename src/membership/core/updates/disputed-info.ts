@@ -8,11 +8,14 @@ import { compareContent } from "../table/info-order.js";
 import type { MemberRecord } from "../table/member-record.js";
 
 /**
- * Info that is reverted this many times within `DISPUTE_MS` counts as disputed. Fewer reverts may be the application's
- * own doing.
+ * A member's name or metadata counts as disputed after changes to it were reverted this many times within `DISPUTE_MS`.
+ * Fewer reverts may come from the application itself.
  */
 const OFTEN = 3;
-/** Maximum number of members whose last change, and whose reverts, are remembered. */
+/**
+ * The maximum number of members for which we track the last change of name or metadata, and how often changes were
+ * reverted.
+ */
 const MAX_REMEMBERED = 256;
 
 interface Change {
@@ -21,8 +24,8 @@ interface Change {
 }
 
 /**
- * Tracks the members whose name or metadata is disputed: changes to it keep being reverted, which suggests that another
- * peer is lying about it.
+ * Tracks the members whose name or metadata is disputed, meaning that changes keep being reverted. This pattern
+ * suggests that another peer is forging the member's record.
  */
 export class DisputedInfo {
   /** Each member's last change. */
@@ -46,7 +49,10 @@ export class DisputedInfo {
     if (compareContent(last.before, after) === 0) this.onReverted(address, now);
   }
 
-  /** Counts a revert: the member contradicted another peer's claim about its info. */
+  /**
+   * Counts one revert of a member's name or metadata: the member has contradicted the values that another peer claimed
+   * for it.
+   */
   onReverted(address: string, now: number): void {
     this.#takenBack.add(address, now);
   }

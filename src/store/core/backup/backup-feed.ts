@@ -22,8 +22,8 @@ interface Resync {
   readonly versions: VersionVector;
   readonly term: number;
   /**
-   * The hashes that the holder sends in place of records that this backup should already have, keyed by record digest.
-   * Undefined after they have been compared with the copy.
+   * The hashes that the holder has sent in place of full records, because this backup should already have those
+   * records. The map's key is each record's checksum. Undefined after the hashes have been compared with the copy.
    */
   names: Map<number, RecordName> | undefined;
   /** Keys that the copy had before the resync, and for which the holder has sent neither a record nor a hash so far. */
@@ -42,11 +42,14 @@ interface Resync {
 export class BackupFeed {
   readonly #copy: Copy;
   #state: "behind" | "lacking" | Resync | "in-sync" = "behind";
-  /** The ID of the holder's current run of writes, as used in version vectors. Set when the resync completes. */
+  /**
+   * Identifies the holder's current uninterrupted run of writes, which has its own entry in version vectors. Set when
+   * the resync completes.
+   */
   #term = NO_TERM;
   /**
-   * Records that the holder evicted or purged while the resync was incomplete, by key. This backup drops them when the
-   * resync completes.
+   * The records that the holder has evicted or purged during an unfinished resync, by key. This backup drops those
+   * records when the resync completes.
    */
   readonly #toForget = new Map<string, StoreRecord>();
 
@@ -131,7 +134,8 @@ export class BackupFeed {
     resync.names = undefined;
     this.#match(names, unnamedKeys);
     if (names.size === 0) return true;
-    // A hash without a matching record is acceptable if a later write has replaced that record in this copy.
+    // The holder sent some hashes that match no record in this copy. That is acceptable only where a later write has
+    // already replaced the key's record here.
     const keysAhead = [...unnamedKeys].filter((key) => isUnlisted(records.get(key), resync));
     const hashes = new Set(keysAhead.map(hashOf));
     return [...names.values()].every(({ keyHash }) => hashes.has(keyHash));
@@ -161,8 +165,8 @@ export class BackupFeed {
     for (const record of records) {
       const own = copy.records.get(record.key);
       resync.unnamedKeys.delete(record.key);
-      // A resync frame contains only acknowledged writes, so a newer write to the key may have arrived before the
-      // frame.
+      // Keep our record if it is newer than the record in this resync frame. The frame contains only acknowledged
+      // writes, and a later write to the key may have arrived before the frame.
       const isAhead = own && isUnlisted(own, resync) && compareVersions(own, record) > 0;
       if (!isAhead) copy.put(record);
     }

@@ -15,11 +15,14 @@ export const LEASE_WAIT_MS = 270;
 /** A lease that is in use is renewed this long before its end. */
 const RENEWAL_MS = 100;
 /**
- * The minimum interval between two lease requests to the same holder. It depends on whether the earlier request was
- * answered.
+ * The minimum interval between two lease requests to the same holder: `answered` applies if the holder answered the
+ * earlier request, and `unanswered` if it did not.
  */
 const ASK_AGAIN_MS = { answered: 40, unanswered: 1_000 };
-/** How many holders are asked for a lease at the same time, so that one blocked holder does not delay reads. */
+/**
+ * The number of holders that are asked for a lease in parallel. Asking several keeps one blocked holder from delaying
+ * reads.
+ */
 const ASKED_HOLDERS = 2;
 /**
  * If the wall clock jumps forward by more than this, the machine has slept or its clock was set. Near-cache leases that
@@ -96,9 +99,9 @@ export class Leases {
   }
 
   /**
-   * Whether this holder's lease covers a read of its own shard that was made at `madeAtMs`. If so, no successor of this
-   * holder can have accepted a write before that time. Like {@link use}, it requests a renewal if the lease is about to
-   * expire.
+   * Whether this holder may serve a read of its own shard that was issued at `madeAtMs`. It may if its lease was valid
+   * at that time, which proves that no replacement holder had accepted a write yet. Like {@link use}, this requests a
+   * renewal if the lease is about to expire.
    */
   useOwn(madeAtMs: number, now: number): boolean {
     if (!this.#context.directory.isReplaceable) return true;

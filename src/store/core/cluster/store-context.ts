@@ -14,8 +14,8 @@ import type { StampClock } from "./stamp-clock.js";
 import type { StoreDirectory } from "./store-directory.js";
 
 /**
- * The options of a store at this member. A member that only keeps a departed holder's copies uses the defaults, until
- * its application opens the store.
+ * The options of a store at this member. A member may keep a departed holder's data for a store that its application
+ * has not opened. It then uses the default options until the application opens the store.
  */
 export interface StoreRules {
   readonly maxBytes: number;
@@ -23,8 +23,8 @@ export interface StoreRules {
   readonly ttlMs: number | undefined;
   readonly timeoutMs: number;
   /**
-   * How long to wait for absent members' journals. If undefined, the default applies, and the wait then also ends early
-   * enough that a waiting call does not time out.
+   * How long to wait for absent members to return with their journals. If undefined, a default is used, and the wait is
+   * also cut short before a waiting call would time out.
    */
   readonly recoveryMs: number | undefined;
   /** Whether a member with a data directory writes a journal. */
@@ -47,7 +47,9 @@ export interface StoreHost {
    * Whether calls to the shard must wait, because this process has stalled and may have been replaced as its holder.
    */
   isPaused(shard: number, now: number): boolean;
-  /** Like `isPaused`, but for all shards. */
+  /**
+   * Whether calls to all shards must wait, because this process has stalled and may have been replaced as their holder.
+   */
   isStalled(now: number): boolean;
   /**
    * Calls `onDone` when all members have received this member's claims, except blocked members and those for which
@@ -62,7 +64,7 @@ export interface StoreHost {
   missesMembers(): boolean;
   /** Returns true if a failed member's process is known to have exited. Otherwise starts a check in the background. */
   checkCrash(address: string, now: number): boolean;
-  /** The time of day. Unlike the monotonic `now`, it keeps advancing while the machine sleeps. */
+  /** The wall-clock time. Unlike the monotonic `now`, it keeps advancing while the machine sleeps. */
   wallClockMs(): number;
   /** Schedules a run of the store's `update`, so that work queued outside a frame or timer handler is carried out. */
   wake(): void;
@@ -70,7 +72,10 @@ export interface StoreHost {
   mayWriteAlone(): boolean;
   /** Whether this peer has seeds but has not yet found any other member. */
   isSeeking(): boolean;
-  /** Whether this member would keep a leaving member's copies when no holder remains to take them. */
+  /**
+   * Whether this member is willing to keep the store's data for a leaving member, if no other holder remains to take
+   * that data.
+   */
   mayInherit(): boolean;
   /**
    * Whether a non-evicting store of this peer is moving copies. Evicting stores (caches) then yield the links'
@@ -88,7 +93,7 @@ export interface StoreHost {
  */
 export type Verdict = "open" | "wait" | "unsure";
 
-/** Decides whether a shard must wait for members to return with their journals. */
+/** Decides whether a shard may open now, or must wait for absent members to return with their on-disk journals. */
 export interface Gate {
   /**
    * Decides whether the shard of `copy` may open. `wasCurrent` is true if an up-to-date replica from a running process

@@ -8,25 +8,29 @@
  */
 const MAX_PARALLEL_LOADS = 100;
 /**
- * For this long after the first `getOrSet` loader of a key starts, failures do not allow loaders to run in parallel.
- * During a brief outage, parallel loaders would fail all waiting calls at once.
+ * Loader failures normally let more `getOrSet` loaders run in parallel for a key. Failures within this time of the
+ * start of the key's first loader do not count, because during a brief outage parallel loaders would fail all waiting
+ * calls at once.
  */
 const BRIEF_OUTAGE_MS = 2_000;
 /**
- * The permission to load a key (its token) outlasts the loader's timeout by this margin, so that a value that arrives
- * just in time is still stored.
+ * A member's permission to run a key's `getOrSet` loader lasts this much longer than the loader's timeout, so that a
+ * value that arrives just in time is still stored.
  */
 export const TOKEN_MARGIN_MS = 500;
 /**
- * How long the next permission to load a key is reserved for a waiting member. A waiting member polls again within this
- * time.
+ * How long a waiting member's turn to run a key's `getOrSet` loader stays reserved for it. A waiting member polls again
+ * within this time.
  */
 const RESERVATION_MS = 250;
 /** A key's loader failures are forgotten when no loader is running and the last failure is this old. */
 const FAILURES_KEPT_MS = 1_000;
 
 export interface Token {
-  /** Chosen by the caller, so that a retried call finds its own token. */
+  /**
+   * Identifies this permission to run a `getOrSet` loader. The caller chooses the id, so that a retried call finds the
+   * permission that it was already granted.
+   */
   readonly id: number | undefined;
   readonly address: string;
   readonly generation: number;
@@ -50,8 +54,9 @@ export class KeyTokens {
   #failures = 0;
   #failedAtMs = 0;
   /**
-   * The waiting member for which the next permission to load is reserved: the member with the fewest running loaders.
-   * Without the reservation, a member whose loader has just ended would always ask first and win.
+   * The waiting member that may run the key's next `getOrSet` loader, and when that reservation expires. It is the
+   * waiting member with the fewest running loaders. Without the reservation, a member whose loader has just ended would
+   * always ask first and win.
    */
   #next: { readonly address: string; readonly untilMs: number } | undefined;
 
@@ -92,9 +97,9 @@ export class KeyTokens {
   }
 
   /**
-   * Whether the member at `address` may load immediately because only failing members are loading: it has had no loader
-   * failure, and every running loader belongs to a member that has had one. A healthy member never waits for members
-   * whose loaders hang or keep failing.
+   * Whether the member at `address` may run its `getOrSet` loader immediately, regardless of the limit on parallel
+   * loaders. It may if none of its own loaders has failed, and all running loaders belong to members with a failure. A
+   * healthy member therefore never waits for members whose loaders hang or keep failing.
    */
   #isOnlyHealthy(address: string): boolean {
     const failed = this.#failedMembers;

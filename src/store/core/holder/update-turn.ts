@@ -13,7 +13,9 @@ import type { Job } from "./job-queue.js";
  */
 const LONGEST_TURN_MS = 2_000;
 
-/** Tracks which update has priority at one shard. */
+/**
+ * Tracks which `update` call of one shard has priority over competing updates of its key, after it has lost a conflict.
+ */
 export class UpdatePriority {
   #turn: { key: string; caller: number; madeAtMs: number; endsAtMs: number } | undefined;
 

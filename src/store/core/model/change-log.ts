@@ -7,7 +7,10 @@ import type { Receipt, Summary } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
 
 export type CopyChange =
-  /** A change to one record. `commit` stores the record like `put`, and also advances the version vector to it. */
+  /**
+   * A change to one record. `commit` stores the record like `put`, and also marks the record's write as seen in the
+   * version vector.
+   */
   | { readonly type: "put" | "commit" | "remove" | "forget"; readonly record: StoreRecord }
   | { readonly type: "receipt"; readonly receipt: Receipt }
   /**
@@ -17,10 +20,13 @@ export type CopyChange =
   | { readonly type: "summary"; readonly shard: number; readonly summary: Summary }
   | { readonly type: "release"; readonly shard: number };
 
-/** The interface through which the core writes to a journal. */
+/** The interface through which a store's replication logic writes changes to its on-disk journal. */
 export interface ChangeLog {
   add(change: CopyChange): void;
-  /** Called when the set of journals to wait for after a restart has changed. */
+  /**
+   * After a restart, a member may have to wait for other members' journals. This is called when the list of those
+   * journals has changed.
+   */
   onRosterChanged(): void;
   onClockStepped(): void;
   /** Writes all changes so far to the journal, atomically. The store calls this before it sends any frame. */

@@ -36,9 +36,9 @@ export interface Call {
   /** The lowest id of the caller's pending calls to this shard. */
   readonly oldestId: number;
   /**
-   * Keeps a retried read from seeing the same caller's later write. It is set when the caller writes a key while its
-   * earlier reads of that key are unanswered, and is then the id of the last of those reads. Otherwise it is 0. The
-   * holder stores the key's old value under this id, and answers retries of those reads with that value.
+   * Keeps a retried read from seeing a later write by the same caller. In a write, this is the id of the caller's last
+   * unanswered read of the same key, or 0 if there is none. The holder saves the key's old value under this id, and
+   * uses that value to answer retries of the earlier reads.
    */
   readonly readId: number;
   /** Whether the caller requests permission to cache the answer. */
@@ -56,7 +56,7 @@ export interface Answer {
     | "more-keys"
     | "full"
     | "no-number";
-  /** The value that was read. For `keys`, it is a batch of keys as JSON. */
+  /** The value that was read. For the `keys` operation, it is a batch of keys as JSON. */
   readonly value: string | undefined;
   readonly version: number;
   readonly expiresAtMs: number;
@@ -64,7 +64,10 @@ export interface Answer {
   readonly isGranted: boolean;
 }
 
-/** The id of a calling process, and the lowest id of its pending calls. */
+/**
+ * Identifies a process that calls the store (`caller`), and gives the lowest id among that process's pending calls
+ * (`oldestId`).
+ */
 export interface Caller {
   readonly caller: number;
   readonly oldestId: number;
@@ -74,11 +77,14 @@ export interface Caller {
 export interface Receipt extends Caller {
   readonly shard: number;
   readonly answer: Answer;
-  /** True at the holder until the write is committed. While it is true, this stored result is sent only to backups. */
+  /**
+   * Whether the write that produced this result is still uncommitted. Set only at the holder, which sends a pending
+   * result to backups only.
+   */
   isPending?: boolean;
   /**
-   * The time since the caller's latest write to the shard. Set only while this stored result is transferred with its
-   * copy to another member.
+   * The time since the caller's latest write to the shard. It is set only while this result is being transferred to
+   * another member, as part of the shard's copy.
    */
   readonly ageMs?: number | undefined;
 }
@@ -89,9 +95,15 @@ export interface Receipt extends Caller {
  */
 export interface TermMark {
   readonly term: number;
-  /** The copy has received every change of this entry's run of writes up to this timestamp. */
+  /**
+   * The copy has received every change up to this timestamp, within the holder's run of writes that this version vector
+   * entry describes.
+   */
   readonly seen: number;
-  /** The timestamp of the latest delete in this entry's run of writes whose tombstone has been purged, or 0. */
+  /**
+   * The timestamp of the latest delete whose tombstone has been purged, or 0 if there is none. It covers only the
+   * holder's run of writes that this version vector entry describes.
+   */
   readonly forgotten: number;
 }
 
@@ -104,8 +116,8 @@ export interface VectorSummary {
   readonly isOld: boolean;
   readonly foldedUntil: number;
   /**
-   * The entries of the version vector. Undefined if the sender runs library version 0.3.0, which has none, and in all
-   * frames of a transfer except the first and the last.
+   * The entries of the version vector. When a copy is transferred in several frames, only the first and the last frame
+   * carry the entries. Undefined in the other frames, and if the sender runs library version 0.3.0.
    */
   readonly marks: readonly TermMark[] | undefined;
 }
@@ -116,23 +128,23 @@ export interface Summary extends VectorSummary {
   readonly digest: number | undefined;
   readonly highestStamp: number;
   /**
-   * The ID of the holder's current term (its uninterrupted run of writes). Set only in a resync. `openStamp` is the
-   * timestamp of the term's latest change, whether acknowledged or not.
+   * Identifies the holder's current uninterrupted run of writes (its term). `openStamp` is the timestamp of the latest
+   * write in that run, acknowledged or not. Both are set only when the holder resynchronises a backup.
    */
   readonly openTerm: number;
   readonly openStamp: number;
-  /** Whether the copy was loaded from disk and has not served since. */
+  /** Whether the copy was loaded from disk and has not been used to serve calls since. */
   readonly isRecovered: boolean;
   /**
-   * Whether the version vector covers all of the copy's records, so that a holder with a later vector need not fetch
-   * the copy. Set only in the answer to an `adopt` frame.
+   * Whether the copy's version vector accounts for every record in the copy. If so, a holder with a later vector need
+   * not fetch the copy. Set only in the reply to a holder's request to take control of the copy (an `adopt` frame).
    */
   readonly isAllSeen: boolean;
 }
 
 /** A holder that has failed, and may return with its copies. */
 export interface MissingHolder {
-  /** Undefined if the member is known only by its journal. */
+  /** The missing holder's address. Undefined if only the id of that member's journal is known. */
   readonly address: string | undefined;
   readonly missingForMs: number;
 }
@@ -144,8 +156,8 @@ export interface MissingHolder {
 export interface Adoption {
   readonly shard: number;
   /**
-   * The sequence number of the holder's `adopt` frame. It increases with each such frame while the shard stays open at
-   * that holder.
+   * Identifies the holder's request to take control of this copy (an `adopt` frame). The number increases with each
+   * such request while the shard stays open at that holder.
    */
   readonly round: number;
 }
@@ -155,8 +167,8 @@ export interface CallsFrame {
   readonly from: Caller;
   readonly calls: Call[];
   /**
-   * Requests to drop stored write results, one for each shard. Each is encoded as a `Receipt` with a dummy answer, and
-   * its `oldestId` tells the holder which results the caller no longer waits for.
+   * Tells the holder that it may drop results that it stored to deduplicate the caller's retries. There is one entry
+   * per shard: a `Receipt` with a dummy answer, whose `oldestId` is the caller's oldest call that is still pending.
    */
   readonly releases: readonly Receipt[];
 }
@@ -173,26 +185,30 @@ export interface AdoptFrame extends Adoption {
   readonly missing: readonly MissingHolder[];
 }
 
-/** A member's reply to an `adopt` frame: it accepts the sender as the holder of its copy, and describes that copy. */
+/**
+ * A member's reply to a holder's request to take control of the member's copy of a shard (an `adopt` frame). The member
+ * accepts the holder, and describes the copy.
+ */
 export interface SummaryFrame extends Adoption {
   readonly kind: "summary";
   /**
-   * The sequence number (`round`) of the previous `adopt` frame that the copy accepted. Undefined if no other member
-   * controlled the copy.
+   * Identifies the previous request to take control of this copy: the sequence number of the last `adopt` frame that
+   * this member accepted before the present request. Undefined if no other member controlled the copy.
    */
   readonly previousRound: number | undefined;
   readonly summary: Summary;
   /**
-   * The copy's stored write results. Undefined if they do not fit in the frame, in which case the holder must fetch the
-   * whole copy.
+   * The results of recent writes, which the copy stores to deduplicate retries. Undefined if they do not fit in the
+   * frame, in which case the holder must fetch the whole copy.
    */
   readonly receipts: readonly Receipt[] | undefined;
   readonly missing: readonly MissingHolder[];
 }
 
 /**
- * Rejects a frame, for example because another holder has taken control of the copy. `write-refused` is the reply to
- * the frames that have no `round` field: `writes` and `keep`.
+ * The reply that rejects a frame about a shard's copy, for example because another holder has taken control of that
+ * copy. `write-refused` rejects `writes` and `keep` frames, which have no `round` field to echo. `refusal` rejects the
+ * other frames.
  */
 export type RefusalFrame =
   | (Adoption & { readonly kind: "refusal" })
@@ -206,10 +222,10 @@ interface OrderFrame extends Adoption {
   readonly kind: "pull" | "release";
 }
 
-/** A short reference to a record that the receiver should already have. */
+/** A hash that is sent in place of a full record, when the receiver should already have that record. */
 export interface RecordName {
   readonly keyHash: number;
-  /** The record's contribution to the copy's digest, which depends on its key and version. */
+  /** A hash of the record's key and version. It is also this record's share of the checksum of the whole copy. */
   readonly digest: number;
   readonly expiresAtMs: number;
 }
@@ -226,8 +242,9 @@ export interface PackedValues {
 }
 
 /**
- * One batch of a copy that is being transferred. Record hashes (`names`) are sent in the first batches, and stored
- * write results (`receipts`) in the last. Only a resync uses `names` and `packed`.
+ * One batch in the transfer of a shard's copy to another member. Hashes that stand in for records (`names`) come in the
+ * first batches, and stored write results (`receipts`) in the last. `names` and `packed` are used only when a holder
+ * resynchronises its backup.
  */
 export interface Page {
   readonly shard: number;
@@ -250,8 +267,8 @@ export interface Page {
 export interface PageFrame extends Page {
   readonly kind: "page" | "resync" | "same" | "keep";
   /**
-   * The sequence number of the `adopt` frame with which the holder took control of the copy. Undefined in a `keep`
-   * frame and in a file.
+   * The sequence number of the holder's request to take control of the copy (its `adopt` frame). Undefined if the batch
+   * is saved in a file, or is handed over by a leaving member in a `keep` frame.
    */
   readonly round?: number | undefined;
 }
@@ -269,14 +286,15 @@ export interface WritesFrame {
 export interface AckFrame {
   readonly kind: "ack";
   /**
-   * True if the copy lacks a record for which the resync sent only a hash, so the holder must send all records in full.
+   * True if the holder must resend the shard with every record in full. The holder sent only hashes for records that it
+   * expected the backup to have, and the backup lacks one of those records.
    */
   readonly needsAll?: boolean | undefined;
 }
 
 /**
- * A frame from a near cache to a holder. `renew` requests a lease, and uses the request time as its id. `revoked`
- * acknowledges a cache invalidation (`revoke`) whose id is not 0.
+ * A frame from a member with a near cache to a holder. `renew` requests a lease, and its id is the time of the request.
+ * `revoked` acknowledges a cache invalidation; invalidations with the id 0 are not acknowledged.
  */
 interface ReaderFrame {
   readonly kind: "renew" | "revoked";
@@ -310,15 +328,21 @@ interface UsesFrame {
   readonly keys: readonly string[];
 }
 
-/** Checks that a member's application is responsive. It is not tied to any one store. */
+/**
+ * Checks that a member's application is responsive. Unlike other store frames, it does not belong to a particular
+ * store.
+ */
 interface PingFrame {
   readonly kind: "ping" | "pong";
 }
 
-/** The frames that carry no calls and no copies. */
+/**
+ * The store's control frames, which carry neither calls nor shard data: leases, cache invalidations, reports of reads,
+ * and pings.
+ */
 export type Notice = ReaderFrame | LeaseFrame | RevokeFrame | UsesFrame | PingFrame;
 
-/** The frames that concern a single copy. */
+/** The frames that concern one member's copy of a single shard. */
 export type CopyFrame = AdoptFrame | SummaryFrame | RefusalFrame | OrderFrame | PageFrame;
 
 export type FrameBody = Notice | CopyFrame | CallsFrame | AnswersFrame | WritesFrame | AckFrame;

@@ -1,4 +1,5 @@
-// Describes the holders of a store for the placement function.
+// Takes snapshots of the state of a store's holders. The snapshots are the input for deciding where each shard's copies
+// are placed.
 
 import { keyHashOf } from "../../../routing/core/owner-set.js";
 import type { StoreContext } from "../cluster/store-context.js";
@@ -14,12 +15,12 @@ import { outgoingOf } from "./outgoing.js";
 export const PROBATION_MS = 180_000;
 /** Members that start within this time of the oldest member count as having started together with it. */
 const SAME_START_MS = 10_000;
-/** A member that still takes no work at this age counts as idle instead of starting. */
+/** A member that still accepts no shards this long after its start counts as idle instead of starting. */
 const STARTING_MS = 60_000;
 
 /**
- * The number of holders up to which a store counts as having few holders. They are then all neighbours of each other,
- * and moving a shard costs the cluster little.
+ * A store with at most this many holders counts as small. Its holders are then all neighbours of each other, and moving
+ * a shard costs the cluster little.
  */
 export const FEW_HOLDERS = 9;
 
@@ -33,8 +34,8 @@ export interface Survey {
   /** Whether all holders have just started together. */
   readonly isJointStart: boolean;
   /**
-   * The time at which this snapshot becomes stale: the next moment at which a member gets too old to count as starting
-   * or as new.
+   * When this snapshot becomes stale. The snapshot classifies members as starting or new by their age, so it is valid
+   * only until the next member passes one of those age limits.
    */
   readonly validUntilMs: number;
 }
@@ -105,8 +106,8 @@ export function changedSites(before: Survey, after: Survey): Set<string> {
 }
 
 /**
- * Returns the snapshot of the holders as it will be when all of them answer again. A member is often briefly
- * unresponsive while it starts.
+ * Returns a copy of the snapshot in which no holder is marked as unresponsive. This is useful because a member is often
+ * briefly unresponsive while it starts.
  */
 export function withoutSilence(survey: Survey): Survey {
   const sites = new Map<string, Site>();
@@ -144,8 +145,9 @@ function markOutgoing(
 }
 
 /**
- * Returns each holder's age. A holder that is excluded from holding shards is left out only if it has itself announced
- * that it is blocked. Other excluded holders are included, because they will soon either answer or be declared failed.
+ * Returns the age of each holder's process. Omits a holder only if it is both excluded from holding shards and has
+ * announced that it is blocked. An excluded holder without that announcement is kept, because it will soon either
+ * answer or be declared failed.
  */
 function agesOf({ directory, mesh }: Context, now: number): Map<string, number> {
   const { membership, blocked } = mesh;

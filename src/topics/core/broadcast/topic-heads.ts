@@ -13,8 +13,8 @@ import { headOf } from "../state/topic-runs.js";
 import type { TopicLink } from "./topic-links.js";
 
 /**
- * The maximum number of logs announced between two checks for backpressure, while we announce the latest sequence
- * number of every log on a newly opened link.
+ * When a link opens, we announce the latest sequence number of every message log. At most this many logs are announced
+ * before we check the link for backpressure again.
  */
 const LISTED_AT_ONCE = 2_048;
 
@@ -27,8 +27,8 @@ export class TopicHeads {
   }
 
   /**
-   * Schedules an announcement of a log's highest sequence number to a neighbour. The announcement is sent immediately
-   * if the neighbour may have no other source for the log.
+   * Schedules an announcement that tells a neighbour our highest sequence number in a message log. The announcement is
+   * sent immediately if we may be the neighbour's only source of those messages.
    */
   later(link: TopicLink, held: HeldLog, now: number): void {
     link.toAnnounce.add(held);
@@ -67,8 +67,8 @@ export class TopicHeads {
   }
 
   /**
-   * Announces the highest sequence number of every log to the neighbour, starting with the logs of earlier publisher
-   * generations. Does nothing if that was already done on this link.
+   * Tells the neighbour the highest sequence number that we have in each message log. Logs from older generations of a
+   * publisher go first. Does nothing if this link has already received the list.
    */
   sendAll(link: TopicLink, isAsking: boolean, now: number): void {
     if (link.hasOurHeads) return;

@@ -22,7 +22,10 @@ export interface Branch {
    * requested it.
    */
   triedAtMs: number | undefined;
-  /** When we asked the neighbour to stop pushing this publisher's messages. Undefined while we want them. */
+  /**
+   * When we asked the neighbour to stop pushing this publisher's messages. Undefined while we want the neighbour to
+   * push them.
+   */
   prunedAtMs: number | undefined;
 }
 
@@ -53,15 +56,17 @@ export class TopicLink {
   readonly address: string;
   /** When the link was established. */
   readonly sinceMs: number;
-  /** Whether the neighbour supports messages that are packed into batches. A peer of release 070bc21 does not. */
+  /**
+   * Whether the neighbour accepts messages that are packed into batches. Peers that run the old release 070bc21 do not.
+   */
   readonly takesBatches: boolean;
   readonly logs = new Map<HeldLog, LogProgress>();
   /** Logs with messages that the neighbour may lack. */
   readonly toPush = new Set<HeldLog>();
   readonly toAnnounce = new Set<HeldLog>();
   /**
-   * When a link opens, we announce the highest sequence number of every log. These are the logs still to be announced,
-   * and they are taken from the end of the array.
+   * The message logs whose highest sequence numbers we have yet to announce to this neighbour. All logs are added when
+   * the link opens, and they are taken from the end of the array.
    */
   toList: HeldLog[] = [];
   readonly pushTokens: RateLimit;
@@ -104,7 +109,7 @@ export class TopicLink {
     return progress;
   }
 
-  /** Deletes the record of how far the neighbour has got in a log, unless the neighbour has messages that we lack. */
+  /** Stops tracking the neighbour's position in a message log, unless the neighbour has messages that we lack. */
   settle(held: HeldLog): void {
     if ((this.logs.get(held)?.has ?? 0) <= held.log.head) this.logs.delete(held);
   }

@@ -58,7 +58,7 @@ export const FIGURES_STEP_MS = 10_000;
  */
 export const FIGURES_BREAK_MS = 30_000;
 
-/** Events older than this are not animated in the graph. */
+/** The graph does not animate the spread of a membership event that is older than this. */
 export const SPREADING_MS = 10_000;
 
 /** The pause between two polls of the members' reachability reports, while a view shows those reports. */
@@ -76,8 +76,8 @@ export const LINKS_PERIOD_MS = 2_000;
 /** The pause between two runs of the `gossip doctor` checks, while the page is visible. */
 export const DIAGNOSIS_PERIOD_MS = 10_000;
 /**
- * The pause between two runs of the `gossip doctor` checks grows by this much per checked member, because in each run
- * every member dials up to 64 others.
+ * The pause between two runs of the `gossip doctor` checks, per checked member. A larger cluster gets a longer pause,
+ * because in each run every member dials up to 64 others.
  */
 export const DIAGNOSIS_MEMBER_MS = 500;
 /** The timeout of the `Diagnose` call, equal to the default timeout of `gossip doctor`. */
@@ -127,10 +127,13 @@ export const KEYS_OFFERED = 100;
 /** How often the cards of a view poll the agent. Rates are averages over this period. */
 export const POLL_PERIOD_MS = 2_000;
 
-/** How long members may take to answer a question. It must stay below {@link CALL_TIMEOUT_MS}. */
+/**
+ * How long members may take to answer a request that the dashboard sends to many members at once. It must stay below
+ * {@link CALL_TIMEOUT_MS}.
+ */
 export const ASK_TIMEOUT_MS = 5_000;
 
-/** The maximum number of characters that the page shows of one member's answer to a question. */
+/** The maximum number of characters that the page shows of each member's answer to a request sent to many members. */
 export const ANSWER_CHARACTERS = 1_000;
 
 /** The maximum number of rows in a card's table: enough for all topics that a peer holds by default. */
@@ -139,13 +142,13 @@ export const CARD_ROWS = 1_024;
 /** How many members are shown for a key: its current owner, and the members that would own it next. */
 export const OWNERS_SHOWN = 3;
 
-/** A store's value is cut after this many characters. */
+/** The dashboard truncates a store's value to this many characters. */
 export const VALUE_CHARACTERS = 20_000;
 
 /** The number of keys on one page of a store's key list. */
 export const PAGE_KEYS = 20;
 
-/** The number of prefixes, and of largest entries, that a store's usage lists. */
+/** The number of key prefixes, and the number of largest entries, that are listed in a store's usage report. */
 export const USAGE_ROWS = 10;
 
 /**

@@ -3,14 +3,14 @@
 
 import { RETRY_MAX_MS, RETRY_MIN_MS } from "../common/limits.js";
 
-/** An answer of a stream that can be resumed. */
+/** One message of a resumable stream. Its cursor is the position from which to resume after that message. */
 export interface Resumable {
   readonly cursor: string;
 }
 
-/** A stream to follow, with its callbacks. */
+/** A resumable stream for `follow` to keep open, with the callbacks that handle its messages and failures. */
 export interface Following<T extends Resumable> {
-  /** The position to resume from: empty at first, and updated by each answer. */
+  /** The position from which to resume the stream. It is empty at first, and is updated by each received message. */
   cursor: string;
   /** Opens the stream; an empty cursor means from the start. */
   open(cursor: string, signal: AbortSignal): AsyncIterable<T>;
