@@ -35,9 +35,11 @@ export interface GossipResolverOptions {
  */
 const REPEAT_MS = 1_000;
 /**
- * A prefix that stops grpc-js from parsing a target's path as a host name. If the path parsed as a host name, a new
- * gRPC channel would connect to the HTTP proxy set in the environment. The prefix is removed when the channel creates
- * its resolver. After that the path must not change, because connections are pooled by target.
+ * A prefix that makes a target's path invalid as a host name. If grpc-js could parse the path as a host name, it would
+ * connect through the HTTP proxy set in the environment.
+ *
+ * The prefix is removed when the channel creates its resolver. The path must not change after that, because connections
+ * are pooled by target.
  */
 const NO_HOST = "[";
 const RESOLVED = new WeakSet<experimental.GrpcUri>();
@@ -96,8 +98,8 @@ class PeerResolver implements experimental.Resolver {
   readonly #backends: BackendOptions;
   readonly #hasOwnConfig: boolean;
   /**
-   * Whether the channel uses the `gossip_round_robin` balancer. Only that balancer sends a degraded member just an
-   * occasional trial call. For any other balancer, the resolver leaves degraded members out of the endpoint list.
+   * Whether the channel uses our balancer, `gossip_round_robin`. Our balancer limits a degraded member to an occasional
+   * trial call. Other balancers cannot do that, so the resolver omits degraded members from their endpoint list.
    */
   readonly #hasOurBalancer: boolean;
   readonly #trials: TrialCalls;
@@ -180,9 +182,9 @@ class PeerResolver implements experimental.Resolver {
     const config = { loadBalancingConfig: [{ [BALANCER_NAME]: {} }], methodConfig: [] };
     const ourConfig = experimental.statusOrFromValue(config);
     const attributes = { [ROUTES_KEY]: { backends, trials: this.#trials } satisfies Routes };
-    // When the last endpoint is gone, send an empty list with our balancer's config, and then the error. The error
-    // alone would leave every balancer with its old endpoints. An empty list alone would make `round_robin` queue calls
-    // and `pick_first` keep its connection.
+    // When the last endpoint is gone, send the channel an empty list with our balancer's config, and then the error.
+    // Both are needed. With only the error, every balancer would keep its old endpoints. With only the empty list,
+    // `round_robin` would queue calls and `pick_first` would keep its connection.
     if (hasLostLast)
       this.#listener(
         experimental.statusOrFromValue([]),

@@ -17,13 +17,13 @@ import type { MessageCodec } from "./message-codec.js";
 import { MessageInbox, MessageOutbox } from "./message-stream.js";
 
 /**
- * The maximum bytes of messages in one frame. Also, no further frame is written to a link while it has this many unsent
- * bytes. Both limits let membership probes be interleaved with messages.
+ * The maximum bytes of application messages in one frame. It is also the number of unsent bytes at which a link stops
+ * accepting more such frames. Both limits keep membership probes from waiting behind a long queue of messages.
  */
 const WINDOW_BYTES = LONG_FRAME_BYTES;
 /**
- * A link with a higher throughput than this uses frames of up to `LONG_FRAME_BYTES`, which cost less per byte. On a
- * slow link, such a frame would take so long that the link would appear silent.
+ * A link with a higher throughput than this may use long frames (up to `LONG_FRAME_BYTES`), which cost less per byte.
+ * On a slower link, a long frame would take so long to arrive that the link would appear dead.
  */
 const FAST_BYTES_PER_SECOND = 4 * 1_024 * 1_024;
 /** The overhead of a frame, excluding its chunk of the stream. */
@@ -39,8 +39,8 @@ const FRAMES_PART = 1 / 2;
  */
 const MAX_UNREAD = 64;
 /**
- * A received chunk shorter than this must not end in the middle of a message, or the stream is treated as corrupt.
- * Senders of every release split a message only at the end of a far longer chunk.
+ * A received chunk is treated as corrupt if it is shorter than this and ends in the middle of a message. In every
+ * release, a sender splits a message across chunks only if the chunk is far longer.
  */
 const SHORT_PIECE_BYTES = 4_096;
 const OUT_OF_STEP = "The stream of messages is out of step.";
@@ -71,14 +71,13 @@ interface MessageStream {
   readonly inbox: MessageInbox;
   rate: RateLimit;
   /**
-   * A token bucket that detects whether the link is fast enough for long frames. Sent bytes drain the bucket, so a link
-   * counts as fast while the bucket is less than half full. Undefined if the other end lacks the `longFrames`
-   * capability.
+   * Measures whether the link is fast enough for long frames. It is a token bucket that sent bytes drain, so the link
+   * counts as fast while the bucket is less than half full. Undefined if the other end does not support long frames.
    */
   slowBytes: RateLimit | undefined;
   /** Whether messages have been queued since the last attempt to send. */
   isUnsent: boolean;
-  /** Whether data is queued that the link cannot accept yet. */
+  /** Whether the link is applying backpressure: data is queued that the link cannot accept yet. */
   isFull: boolean;
   /** The size of this stream's buffered messages, as last reported to the link through `onHeld`. */
   heldBytes: number;
@@ -132,8 +131,8 @@ export class LinkStreams {
     try {
       if (data.length > WINDOW_BYTES) throw new Error("Too many messages came at once.");
       messages = stream.inbox.add(data);
-      // A short chunk that ends mid-message indicates a corrupt length prefix, which would swallow everything that
-      // follows.
+      // A short chunk that ends mid-message indicates a corrupt length prefix. Fail now, because the decoder would
+      // otherwise treat all later messages as part of that message.
       if (data.length < SHORT_PIECE_BYTES && stream.inbox.byteLength > 0)
         throw new Error(OUT_OF_STEP);
     } catch (error) {

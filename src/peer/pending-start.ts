@@ -11,8 +11,8 @@ import { isThenable } from "../base/traces.js";
 const INNER = Symbol.for("gossip.start");
 
 /**
- * Returns a new promise that settles like `start`, for the application. Adapters await `start` itself, so they never
- * mark a rejection of the application's promise as handled.
+ * Returns a new promise for the application, which settles like `start`. Adapters await the original `start` instead.
+ * If the application ignores a failed start, it therefore still gets an unhandled rejection.
  */
 export function pendingStart<Started>(start: Promise<Started>): Promise<Started> {
   return Object.defineProperty(start.then(), INNER, { value: start });

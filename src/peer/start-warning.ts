@@ -31,8 +31,8 @@ export class StartWarning {
   }
 
   /**
-   * Starts the countdown to the warning. Call it whenever the peer may have begun to wait for its join or for
-   * readiness.
+   * Starts the countdown to the warning that the peer cannot start working. Call it whenever the peer may have begun
+   * waiting to join or to become ready.
    */
   watch(): void {
     const isIdle = this.#cancel === undefined && !this.#isOver;

@@ -15,14 +15,14 @@ import type { PubSubContext } from "./pubsub-context.js";
 const MAX_WAITING_BYTES = 512 * 1_048_576;
 const JOIN_POLL_MS = 10;
 /**
- * If the sockets may not have been read for this long, the publisher holds a new message until it has read them,
- * because their input may contain new subscriptions. The value is shorter than a subscriber's wait for a silent
- * member's acknowledgement.
+ * If the process may not have read its sockets for this long, it delays a publish until it has read them, because they
+ * may contain new subscriptions. This time is shorter than the time that a subscriber waits for an unresponsive member
+ * to acknowledge a subscription.
  */
 const MAX_UNREAD_MS = 100;
 /**
- * The maximum number of messages that are held while pending socket input is read. A longer burst is sent without
- * waiting, because holding it would reduce throughput.
+ * The maximum number of messages that are delayed while the process checks its sockets for new subscriptions. A longer
+ * burst is sent without waiting, because the delay would reduce throughput.
  */
 const MAX_HELD_FOR_INPUT = 256;
 
@@ -81,9 +81,9 @@ export class ChannelSender {
   }
 
   /**
-   * Passes the postponed messages to the topic layer, because a flush or leave waits only for messages in that layer.
-   * If the subscribers are still unknown, the messages go to all members, and each member filters them by its own
-   * subscriptions.
+   * Sends the postponed messages to their topics now, because a flush or a leave waits only for messages that have
+   * reached a topic. If the subscribers are still unknown, the messages go to all members, and each member filters them
+   * by its own subscriptions.
    */
   #handOver(): void {
     if (this.#awaitsInput) this.#release();
@@ -127,8 +127,8 @@ export class ChannelSender {
   }
 
   /**
-   * Whether unread subscriptions may be waiting in the sockets because the process was busy. A simulated peer has no
-   * sockets.
+   * Whether the process was busy for so long that new subscriptions may be waiting unread in its sockets. Always false
+   * for a simulated peer, which has no sockets.
    */
   #mayHaveInput(now: number): boolean {
     if (now - this.#readAtMs < MAX_UNREAD_MS) return false;

@@ -13,7 +13,7 @@ export interface PubSubContext
   readonly registry: PeerRegistry;
   readonly requests: Requests;
   readonly topics: PeerTopics;
-  /** Aborted when a leave or a graceful shutdown begins. */
+  /** Aborted when the peer begins to leave the cluster or to shut down gracefully. */
   readonly shutdown: AbortSignal;
   /** Whether the peer is stopping, or is leaving and has already handed over its shards and singletons. */
   isEnding(): boolean;
@@ -22,6 +22,6 @@ export interface PubSubContext
   links(): readonly LinkDetail[];
   /** Yields member events from the time of the call until the peer stops. */
   events(): AsyncIterable<MemberEvent | { readonly type: "events-dropped" }>;
-  /** Runs `call`. If it throws or rejects, the error is logged under the label `what`. */
+  /** Runs `call`. If it throws or rejects, logs the error, with `what` as the description of the failed action. */
   callOut(what: string, call: () => Promise<unknown>): Promise<unknown>;
 }

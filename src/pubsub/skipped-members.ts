@@ -1,9 +1,9 @@
-// Detects lost pub/sub messages when a subscription completed without some member's acknowledgement. That member may
-// have published matching messages before it received the subscription.
+// Detects lost pub/sub messages. A subscription can complete before a slow member has acknowledged it, and that member
+// may publish matching messages in the meantime without sending them to the subscriber.
 //
-// The subscriber asks that member for the age of the latest such message. The subscription is delivered before this
-// query, so no further message can be missed after the reply. The reply's transit time only makes the message appear
-// more recent, so no loss is overlooked.
+// The subscriber therefore asks that member how long ago it last published such a message. The subscription reaches the
+// member before this query does, so no message can be missed after the reply. Network delay only makes the missed
+// message appear more recent, so no loss is overlooked.
 
 import { setLatest } from "../base/core/collections/latest-entries.js";
 import { GENERATION_EPOCH_MS } from "../base/core/members/own-record.js";
@@ -14,9 +14,9 @@ import type { PubSubContext } from "./pubsub-context.js";
 const MISSED_AGE = "gossip/pubsub/missed";
 const TIMEOUT_MS = 60_000;
 /**
- * When a member joins, this peer queries it for missed messages only if the member's process started at least this long
- * before it went missing from our list (or before our pub/sub started). The margin keeps members that start together
- * from all querying each other.
+ * This peer asks a member that joins about missed messages only if the member's process is old enough. The process must
+ * have started at least this long before it dropped out of our member list (or, for an unknown member, before our
+ * pub/sub started). The margin keeps members that start together from all querying each other.
  */
 const START_MS = 2_000;
 
@@ -27,8 +27,8 @@ export class SkippedMembers<Client> {
   readonly #directory: ChannelDirectory;
   readonly #onMissed: OnMissed<Client>;
   /**
-   * Has an entry for each member to which a query about missed messages is in flight. The entry maps each client that
-   * needs a follow-up query to the time since which that client expects messages.
+   * The members that are currently being queried about missed messages. For each, it holds the local clients that need
+   * another query afterwards, with the time from which each client should have received messages.
    */
   readonly #waiting = new Map<string, Map<Client, number>>();
   readonly #createdAtMs: number;
@@ -40,7 +40,7 @@ export class SkippedMembers<Client> {
     this.#directory = directory;
     this.#onMissed = onMissed;
     this.#createdAtMs = context.environment.now();
-    // Register the handler directly, because `peer.handle` would make this peer an owner of keys.
+    // Register the handler directly. `peer.handle` would have the side effect of making this peer eligible to own keys.
     context.requests.handlers.add(MISSED_AGE, {}, (_, { from }) =>
       String(context.environment.now() - directory.missedAtMs(from)),
     );
@@ -67,8 +67,8 @@ export class SkippedMembers<Client> {
   }
 
   /**
-   * Checks whether this peer's clients missed messages from a member that has just joined. A subscription does not wait
-   * for members that are not in the list, but this member may have been publishing on the other side of a split.
+   * Checks whether this peer's clients missed messages from a member that has just joined. The member may have been
+   * publishing on the other side of a split, unaware of subscriptions that were made during the split.
    */
   onJoined({ address }: Member): void {
     const { environment, mesh } = this.#context;
@@ -78,7 +78,8 @@ export class SkippedMembers<Client> {
     const absentSinceMs = this.#failedAtMs.get(address) ?? this.#createdAtMs;
     this.#failedAtMs.delete(address);
     const absentMs = environment.now() - absentSinceMs;
-    // Skip a newly started process: it receives the subscriptions before it publishes.
+    // Skip a process that started only recently. It receives our subscriptions before it publishes, so we missed none
+    // of its messages.
     if (environment.wallClockMs() - startedAtMs < absentMs + START_MS) return;
     for (const [client, atMs] of this.#subscribedAtMs) {
       if (atMs < absentSinceMs) continue;
@@ -117,8 +118,8 @@ export class SkippedMembers<Client> {
       const request = requests.prepare(MISSED_AGE, null, options);
       return Number(await requests.request(address, request));
     } catch {
-      // The query failed: the member is gone, runs release 0.5.0, or has no pub/sub client. If it has or had a client,
-      // assume that a message was missed just now (age 0).
+      // The query for missed messages failed: the member is gone, runs release 0.5.0, or has no pub/sub client. If the
+      // member has or had a client, assume the worst: that a message was missed just now (age 0).
       return hadClient || this.#directory.hasClient(address) ? 0 : Number.POSITIVE_INFINITY;
     }
   }

@@ -1,5 +1,5 @@
-// Runs the handlers of one open shard. With `oneAtATime`, requests are queued in lanes: one lane for each key, or one
-// for the whole shard.
+// Runs the request handlers of one open shard. With the `oneAtATime` option, requests wait in queues (lanes): one for
+// each key, or one for the whole shard.
 
 import { LinkedQueue } from "../base/core/collections/linked-queue.js";
 import { GossipError } from "../base/core/errors.js";
@@ -36,13 +36,16 @@ interface Run {
 }
 
 /**
- * Runs one shard's handlers. With `oneAtATime`, requests for the same key, or for the whole shard, share a queue (a
- * lane) and run one at a time.
+ * Runs one shard's request handlers. With the `oneAtATime` option, requests run one at a time, either for each key or
+ * for the whole shard.
  */
 export class ShardHandlers {
   readonly #clock: Pick<Environment, "now">;
   readonly #running = new Map<Job, Run>();
-  /** With `oneAtATime`: the waiting requests for each key, or for the whole shard, that has a running handler. */
+  /**
+   * With `oneAtATime`, the requests that are queued behind a running handler. There is one queue for each busy key, or
+   * a single queue for the whole shard.
+   */
   readonly #lanes = new Map<string, LinkedQueue<Job>>();
   readonly #onIdle: (() => void)[] = [];
 
@@ -69,8 +72,8 @@ export class ShardHandlers {
 
   /**
    * Runs a handler, or queues it if another handler with the same `lane` is running. `lane` is the key by which
-   * `oneAtATime` serialises requests. A synchronous handler that need not wait returns its result directly, without a
-   * promise.
+   * `oneAtATime` serialises requests. If the handler is synchronous and runs immediately, its result is returned
+   * without a promise.
    */
   run(request: RunningRequest, lane: string | undefined, handler: () => unknown): unknown {
     const queue = lane === undefined ? undefined : this.#lanes.get(lane);

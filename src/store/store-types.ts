@@ -29,9 +29,9 @@ export interface StoreOptions<
    */
   readonly journal?: boolean | undefined;
   /**
-   * How long shards wait for members with a journal to return, after several members have failed. By default they wait
-   * for 10,000 ms, but not so long that a call fails. If you set a time, the shards wait that long even if calls time
-   * out.
+   * How long the store delays the recovery of shards after several members have failed, so that members with a journal
+   * can return. By default it waits for 10,000 ms, but not so long that a call fails. If you set a time, it waits that
+   * long even if calls time out.
    */
   readonly recoveryMs?: number | undefined;
   /**

@@ -35,7 +35,7 @@ faultTest(
     cluster.expectRemovedOnly([]);
     cluster.sightings.begin("h6 killed, and started again with its disk full");
     await cluster.restartVictim();
-    // A restarted agent starts with the info that it last managed to write to disk.
+    // Expect the restarted agent to announce the last info that it managed to write to disk.
     cluster.notes(victim, kept);
     await cluster.agreed();
     await cluster.update();

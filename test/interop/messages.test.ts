@@ -1,4 +1,4 @@
-// Tests topics and questions in a cluster with legacy peers, which support neither.
+// Tests topics and `ask()` in a cluster with legacy peers, which support neither.
 
 import { expect, test } from "vitest";
 import { MixedCluster } from "./mixed-cluster.js";

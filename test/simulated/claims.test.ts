@@ -130,7 +130,7 @@ describe("a forged record about the peer itself", () => {
 });
 
 describe("failure reports that do not change which members are listed", () => {
-  test("a failure report raises the recorded incarnation of an already dead member, so that a live record with a lower incarnation cannot revive the member", () => {
+  test("a failure report raises a dead member's recorded incarnation, so an older live record cannot revive the member", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT, { incarnation: 1 }));

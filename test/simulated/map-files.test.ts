@@ -132,7 +132,7 @@ test("a peer sets each corrupt maps.bin aside under a unique name, even if two s
 });
 
 test.each([500, 150_000])(
-  "a member recovers and saves the map keys that it expired too early because its clock was two hours ahead for %i ms after a restart",
+  "a member restores and saves map keys that expired early while its clock was two hours fast (for %i ms after a restart)",
   async (wrongMs) => {
     const { sim, peer, map, set, restart } = await saved(2, EXPIRING);
     sim.fillDisk(peer);

@@ -5,15 +5,15 @@ import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { ListWatch, namesListedBy } from "./support/removals.js";
 
-// This test uses low limits to reproduce a large cluster's problem with only 40 members. A peer that discovers members
-// by dialling them one by one finds the same small fraction of these 40 as it would of 10,000 members with the default
-// limits.
+// This test reproduces a large cluster's problem with only 40 members, by lowering the limits. With these limits,
+// dialling members one by one discovers only a small fraction of the 40, as it would with 10,000 members and the
+// default limits.
 test.each([1, 2, 3])(
   "restarted peers get the full member list within 10 s, even if other members reach them before their seed peer does (random seed %i)",
   (seed) => {
     const limits = { maxMembers: 40, maxCandidates: 8, maxDialsPerSecond: 1 };
-    // Give the cluster a name. With a named cluster, a restarted peer accepts links before it has reached its seed,
-    // here from members that are still dialling its previous process instance.
+    // Name the cluster, because a restarted peer then accepts links before it has reached its seed. In this test those
+    // links come from members that are still dialling its previous process instance.
     const options = { cluster: "shop", limits };
     const sim = new Simulator({ seed, peers: 40, start: "converged", options });
     sim.runFor(5_000);
@@ -225,8 +225,8 @@ test("a peer stops warning that another process advertises its address after tha
     sim.runFor(500);
   }
   const warningsOf = (index: number) => sim.peer(index).peer.health().warnings?.length ?? 0;
-  // Run for longer than a health warning lasts on its own. The conflict warning must still be present, which shows that
-  // it keeps being raised.
+  // Run for longer than the lifetime of a health warning. The address-conflict warning is then present only if the peer
+  // keeps raising it.
   sim.runFor(1_800_000);
   expect([warningsOf(3), warningsOf(4)]).toEqual([1, 1]);
   sim.crash(sim.peer(4));

@@ -131,7 +131,7 @@ test("on a sharedPeer in development mode, a singleton can be registered again w
   await eventually(() => expect(steps).toEqual(["start 1", "end 1", "start 2"]));
 });
 
-test("a sharedPeer in development mode logs the wait and eventually starts a singleton's replacement if the old code ignores its abort signal", async () => {
+test("a sharedPeer in development mode eventually starts a replacement singleton even if the old singleton ignores its abort signal", async () => {
   const { peer, logger } = await startShared();
   const first = peer.singleton("job", () => new Promise(() => {}), { timeoutMs: 2_500 });
   await eventually(() => expect(first.isRunning).toBe(true));
@@ -164,7 +164,7 @@ test.each([0, 1])(
       shards.handle("add", {}, (state) => [version, ++state.count]);
       return shards;
     };
-    // The other member opens the shards first, so that a shard which then moves to this peer does not move again.
+    // Let the other member open the shards first. A shard then moves at most once, to this peer, and stays here.
     const other = others > 0 ? register(await startPeer({ seeds: [peer.address] }), 0) : undefined;
     if (other) await eventually(() => expect(other.holder("key0")).toBeDefined());
     const first = register(peer, 1);
@@ -189,7 +189,7 @@ test.each([0, 1])(
   },
 );
 
-test("a sharedPeer in development mode reopens a shard with the new open callback if the shards are registered again while the old open callback is running", async () => {
+test("a sharedPeer in development mode reopens a shard with the new `open` callback if the callback is replaced while the shard is opening", async () => {
   const { peer } = await startShared();
   const gate = new EventTarget();
   const open = vi.fn(() => once(gate, "open").then(() => 1));
@@ -224,7 +224,7 @@ test("runCoordinator from a second copy of gossip/cron works on a peer that the 
   expect(await copy.runCoordinator(peer).shouldRun("job:2026-01-31T03:00:00.000Z")).toBe(true);
 });
 
-test("on a sharedPeer in development mode, closing a replaced socket.io server does not make its replacement unreachable", async () => {
+test("on a sharedPeer in development mode, a new socket.io server stays reachable after the server that it replaced is closed", async () => {
   const { peer } = await startShared();
   const [first, second] = [1, 2].map(() => new Server({ adapter: createAdapter(peer) }));
   second.on("version", (answer) => answer(2));

@@ -117,7 +117,7 @@ describe.skipIf(!hasIpv6Loopback())("with IPv6 seeds", () => {
     },
   );
 
-  test("a peer that listens on IPv4 recommends listening on [::] in its log when it continues alone after failing to reach its IPv6 seed", async () => {
+  test("an IPv4-only peer that continues alone after failing to reach its IPv6 seed logs advice to listen on [::]", async () => {
     const logger = new RecordingLogger();
     await (await startPeer({ seeds: ["[::1]:1"], aloneAfterMs: 0, logger })).ready();
     await eventually(() => expect(logger.messages.join()).toMatch(/alone.*listen on \[::\]:/));
@@ -143,7 +143,7 @@ describe.each([
   );
 });
 
-test("the start-up warning mentions that DNS may list only healthy replicas if the seed's DNS name does not resolve to the peer itself", async () => {
+test("the start-up warning says that DNS may list only healthy replicas when a seed's name does not resolve to the peer itself", async () => {
   const servers = [await startDnsServer(() => [])];
   for (const options of [
     { seeds: ["shop.test:1"], lookup: resolvingTo() },

@@ -22,7 +22,7 @@ export class ExchangeSide {
   readonly exchanges: Exchanges;
   readonly counters = new NodeCounters();
   readonly link: LinkState;
-  /** The member addresses listed in the last probe answer of type "busy" that this side received. */
+  /** The member addresses that the other side listed in its most recent "busy" reply to a probe. */
   named: readonly string[] | undefined;
   readonly sent: Frame[] = [];
 

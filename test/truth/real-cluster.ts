@@ -162,7 +162,7 @@ class RealCluster {
     return (await this.#until("an update", (lists) => listName(lists, address, name))) - startMs;
   }
 
-  /** Pauses one process, and waits until the peers of all other processes have removed that process's peers. */
+  /** Pauses one process, and waits until its peers have been removed from the member lists in all other processes. */
   #pause(): Promise<number[]> {
     const startMs = nowMs();
     this.#processes.of(PAUSED[0]).kill("SIGSTOP");
@@ -225,8 +225,8 @@ class RealCluster {
   }
 
   /**
-   * Waits until `isReached` holds, and returns the time at which it became true, as measured by the worker that
-   * reported the last change.
+   * Waits until `isReached` returns true. Returns the time of the member-list change that made it true, as measured by
+   * the worker process that reported the change.
    */
   async #until(what: string, isReached: (lists: Lists) => boolean): Promise<number> {
     const giveUp = new AbortController();

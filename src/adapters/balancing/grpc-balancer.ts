@@ -8,8 +8,8 @@ import type { TrialCalls } from "./trial-calls.js";
 /** The name that selects this balancer in a gRPC service config. */
 export const BALANCER_NAME = "gossip_round_robin";
 /**
- * The name of the attribute through which the resolver passes its {@link Routes} to the balancer. The name's prefix
- * makes grpc-js leave the attribute out of the subchannel options, so changing the routes causes no reconnect.
+ * The name of the attribute through which the resolver passes its {@link Routes} to the balancer. Because of the name's
+ * prefix, grpc-js omits the attribute from the subchannel options. A change of routes therefore causes no reconnect.
  */
 export const ROUTES_KEY: string = `${experimental.SUBCHANNEL_ARGS_EXCLUDE_KEY_PREFIX}.gossip_routes`;
 
@@ -79,8 +79,8 @@ class ReportingBalancer extends experimental.ChildLoadBalancerHandler {
   }
 
   /**
-   * Picks the next member in round-robin order, and skips degraded members unless a trial call is due. Falls back to a
-   * degraded member if no other member is connected.
+   * Picks the next member in round-robin order. A degraded member is skipped, except for an occasional call that tests
+   * whether it has recovered, or if no other member is connected.
    */
   #pick(picker: experimental.Picker, call: experimental.PickArgs): experimental.PickResult {
     if (this.#routes === undefined) return picker.pick(call);

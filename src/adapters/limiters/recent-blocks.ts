@@ -11,7 +11,10 @@ import { type Hits, REFUSAL_MS } from "./core/hit-tally.js";
 export class RecentBlocks {
   readonly #clock: Clock;
   readonly #read: (key: string) => Promise<Hits>;
-  /** The end time of each key's block. The promise resolves with undefined if the key is not blocked. */
+  /**
+   * For each key, the time at which the rate limiter stops blocking it. The promise resolves with undefined if the key
+   * is not blocked.
+   */
   readonly #ends = new Map<string, Promise<number | undefined>>();
   #clearedAtMs = -Infinity;
 
@@ -31,7 +34,8 @@ export class RecentBlocks {
     const endsAtMs = await end;
     if (endsAtMs === undefined) return { current: 0, ttl: 0 };
     const ttl = Math.round(endsAtMs - this.#clock.now());
-    // If the cached block has ended, read again: a new block may have started.
+    // If the client's cached rate-limit block has expired, read the store again, because the client may have been
+    // blocked again.
     return ttl > 0 ? { current: 1, ttl } : await this.#read(key);
   }
 

@@ -115,8 +115,9 @@ function revalidatedAtMs(times: TagTimes): number {
 }
 
 /**
- * Returns a function that passes Next.js the lifetime of a page that another server rendered. The newest versions read
- * the lifetime from the cache entry; older versions would otherwise render the page again after a second.
+ * Returns a function that gives Next.js the cache lifetime of a page that another server rendered. Without this, older
+ * Next.js versions would render the page again after a second. The newest versions read the lifetime from the cache
+ * entry.
  */
 export function lifetimeSetter(
   serverDistDir: string,

@@ -10,7 +10,11 @@ import { ChannelHub } from "../../pubsub/channel-hub.js";
  */
 const HUB = Symbol.for("gossip.pubsub");
 
-/** @throws GossipError STOPPED; INVALID_OPTION for a legacy peer. */
+/**
+ * Returns the pub/sub hub that all of the peer's clients share, and creates it on first use.
+ *
+ * @throws GossipError STOPPED; INVALID_OPTION for a legacy peer.
+ */
 export function hubOf(peer: Peer): ChannelHub {
   const host = new AdapterHost(peer);
   const existing = host.getShared<ChannelHub>(HUB);

@@ -1,6 +1,6 @@
 // The transport between socket.io servers. The registry records which members have each namespace. Messages are sent on
-// a topic without retention, and responses are sent as requests. Members of release 070bc21 support neither the
-// registry nor such topics.
+// a topic without retention, and responses are sent as requests. Members that run the older gossip release 070bc21
+// support neither the registry nor topics without retention.
 
 import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
@@ -17,14 +17,15 @@ const TABLE = "socket.io";
 const TOPIC = "socket.io/direct";
 const RESPONSE = "socket.io response";
 /**
- * The topic, with retained messages, that socket.io servers on the older gossip release 070bc21 use. Those servers
- * discover each other with the question `HAS_NAMESPACE`.
+ * The topic that socket.io servers on the older gossip release 070bc21 use. It retains messages. Those servers discover
+ * each other by sending the query `HAS_NAMESPACE` to all members.
  */
 const OLDER_TOPIC = "socket.io";
 const HAS_NAMESPACE = "socket.io has namespace";
 /**
- * The uid prefix of socket.io servers on gossip releases after 070bc21. For the sake of older servers, they also
- * publish each message on `OLDER_TOPIC`. Newer servers recognise these duplicates by the prefix, and skip them.
+ * The prefix of a socket.io server's uid on gossip releases after 070bc21. Such a server also publishes each message on
+ * `OLDER_TOPIC`, so that older servers receive it. Newer servers recognise these duplicates by the prefix, and skip
+ * them.
  */
 const UID_PREFIX = "gossip ";
 
@@ -245,8 +246,8 @@ export class SocketServers {
   }
 
   /**
-   * Sends an empty message on the topic. A new peer's first message waits for a confirmation from all members, so
-   * sending one in advance spares the application's first `emit` that delay.
+   * Sends an empty message to warm up the topic. A new peer's first message is delayed until all members have
+   * confirmed, and this keeps that delay off the application's first `emit`.
    */
   #warmUpTopic(): void {
     if (this.#hasGreeted) return;

@@ -64,8 +64,8 @@ function refusal(reason: string, options?: { readonly cause: unknown }): GossipE
 }
 
 /**
- * Whether the data that JSON loses would change the schema's output. Also returns false if this cannot be determined,
- * because the schema is asynchronous or not deterministic (it fills in a time or a random id).
+ * Whether the schema's output for `value` would differ after a JSON round trip. Returns false if this cannot be
+ * determined, because the schema is asynchronous or not deterministic (for example, it fills in a time or a random id).
  */
 function changesOutput(value: unknown, json: string, schema: StandardSchema): boolean {
   const received = outputOf(JSON.parse(json), schema);

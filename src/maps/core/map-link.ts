@@ -1,6 +1,6 @@
-// Replicates maps over one link. It tracks the version vectors (heads) that the remote peer has announced, our own
-// version vectors that still have to be announced, and the transfers of entries in both directions. Fetch requests are
-// answered in order. Announcements that are pending when a request arrives are sent before its answer.
+// Replicates maps over one link. Each side announces the version vectors of its maps (called heads), and fetches the
+// entries that it lacks. Fetch requests are answered in order. A peer sends its pending announcements before it answers
+// a request.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { ReplicaLink } from "../../mesh/core/replica-links.js";
@@ -32,12 +32,14 @@ const MAX_OFFERED_BYTES = 64 * 1_024 * 1_024;
 const MAX_ASKED_BYTES = 1_024 * 1_024;
 const MAX_UNANSWERED_BYTES = 4 * MAX_ASKED_BYTES;
 /**
- * The id of a dummy map that is fetched as a barrier. The remote peer answers a fetch only after sending its pending
- * announcements. So when this answer arrives, it has announced the version vectors of all its maps.
+ * The id of a dummy map that is fetched as a barrier. The remote peer answers a fetch only after it has sent its
+ * pending announcements. The answer for this map therefore proves that the remote peer has announced all its maps.
  */
 const MARKER: MapId = { name: "gossip/marker", lifetimeMs: 0 };
 
-/** What a link needs from its peer. */
+/**
+ * The peer's map storage, and the callbacks through which map replication on one link sends frames and reports events.
+ */
 export interface MapLinkContext {
   readonly store: MapStore;
   send(frame: MapFrame, now: number): void;
@@ -50,9 +52,8 @@ interface Offer {
   /** The version vector that the remote peer announced for this map: the latest sequence number of each writer. */
   readonly seqs: Map<number, number>;
   /**
-   * Set if the remote peer abandoned a transfer of this map. Peers that run release 0.2.0 abandon a multi-page transfer
-   * when the next fetch request arrives. So after requesting this map again, we request no other map until the repeated
-   * transfer has completed.
+   * Set if the remote peer abandoned a transfer of this map. Release 0.2.0 abandons a multi-frame transfer when the
+   * next fetch request arrives. When we retry such a transfer, we therefore request no other map until it completes.
    */
   wasDropped?: boolean;
 }
@@ -60,8 +61,8 @@ interface Offer {
 /** A pending fetch, with the part of its answer that has arrived so far. */
 export interface Fetch extends MapDelta {
   /**
-   * Whether the fetch requests the complete map and not only newer writes. This is needed when the local copy may have
-   * missing entries, or entries with wrong ages.
+   * Whether the fetch requests the complete map, and not only newer writes. This is needed when the local copy may lack
+   * entries, or may have the wrong age for some entries.
    */
   readonly isWhole: boolean;
   readonly askedAtMs: number;
@@ -92,9 +93,11 @@ export class MapLink extends ReplicaLink<Fetch> {
   readonly #unchecked = new Set<Offer>();
   readonly #marker: Offer = { id: MARKER, seqs: new Map() };
   /**
-   * The maps that must still be fetched before {@link hasSupplied} returns true. At first the set holds only the dummy
-   * map `MARKER`, whose fetch acts as a barrier. When that fetch is answered, the set is replaced by all announced maps
-   * that have not yet been compared with the local copy, or are still being fetched.
+   * The remote peer's maps that must still be fetched before {@link hasSupplied} returns true.
+   *
+   * At first the set holds only a dummy map, `MARKER`. The answer to its fetch proves that the remote peer has
+   * announced all its maps. The set then becomes the announced maps that are not yet compared or are still being
+   * fetched.
    */
   #awaitedOffers: Set<Offer> | undefined;
   #lastFetch: Fetch | undefined;
@@ -114,8 +117,8 @@ export class MapLink extends ReplicaLink<Fetch> {
   }
 
   /**
-   * Whether this peer has received all maps that the remote peer held when this method was first called. Also true
-   * while fetching is paused because a map exceeded the size limit.
+   * Whether this peer has received all maps that the remote peer had when this method was first called. Also returns
+   * true while fetching is paused because the size limit for maps was exceeded.
    */
   hasSupplied(now: number): boolean {
     if (this.#awaitedOffers === undefined) {
@@ -126,8 +129,8 @@ export class MapLink extends ReplicaLink<Fetch> {
   }
 
   /**
-   * Whether the version vector that the remote peer has announced for this map covers all of `heads`. Writers that have
-   * no entries left in the map are ignored.
+   * Whether the remote peer has announced that it has all the writes to this map that the version vector `heads`
+   * describes. Writers that have no entries left in the map are ignored.
    */
   hasReached(table: MapTable, heads: readonly MapHead[]): boolean {
     const seqs = this.#offers.get(table.text)?.seqs;
@@ -150,8 +153,8 @@ export class MapLink extends ReplicaLink<Fetch> {
   }
 
   /**
-   * Makes the next `fetchMore` examine this map again, if the remote peer has announced it. Call it when the local copy
-   * may have missing entries, or entries with wrong ages.
+   * Marks a map to be compared again with the remote peer's announced version, on the next call of `fetchMore`. Call it
+   * when the local copy may lack entries, or may have the wrong age for some entries.
    */
   recheck({ text }: MapTable): void {
     const offer = this.#offers.get(text);
@@ -267,10 +270,7 @@ export class MapLink extends ReplicaLink<Fetch> {
     this.#unqueued = [];
   }
 
-  /**
-   * Drops the parts of the remote peer's announced version vectors that belong to writers and maps that this peer has
-   * already pruned.
-   */
+  /** Forgets what the remote peer has announced about writers and maps that this peer has already pruned. */
   prune(): void {
     for (const [text, offer] of this.#offers) {
       if (this.#unchecked.has(offer) || this.fetches.has(text)) continue;

@@ -189,7 +189,7 @@ test("a peer clears its map fetch timer when its only link closes during the fet
   expect(reader.nextAtMs()).toBe(Infinity);
 });
 
-test("a peer retries a map transfer that a release 0.2.0 sender abandoned, and delays other map fetches until the retry completes", () => {
+test("a peer finishes retrying a map transfer that a release 0.2.0 sender abandoned before it fetches other maps", () => {
   const net = new MessagesNet(2);
   const [large, small, later] = ["large", "small", "later"].map((name) => ({
     name,

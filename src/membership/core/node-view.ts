@@ -114,8 +114,8 @@ export class NodeView {
   }
 
   /**
-   * The cluster ids to persist. Undefined if this peer started from a snapshot that listed former members but no
-   * cluster ids, and has not obtained any id since.
+   * The cluster ids to save to disk. Undefined if this peer has no id yet, and started from a saved state that listed
+   * members but no cluster ids.
    */
   get keptClusterIds(): readonly number[] | undefined {
     const { clusterIds, isSnapshotWithoutIds: isMemoryWithoutIds } = this.#parts.identity;
@@ -128,8 +128,8 @@ export class NodeView {
   }
 
   /**
-   * The first `length` coded symbols of the table's sketch, a rateless invertible Bloom lookup table over all records.
-   * Used by test checkers.
+   * Returns the first `length` symbols of a rateless invertible Bloom lookup table (IBLT) over all member records. Used
+   * by test checkers.
    */
   symbols(length: number): readonly CodedSymbol[] {
     return this.#parts.table.symbols(length);
@@ -146,8 +146,8 @@ export class NodeView {
   }
 
   /**
-   * The last version of a member that left or was declared failed. Returns -1 for a member that we merely cannot reach,
-   * because the problem may be on our side. Returns undefined for any other address.
+   * Returns the last record version of a member that left or was declared failed. Returns -1 if the member is only
+   * unreachable from this peer, because it may still be alive. Returns undefined for any other address.
    */
   deadVersion(address: string): number | undefined {
     const entry = this.#parts.table.get(address);
@@ -176,14 +176,14 @@ export class NodeView {
     return this.#parts.table.live(address) !== undefined;
   }
 
-  /** The recorded history of our interactions with that member. */
+  /** Returns this peer's recorded interactions with the member at `address`. */
   explain(address: string): readonly TimedStep[] {
     return this.#parts.history.of(address);
   }
 
   /**
-   * True if this peer has had no contact with the cluster for so long that it must not share its member list. The
-   * listed members may have died long ago, and the other peers may have dropped their tombstones.
+   * True if this peer has been out of contact with the cluster for too long to share its member list. The list could
+   * revive members that died long ago, and whose tombstones the other peers have already dropped.
    */
   isOutOfDate(now: number): boolean {
     return this.#parts.absence.isLong(now);

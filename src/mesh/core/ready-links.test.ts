@@ -21,7 +21,7 @@ function newLinks() {
   return { links, usedBy };
 }
 
-test("the mesh keeps requesting a needed link until it is ready, and then periodically marks it as used to keep it open", () => {
+test("the mesh keeps requesting a needed link until the link is ready, and then keeps it from being closed as idle", () => {
   const { links, usedBy } = newLinks();
   links.want("a", 0, "keeping");
   expect(usedBy(0)).toEqual(["a"]);

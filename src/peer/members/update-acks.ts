@@ -30,11 +30,11 @@ export interface UpdateAcksContext extends FeatureContext {
 
 /** Maximum number of confirmation requests that may wait at this member for an update to arrive. */
 const CONCURRENCY = 1_024;
-/** Maximum number of waiting confirmation requests from a single sender. */
+/** The maximum number of requests from one member that may wait here to confirm that its update has arrived. */
 const MAX_WAITING_PER_MEMBER = 64;
 /**
- * The reasons for a failed confirmation request that mean the member may not have the update. Any other reason means
- * that the member is dead or cannot acknowledge updates, so `peer.update` does not wait for it.
+ * If a request to confirm an update fails for one of these reasons, the member may not have the update. Any other
+ * reason means that the member is dead or cannot confirm updates, so `peer.update` does not wait for that member.
  */
 const UNCONFIRMED_REASONS: ReadonlySet<string> = new Set([
   "timed-out",
@@ -46,8 +46,8 @@ const UNCONFIRMED_REASONS: ReadonlySet<string> = new Set([
 export class UpdateAcks {
   readonly #context: UpdateAcksContext;
   /**
-   * The pending waits, of two kinds. Other members' confirmation requests wait for their update to arrive here. Our own
-   * `seen` calls wait for this peer to find its cluster.
+   * The pending waits, of two kinds: requests from other members that wait until their update has arrived here, and our
+   * own `seen` calls that wait until this peer has found its cluster.
    */
   readonly #waits: Waits;
 
@@ -81,7 +81,10 @@ export class UpdateAcks {
     );
   }
 
-  /** Called when the member table may have changed. Checks the pending waits again. */
+  /**
+   * Called when the member table may have changed. Resolves any pending wait for an update or for the join whose
+   * condition has become true.
+   */
   onCoreChanged(): void {
     if (this.#waits.size > 0) this.#waits.look();
   }

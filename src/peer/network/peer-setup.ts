@@ -39,7 +39,10 @@ export interface PeerSetup {
   readonly mapFile?: MapFile | undefined;
   readonly storeFolder?: StoreFolder | undefined;
   readonly callbacks?: Callbacks | undefined;
-  /** Whether to log a warning when a call waits a long time for the join. Simulations cause such waits on purpose. */
+  /**
+   * Whether to log a warning when an API call waits a long time for the peer to join. In simulations such waits are
+   * intentional, and need no warning.
+   */
   readonly warnsOfWaits?: boolean | undefined;
   /**
    * Whether NODE_ENV is "production". It is passed in so that simulations do not depend on the environment variable.
@@ -50,7 +53,8 @@ export interface PeerSetup {
 }
 
 /**
- * Hosts a peer's engine and its port. The implementations run in this thread, in a worker thread, or in the simulator.
+ * Owns a peer's port and runs its membership protocol (the engine). There are implementations for this thread, for a
+ * worker thread, and for the simulator.
  */
 export interface PeerNetwork {
   readonly tls?: Pick<PeerTls, "fault" | "reload"> | undefined;
@@ -72,13 +76,13 @@ export interface NetworkFigures
 }
 
 /**
- * The setup of a peer that does not listen on a port itself, because a host such as the simulator delivers its inbound
- * calls. Such a peer has no `FaultBarrier` to catch internal errors.
+ * The setup of a peer that opens no port, because a host such as the simulator delivers its inbound calls. Such a peer
+ * has no `FaultBarrier`, the wrapper that catches internal errors.
  */
 export type HostedSetup = Omit<PeerSetup, "network"> &
   Pick<EngineSetup, "codec" | "nativeCodec" | "base" | "nativeBase">;
 
-/** A started peer, its engine, and the handlers of its inbound calls and links. */
+/** A started peer, its membership protocol (the engine), and the handlers of its inbound calls and links. */
 export interface PeerParts<Started> {
   readonly peer: Started;
   readonly engine: Engine;

@@ -6,8 +6,8 @@ export const HEARTBEAT_MS = 1_000;
 /** The thread counts as blocked after this long without a heartbeat. */
 const BLOCKED_MS = 1_500;
 /**
- * Prevents the blocked state from flapping. If the thread blocks twice within this time, it keeps counting as blocked
- * until it has run this long without blocking.
+ * Prevents flapping between blocked and not blocked. If the thread blocks twice within this time, it is reported as
+ * blocked until it has run this long without blocking.
  */
 const RECOVERY_MS = 10_000;
 
@@ -34,8 +34,8 @@ export class BlockedThread {
    */
   check(now: number): boolean {
     const count = Atomics.load(this.#heartbeats, 0);
-    // Cap the elapsed time. If the whole process was paused, the application's thread has had no chance to send its
-    // heartbeat yet.
+    // Count at most one heartbeat period of elapsed time. A longer interval may mean that the whole process was paused,
+    // so the application's thread had no chance to send a heartbeat.
     const passedMs = Math.min(now - this.#checkedAtMs, HEARTBEAT_MS);
     const wasSilent = this.#silentMs >= BLOCKED_MS;
     this.#silentMs = count === this.#count ? this.#silentMs + passedMs : 0;

@@ -1,5 +1,5 @@
-// Runs a peer's network and engine in the worker thread. The application's thread calls the public methods through the
-// channel.
+// Runs a peer's networking and membership protocol in the worker thread. The application's thread calls the public
+// methods remotely, through a message channel.
 
 import type { PeerInfo } from "../../base/core/members/record.js";
 import { type Logger, SILENT_LOGGER } from "../../base/logger.js";
@@ -39,8 +39,8 @@ export class WorkerHost {
   #info!: PeerInfo;
   #isBlocked = false;
   /**
-   * The membership values at the time of the latest change notification to the application's thread. If any value has
-   * changed since, that thread's cache is stale.
+   * The membership state that was last reported to the application's thread. If the current state differs, that
+   * thread's cache is stale.
    */
   #state: readonly unknown[] = [];
 
@@ -121,8 +121,8 @@ export class WorkerHost {
       this.#base = base;
       return this.#messagesSide();
     });
-    // Check for a blocked application thread at least once per heartbeat period. With a shorter ping period no timer is
-    // needed, because the check also runs whenever the membership protocol handles an event.
+    // The check for a blocked application thread must run at least once per heartbeat period. It already runs on every
+    // membership event, so a timer is needed only if pings are less frequent than heartbeats.
     if (options.timing.pingPeriodMs > HEARTBEAT_MS)
       setInterval(() => this.#checkBlocked(), HEARTBEAT_MS);
     const { process, maxUnsentBytes } = this.#base;
@@ -139,8 +139,8 @@ export class WorkerHost {
 
   updateInfo(info: PeerInfo): void {
     this.#info = info;
-    // The application's own health metadata overrides the "thread is blocked" metadata. Otherwise an unhealthy member
-    // could get work, because blocked members still get work if most members are blocked.
+    // Let the application's own health metadata override the "thread is blocked" metadata. Blocked members still get
+    // work when most members are blocked, so an unhealthy member must not appear to be merely blocked.
     const metadata = { ...BLOCKED, ...info.metadata };
     this.#engine.updateInfo(this.#isBlocked ? { ...info, metadata } : info);
   }
@@ -233,8 +233,8 @@ export class WorkerHost {
       },
       onMemberDead: (address, status) => channel.notify("onMemberDead", address, status),
       onClockStep: (stepMs) => channel.notify("onClockStep", stepMs),
-      // These two are no-ops in the worker, because the application's thread flushes the message layer itself after
-      // each notification.
+      // `drain` and `drainData` are no-ops in the worker, because the application's thread flushes its own outgoing
+      // messages after each notification from the worker.
       drain: () => {},
       drainData: () => {},
     };

@@ -6,7 +6,7 @@ import type { Membership } from "../../mesh/core/member-lookup.js";
 import type { DirectMembers } from "./direct-members.js";
 import type { RegistryFrame } from "./registry-frames.js";
 
-/** The member list and the links, as the registry uses them. */
+/** The services of the peer that the registry uses: the member list, the clock, and sending over links. */
 export interface RegistryContext extends Pick<Membership, "statusOf"> {
   readonly address: string;
   readonly blocked: ReadonlySet<string>;

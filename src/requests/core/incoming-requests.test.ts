@@ -219,13 +219,13 @@ describe("when one member's requests fill all capacity", () => {
     return lone.hear(requestOf(100), 2);
   }
 
-  test("a request evicts another member's newest queued request if that member has filled the handler's queue", () => {
+  test("when one member has filled a handler's queue, a request from a different member evicts the newest queued request", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 3 });
     expect(sent(askedByBoth(lone))).toEqual([[4, "refused"]]);
     expect(sent(lone.hear(requestOf(5)))).toEqual([[5, "refused"]]);
   });
 
-  test("a request evicts another member's cached answer, and runs, if that member's unacknowledged answers have filled maxRequests", () => {
+  test("a new request evicts a cached answer and runs when another member's unacknowledged answers have used up maxRequests", () => {
     const lone = new LoneMessagesCore({ maxRequests: 3 });
     lone.core.requests.incoming.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();

@@ -6,7 +6,7 @@ import type { Limits } from "../../base/core/limits.js";
 
 export interface WindowsContext<Item> {
   readonly limits: Pick<Limits, "maxUnsentBytesOfAll">;
-  /** How many unanswered requests the member accepts. */
+  /** The maximum number of unanswered requests that the member at `address` accepts. */
   sizeOf(address: string): number;
   /** Called when a queued request (`item`) has been admitted to its member's flow-control window, and may be sent. */
   onAdmitted(item: Item, now: number): void;
@@ -90,7 +90,7 @@ export class RequestWindows<Item> {
     }
   }
 
-  /** Call this when the number of unanswered requests that a member accepts may have grown. */
+  /** Call this when a member's limit on unanswered requests may have grown, so that queued requests can be sent. */
   onResized(address: string): void {
     const window = this.#windows.get(address);
     if (window !== undefined) this.#changed.push(window);

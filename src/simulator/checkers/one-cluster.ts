@@ -16,7 +16,7 @@ export function oneClusterChecker(
       const subject = sim.peerAt(member.address);
       if (type !== "member-joined" || subject === undefined || !subject.isRunning) return;
       if (clusterOf(subject) === clusterOf(observer)) return;
-      // The listed record may belong to an earlier process at that address.
+      // Skip the check if the observer's record describes an earlier process at that address.
       const held = observer.native?.records().find(({ address }) => address === member.address);
       if (held !== undefined && held.generation !== subject.native?.own.generation) return;
       const message = `${observer.address} lists ${member.address}, which belongs to another cluster`;

@@ -11,21 +11,20 @@ import type { Reach } from "./reach.js";
 import type { Violate } from "./violation.js";
 
 /**
- * The number of live members that must leave a member's probes unanswered before its failure is blamed on its own
- * network. Such a failure lengthens its rejoin back-off. If there are fewer live members, all of them must have been
- * silent.
+ * A member's failure is blamed on its own network if at least this many live members left its probes unanswered (or all
+ * of them, in a smaller cluster). Each such failure lengthens the back-off before the member may rejoin.
  */
 const FEW_SILENT = 3;
 /**
- * For this long after a fault, a missed probe may still be caused by that fault. The time covers how long a member
- * remembers missed probes, and how long a dead link can hang.
+ * How long after a fault the checker may still blame a missed probe on that fault. It allows for the time that a member
+ * remembers missed probes, and the time that a dead link can hang.
  */
 const MISS_MEMORY_MS = 30_000;
 /** Faults that delay probes although no network path is cut. */
 const HINDRANCES: ReadonlySet<FaultKind> = new Set(["block", "slow", "narrow", "forget", "sleep"]);
 /**
- * Network-related faults that can justify a rejoin back-off. If one of them has occurred, the check of recovery from
- * overload is skipped. A mere lack of CPU must not cause such a back-off.
+ * The network faults after which a member may legitimately delay its rejoin (back off). If one of them has occurred,
+ * the checker skips its test of recovery from CPU overload. Overload alone must not cause such a back-off.
  */
 const LINE_FAULTS: ReadonlySet<FaultKind> = new Set([
   "cut",
@@ -45,7 +44,7 @@ export interface RecoveryContext {
   readonly violate: Violate;
 }
 
-/** A running member that a running peer does not list. */
+/** A missing entry in a member list: `observer` does not list `subject`, although both are running. */
 interface Absence {
   readonly observer: SimPeer;
   readonly subject: SimPeer;
@@ -54,11 +53,11 @@ interface Absence {
 /** Tracks the failures of each member, and then checks how soon all member lists are complete again. */
 export class RecoveryChecker implements StepObserver {
   readonly #context: RecoveryContext;
-  /** For each peer, the incarnations in which it may have failed because of its own network. */
+  /** For each peer, its failures that may have been caused by its own network, identified by incarnation number. */
   readonly #failures = new Map<SimPeer, Set<number>>();
   /**
-   * For each peer, the members that it has seen fail while a split separated it from them. Cleared whenever a new fault
-   * begins.
+   * For each peer, the members that it saw fail while they were on the other side of a split. Cleared whenever a new
+   * fault begins.
    */
   readonly #splitOff = new Map<SimPeer, Set<SimPeer>>();
   readonly #hindered = new Set<SimProcess>();
@@ -110,8 +109,8 @@ export class RecoveryChecker implements StepObserver {
     const startMs = sim.nowMs;
     const absences = (): Absence[] => groups().flatMap(absencesAmong);
     if (this.#runUntilWhole(absences, startMs)) return;
-    // Allow extra time if no peer remembers any of its missing members as failed. Those members can then be found again
-    // only through a seed.
+    // Allow extra time if no peer has a failure record of the members that it is missing. Such members are not
+    // redialled, so they can be found again only through a seed.
     if (!absences().some(isRemembered) && this.#runUntilWhole(absences, startMs + SEED_REDIAL_MS)) {
       return;
     }
@@ -141,8 +140,9 @@ export class RecoveryChecker implements StepObserver {
   }
 
   /**
-   * Advances time until no member is missing from any list. Returns false if the promised recovery time passes first.
-   * That time is recomputed in the loop, because it grows when a member learns that it was declared failed once more.
+   * Advances time until no member is missing from any list. Returns false if the recovery deadline passes first. The
+   * deadline is recomputed in the loop, because it grows whenever a member learns of another failure declaration
+   * against it.
    */
   #runUntilWhole(absences: () => readonly Absence[], sinceMs: number): boolean {
     const { sim } = this.#context;
@@ -167,8 +167,9 @@ export class RecoveryChecker implements StepObserver {
   }
 
   /**
-   * True if the peer's own network may have been bad enough to justify a rejoin back-off, judged by how many members
-   * may have left its probes unanswered. The peer's own pauses and a split do not count.
+   * Whether the peer's own network may have been bad enough to justify a back-off before it rejoins. This is judged by
+   * how many members may have left its probes unanswered. Probes that were missed because of a split, or because the
+   * peer was paused, do not count.
    */
   #hadBadNetwork(peer: SimPeer): boolean {
     if (this.#wasDeceived || this.#hindered.has(peer)) return true;

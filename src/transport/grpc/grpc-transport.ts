@@ -141,9 +141,8 @@ export class GrpcTransport implements Transport {
     holdMs = 0,
   ): void {
     if (this.#closing !== undefined) return;
-    // A port probe that keeps its connection open (`holdMs`) is exempt from the rate limit on unanswered dials, because
-    // earlier redials to the member may have exhausted that limit. The exemption is safe because such a probe is made
-    // only once for each member failure.
+    // A probe that holds its connection open (`holdMs`) bypasses the rate limit on unanswered dials, which earlier
+    // redials to the member may have used up. This is safe because only one such probe is made for each member failure.
     const setup = holdMs > 0 ? { ...this.#dialSetup, budget: undefined } : this.#dialSetup;
     const probePort = new PortProbe({ address, timeoutMs, holdMs }, setup, (outcome) => {
       this.#portProbes.delete(probePort);

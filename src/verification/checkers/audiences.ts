@@ -1,16 +1,16 @@
-// Determines which processes must have confirmed a wait such as `flush` or `ready` by the time that the wait resolves.
-// These processes, called the wait's audience, are those that the waiting peer listed as live for the whole wait.
+// Determines which processes must have acknowledged a call such as `flush` or `ready` before the call resolves. These
+// processes, the call's audience, are those that the caller listed as live for the whole duration of the call.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 
 /**
- * Tracks the audience of each pending wait (such as `flush`) of a simulated peer. The audience is the set of other
- * processes that must confirm: those that the waiting peer lists as live throughout the wait.
+ * Tracks which processes must acknowledge each pending call (such as `flush`) of a simulated peer. These processes, the
+ * call's audience, are those that the caller lists as live for the whole duration of the call.
  */
 export class Audiences {
   /**
-   * For each waiting peer, one set of processes for each of its pending waits. The set holds the processes whose
-   * confirmation that wait still requires.
+   * For each peer, one set for each of its pending calls (such as `flush`). The set holds the processes that must
+   * acknowledge the call.
    */
   readonly #open = new Map<SimPeer, Set<Set<SimPeer>>>();
 

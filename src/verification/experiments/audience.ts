@@ -48,7 +48,7 @@ export class Audience {
   /** The id of the latest message that each peer got. */
   readonly latest: Map<SimPeer, string> = new Map();
   lastHop = 0;
-  /** The number of messages that gaps reported as missed. */
+  /** The number of messages that subscribers were told they had missed, through gap events. */
   missed = 0;
   /** The number of messages that arrived twice, out of order, or after a loss that no gap reported. */
   faults = 0;

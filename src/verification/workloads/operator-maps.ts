@@ -59,8 +59,8 @@ export class OperatorMaps {
   }
 
   /**
-   * Checks that a member's graceful stop saved every map write. If the member's disk was full, the stop must have kept
-   * at least the writes that would have survived a kill.
+   * Checks that a member's graceful stop saved every map write. If its disk was full, the stop only has to keep the
+   * writes that would also have survived a kill.
    */
   expectKeptByStop(peer: SimPeer, afterStop: StoreCluster, afterKill: StoreCluster): void {
     for (const [key, value] of this.#values) {

@@ -1,5 +1,5 @@
-// Store incidents for deploys in which all new replicas run beside all old replicas, until the platform stops one of
-// the two releases.
+// Simulated incidents for a store during a deploy in which all new replicas run alongside all old replicas, until the
+// platform stops either the old or the new replicas.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { PROBATION_MS } from "../../store/core/placement/sites.js";
@@ -27,12 +27,11 @@ export const killOldReplicas: Incident = async (cluster, load) => {
 };
 
 /**
- * An incident during a deploy in which one new replica keeps restarting. The number of new replicas therefore
- * alternates between equal to the number of old replicas and one fewer.
+ * Simulates a deploy in which one new replica keeps restarting. The new replicas are therefore sometimes as many as the
+ * old replicas, and sometimes one fewer.
  *
- * Afterwards, one of two things happens. Either the old replicas are killed, or old and new replicas keep running for
- * `PROBATION_MS`, after which the store may place both copies of a shard on new replicas. In both cases the shard moves
- * must finish.
+ * Afterwards, either the old replicas are killed, or all replicas keep running for `PROBATION_MS`. After that time the
+ * store may place both copies of a shard on new replicas. In both cases the shard moves must finish.
  */
 export const restlessOverlap: Incident = async (cluster, load) => {
   const { sim, random } = cluster;

@@ -45,7 +45,7 @@ test("the admin service returns a large map in pages", async () => {
   expect([first.entries.length, rest.entries.length, rest.next]).toEqual([9, 3, ""]);
 });
 
-test("a read-only admin service rejects map writes, and listing a map through it does not stop the application from later opening that map with `expireAfterMs`", async () => {
+test("a read-only admin service rejects map writes, and its reads do not fix a map's `expireAfterMs` before the application opens the map", async () => {
   const { peer, admin } = await startAgent({}, { isReadOnly: true });
   const client = clientOf(admin);
   expect(await client.listMapEntries({ map: "m" })).toMatchObject({ entries: [] });

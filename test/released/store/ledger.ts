@@ -23,9 +23,11 @@ export class StoreLedger {
   readonly #entries = new Map<string, Entry | undefined>();
 
   /**
-   * Makes one batch ("round") of writes, with one write of each kind, and records them in the model. Calls must not
-   * overlap. Each batch also changes the keys of a much earlier batch. That way one build deletes keys that the other
-   * build wrote, while old files still contain those keys.
+   * Makes one batch of writes, with one write of each kind, and records them in the model of the expected contents.
+   * Calls must not overlap.
+   *
+   * Each batch also changes the keys of a much earlier batch. As a result, one library version deletes keys that the
+   * other version wrote, while old files still contain those keys.
    */
   async writeRound(member: Child): Promise<void> {
     const round = this.rounds;

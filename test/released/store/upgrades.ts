@@ -47,8 +47,8 @@ export async function rollStore(release: BuiltRevision, build: BuiltRevision, en
 }
 
 /**
- * Alternates between the two builds. Each time, it stops all holders of the store, starts the other build on their
- * files, and checks the store's contents.
+ * Alternates between a released version and the current build. Each time, it stops all holders of the store, starts the
+ * other version on their files, and checks the store's contents.
  */
 export async function reopenStore(release: BuiltRevision, build: BuiltRevision, size: number) {
   await using holders = new Holders();
@@ -70,9 +70,9 @@ export async function reopenStore(release: BuiltRevision, build: BuiltRevision, 
 }
 
 /**
- * Checks that the new build recovers a store from the release's journals after a crash, and keeps appending to those
- * journals. The last step stops the holders gracefully and rolls back to the release. A rollback after a crash is not
- * supported.
+ * Checks that the current build can recover a store from journals that the previous release wrote before a crash, and
+ * can keep appending to them. The test then stops the holders gracefully and rolls back to the release. A rollback
+ * after a crash is not supported.
  */
 export async function recoverJournals(release: BuiltRevision, build: BuiltRevision) {
   await using holders = new Holders();

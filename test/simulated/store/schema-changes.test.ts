@@ -9,8 +9,8 @@ const NEW = { name: "tea", cents: 450 };
 const schema = v.object({ name: v.string(), cents: v.number() });
 
 /**
- * Returns a cache with an entry that `store` wrote without a schema. The handles in `newer` have a schema that rejects
- * this entry.
+ * Starts a cluster whose cache has one entry, written through the handle `store`, which has no schema. The result also
+ * contains `newer`: handles whose schema rejects that entry.
  */
 async function cacheWithOldEntry() {
   const made = await cluster(3, { whenFull: "evict" });
@@ -22,7 +22,7 @@ async function cacheWithOldEntry() {
   return { ...made, newer, slowly };
 }
 
-test("getOrSet runs its loader only once when all members concurrently request an entry that fails their schema, even if the entry is in their near caches", async () => {
+test("getOrSet runs its loader only once when all members concurrently request a cached entry that fails their schema", async () => {
   const { stores, newer, slowly, run } = await cacheWithOldEntry();
   for (const _ of range(3)) await run(Promise.all(stores.map((store) => store.get("k"))));
   const load = slowly(NEW);

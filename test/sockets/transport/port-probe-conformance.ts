@@ -50,7 +50,7 @@ export function describePortProbes(newTransport: () => Transport): void {
     expect(await portProbeBy(caller, address)).toBe("refused");
   });
 
-  test("a port probe that keeps its connection open bypasses the dial rate limit, and reports the outcome refused when the listener closes", async () => {
+  test('a port probe that holds its connection open is exempt from the dial rate limit, and reports "refused" when the listener closes', async () => {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     const caller = newTransport();

@@ -25,8 +25,8 @@ export function mark(term: number, seen: number, forgotten = 0): TermMark {
 }
 
 /**
- * Builds the summary that describes the state of a shard's copy. By default it describes a complete copy that has seen
- * no writes.
+ * Builds the description of a shard copy's state that members exchange before a merge. By default it describes a
+ * complete copy that has seen no writes.
  */
 export function summary(fields: Partial<Summary> = {}): Summary {
   return {

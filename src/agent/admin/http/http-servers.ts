@@ -99,7 +99,8 @@ function enforceRequestTimeout(
 ): void {
   if (stream.endAfterHeaders) return;
   const timer = setTimeout(() => {
-    // Exempt a `Handle` stream while the agent is serving it: its client keeps the request open to send answers.
+    // Do not time out a `Handle` stream while the agent is serving it. Its client keeps the request open on purpose, to
+    // send answers over it.
     if (isHandler && stream.headersSent && !stream.writableEnded) timer.refresh();
     else stream.close(constants.NGHTTP2_CANCEL);
   }, timeoutMs);

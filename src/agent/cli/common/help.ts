@@ -23,7 +23,8 @@ export interface CommandHelp {
 /** Appends the examples, text and exit codes to the command's help. */
 export function addHelp(command: Command, lesson: CommandHelp): Command {
   const { examples, text, failure = EXIT_MEANINGS[EXIT_FAILURE] } = lesson;
-  // Only commands that call an agent have `--timeout`. They get the exit codes for an absent or refusing agent.
+  // List the exit codes for an absent or refusing agent only if the command calls an agent. Such commands are
+  // recognised by their `--timeout` option.
   const asksAgent = [command, ...command.commands].some(({ options }) =>
     options.some(({ long }) => long === "--timeout"),
   );

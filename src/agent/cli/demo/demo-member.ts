@@ -10,8 +10,8 @@ import { startAdmin } from "../../admin/start-admin.js";
 const ANY_FREE_PORT = "127.0.0.1:0";
 const MAX_POLL_PERIOD_MS = 100;
 /**
- * The timeout of this process's store calls and questions, and of its retries to listen. It equals the timeout of one
- * demo step.
+ * The timeout of this process's store calls and `ask()` calls, and of its retries to listen. It equals the timeout of
+ * one demo step.
  */
 const PATIENCE = { timeoutMs: 60_000 };
 
@@ -56,7 +56,8 @@ const admin = await startAdmin(peer, { address: setup.admin ?? ANY_FREE_PORT }).
 );
 
 const text = { schema: v.string() };
-// Ignore store errors: at the end all processes leave together, which loses the sessions.
+// Ignore the store's errors. At the end of the demo all processes leave together, and the store then reports that its
+// data is lost.
 const sessions = peer.store("sessions", { ...text, ...PATIENCE, onError: () => {} });
 const deploys = peer.topic("deploys", text);
 const flags = peer.map("flags", text);

@@ -19,8 +19,8 @@ export class Stalls implements Module {
   #untilMs = Number.NEGATIVE_INFINITY;
 
   readonly facts: FactHandlers = {
-    // A peer that is alone receives no acks, which normally improve its local health. So count each ping period without
-    // a stall as a timely ack.
+    // Acks normally improve a peer's local health score, but a peer that is alone receives none. So count each ping
+    // period without a stall as a timely ack.
     period: (_, now) => {
       const { table, health, timing } = this.#context;
       if (table.liveCount === 1 && now - this.#untilMs > timing.pingPeriodMs) health.onTimely();

@@ -27,7 +27,7 @@ export interface Hello {
    * The ids of the sender's cluster, with the current id first. Empty if the sender has never been part of a cluster.
    */
   readonly clusterIds: readonly number[];
-  /** Whether this link merges two clusters. */
+  /** Whether this link may merge two separate clusters. */
   readonly isMerging: boolean;
   /** The features that the sender supports besides membership, as a sum of {@link CAPABILITIES} flags. */
   readonly capabilities: number;
@@ -52,8 +52,8 @@ export interface IndirectProbe {
   readonly address: string;
   readonly generation: number;
   /**
-   * If this request is a link quality check (a series of probes that measures packet loss), the number of probes that
-   * the watcher must send before it replies. 0 requests a single probe.
+   * The number of probes that the watcher sends to `address` before it replies, to measure packet loss. 0 requests an
+   * ordinary single probe.
    */
   readonly qualityCheck: number;
 }
@@ -64,7 +64,7 @@ export interface IndirectResult {
   readonly seq: number;
   readonly result: ProbeResult;
   /**
-   * If the request was a link quality check (a series of probes), the number of those probes that were not answered in
+   * If the request asked for a series of probes to measure packet loss, the number of probes that were not answered in
    * time.
    */
   readonly late: number;
@@ -95,7 +95,7 @@ interface Goodbye {
   readonly reason: string;
 }
 
-/** A chunk of the application message stream; see core/messages. */
+/** A chunk of the byte stream that carries application messages over a link; see core/messages. */
 export interface Messages {
   readonly type: "messages";
   readonly data: Uint8Array;

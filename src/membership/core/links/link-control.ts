@@ -24,7 +24,9 @@ export type LinkControlContext = ModuleContext<
   "identity" | "table" | "links" | "wallClock" | "former" | "seedSchedule" | "peerStatistics"
 >;
 
-/** A request frame that is held back until its silent link receives a frame again. */
+/**
+ * A request frame that is queued because its link is unresponsive. It is sent when a frame next arrives on that link.
+ */
 interface DeferredRequest {
   readonly frame: Frame;
   readonly untilMs: number;
@@ -71,7 +73,7 @@ export class LinkControl implements Module {
     this.#requestRates = new RequestRates(context.limits.maxRequestsPerSecond);
   }
 
-  /** Opens a link. With `wantsExchange`, an exchange begins on it. */
+  /** Opens a link. With `wantsExchange`, it also starts an anti-entropy exchange of member records over the link. */
   open(address: string, purpose: LinkPurpose, wantsExchange: boolean, now: number): LinkState {
     const { links, seedSchedule, counters, timing, outbox } = this.#context;
     const link = links.addOutbound(address, now);
@@ -80,8 +82,8 @@ export class LinkControl implements Module {
     counters.linksOpened += 1;
     const timeoutMs = purpose.type === "seed" ? timing.seedTimeoutMs : timing.linkTimeoutMs;
     const foundBy = purpose.type === "seed" ? parseAddress(purpose.seed)?.host : undefined;
-    // Only dials with the purpose `other` or `dial` keep waiting for a late hello after the timeout. The remaining
-    // kinds get no grace period, because a caller is waiting for their outcome.
+    // A dial with the purpose `other` or `dial` keeps waiting for a late hello after its timeout. Dials with any other
+    // purpose get no grace period, because a caller is waiting for the outcome.
     const graceMs =
       purpose.type === "other" || purpose.type === "dial" ? HELLO_GRACE_MS : undefined;
     this.congestion.onDial(link);
@@ -92,17 +94,20 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Whether a link opened for this purpose may merge two clusters. A link to a seed may. So may a link to an address
-   * reported by a legacy peer, because legacy peers have no concept of clusters. A link to the remembered address of a
-   * former member may not. Exception: if this peer lists other members but has no cluster id, it has met only old
-   * releases without cluster ids, and any of its links may merge.
+   * Whether a link opened for this purpose may merge two clusters. That is allowed for:
+   *
+   * - a link to a seed;
+   * - a link to an address that a legacy peer reported, because legacy peers have no concept of clusters;
+   * - a link to a former member, but only if this peer started from a snapshot without cluster ids;
+   * - any link, while this peer has no cluster id, if it started from such a snapshot or has met only old releases that
+   *   have no cluster ids.
    */
   #mergesBy(purpose: LinkPurpose, address: string): boolean {
     const { identity, former, table } = this.#context;
     if (purpose.type === "seed") return true;
     if (purpose.type === "dialect" && !purpose.isRemembered) return true;
-    // Groups that restart separately from snapshots without cluster ids each generate their own id, and must still be
-    // able to merge.
+    // Allow the merge after a restart from a snapshot that has no cluster ids. Parts of one cluster that restart
+    // separately then generate different ids, and must still be able to merge.
     if (identity.isSnapshotWithoutIds && former.has(address)) return true;
     return identity.clusterIds.isEmpty && (table.liveCount > 1 || identity.isSnapshotWithoutIds);
   }
@@ -148,9 +153,8 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Returns or opens a link like `linkTo`, but if the member has no link yet, the dial bypasses the congestion
-   * throttle, which would otherwise delay a failover. Used for sending messages, and for confirming that a member's
-   * port is closed.
+   * Like `linkTo`, but if the member has no link yet, dials without waiting for the congestion throttle, which could
+   * delay a failover. Used for sending messages, and for confirming that a member's port is closed.
    */
   urgentLinkTo(address: string, now: number): LinkState | undefined {
     const link = this.linkTo(address, now);
@@ -159,7 +163,7 @@ export class LinkControl implements Module {
     return this.open(address, { type: "other" }, false, now);
   }
 
-  /** Opens a second link to a member whose current link has missed an answer. */
+  /** Opens a second link to a member if a probe on the current link went unanswered. */
   openSecondLink(address: string, now: number): LinkState | undefined {
     const { links } = this.#context;
     const held = links.to(address);
@@ -174,7 +178,10 @@ export class LinkControl implements Module {
     return this.open(address, { type: "other" }, false, now);
   }
 
-  /** Keeps a link to a non-neighbour open for messages, even if they are infrequent. */
+  /**
+   * Marks a link as carrying application messages, so that it stays open even if they are infrequent. A no-op for a
+   * link to a neighbour.
+   */
   keepForMessages(link: LinkState): void {
     if (link.isForMessages || this.#context.table.neighbours().has(link.address ?? "")) return;
     link.isForMessages = true;
@@ -195,9 +202,9 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Sends a request frame. If the link is silent, the frame is held back until the link receives something, and dropped
-   * after `timeoutMs`. Otherwise a member that resumes after a pause would have to answer a backlog of requests that
-   * have already timed out.
+   * Sends a request frame. If the link is unresponsive, the frame is queued until something arrives on the link, and is
+   * dropped after `timeoutMs`. This spares a member that resumes after a pause from answering a backlog of expired
+   * requests.
    */
   ask(link: LinkState, frame: Frame, timeoutMs: number, now: number): void {
     const isSilent = link.missed > 0 || (!link.isReady && now > link.openedAtMs);
@@ -315,7 +322,8 @@ export class LinkControl implements Module {
       former.delete(address);
       outbox.emit({ type: "dialect", address, dialect: "seed" });
     }
-    // A hung link may lead to an earlier process instance, so it is no evidence that the member is alive.
+    // Do not count hung links as evidence that the member is alive, because they may lead to an earlier process
+    // instance.
     const isLinked = links.allTo(address).some((other) => !isHung(other));
     if (isLinked || end === "timed-out" || end === "refused") return;
     outbox.report({
@@ -348,7 +356,7 @@ export class LinkControl implements Module {
   #closeIdle(now: number): void {
     const { links, table, timing } = this.#context;
     const context = { links, neighbours: table.neighbours(), pingPeriodMs: timing.pingPeriodMs };
-    // Keep the links to slow members open, because their answers are still to arrive.
+    // Keep the links to slow members open, because their answers may still arrive.
     for (const address of this.congestion.slowMembers) {
       const link = links.to(address);
       if (link !== undefined) link.usedAtMs = now;
@@ -361,12 +369,12 @@ export class LinkControl implements Module {
   }
 
   /**
-   * When a member is removed from the member list, sends the member its own record. Then closes each link to it that we
-   * opened or that has missed a probe. If the member returns, new frames then do not queue behind the backlog of those
-   * links, and the stale failure declarations in that backlog never arrive.
+   * When a member is removed from the member list, sends it the record of its removal. Then closes each link to it that
+   * we opened or that has missed a probe. Closing discards the links' backlog, which could otherwise delay new frames
+   * and deliver stale failure declarations if the member returns.
    *
-   * A member that leaves closes its own links. A dial in progress is kept, because a paused member has to process that
-   * dial anyway and can rejoin over the resulting link.
+   * A member that leaves gracefully closes its own links. A dial in progress is kept: a paused member must process that
+   * dial anyway, and can rejoin over the resulting link.
    */
   #onMemberChanged({ address, after, wasListed, isListed }: TableChange): void {
     if (after === undefined || !wasListed || isListed || after.status === "left") return;

@@ -19,7 +19,7 @@ export type LinkEndType = "closed" | "refused" | "unserved" | "broken" | "timed-
  */
 export type Dialect = "native" | "seed" | "unreachable";
 
-/** The native core's inputs. */
+/** The events that the I/O driver feeds to the membership state machine. */
 export type NodeInput =
   /** Another peer opened a link to us. The driver gives it a negative id. */
   | { readonly type: "link-accepted"; readonly linkId: number }
@@ -64,12 +64,14 @@ export type LinkInquiryEnded =
   | {
       readonly type: "links-untold";
       readonly id: number;
-      /** True for a timeout; false if the member could not be asked. */
+      /**
+       * True if the request for the member's links timed out; false if it failed for another reason, given in `reason`.
+       */
       readonly isTimeout: boolean;
       readonly reason: string;
     };
 
-/** The native core's commands and reports. */
+/** The commands and notifications that the membership state machine returns to the I/O driver. */
 export type NodeEffect =
   | {
       readonly type: "open-link";
@@ -91,8 +93,8 @@ export type NodeEffect =
   /** Find out whether a port is open. */
   | { readonly type: "port-probe"; readonly address: string; readonly timeoutMs: number }
   /**
-   * Asks the driver to deliver all network input that has already arrived, and then to send the core an `input-read`
-   * input.
+   * Asks the I/O driver to deliver all network input that has already arrived. The driver then signals completion with
+   * `input-read`.
    */
   | { readonly type: "await-input" }
   | SeedLookup
@@ -112,7 +114,7 @@ type NodeNotice =
   /** A chunk of a member's application message stream arrived on a ready link. */
   | { readonly type: "messages"; readonly linkId: number; readonly data: Uint8Array }
   | { readonly type: "event"; readonly event: MemberEvent }
-  /** A member in a crash loop has crashed again. */
+  /** A member that keeps crashing and restarting has crashed again. */
   | { readonly type: "crash-loop"; readonly loop: CrashLoop }
   /** This process did not run for at least this duration. */
   | { readonly type: "stalled"; readonly durationMs: number }

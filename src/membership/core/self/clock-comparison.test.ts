@@ -43,7 +43,7 @@ function newComparison(): ClockComparison {
   });
 }
 
-/** A peer reports its time on an outbound or an inbound link. */
+/** Simulates another peer that reports its time over an outbound or an inbound link. */
 function tells(
   index: number,
   leadMs: number,
@@ -67,7 +67,7 @@ test("a peer does not adopt the wall-clock time that inbound links report, howev
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("a peer whose own time is wrong adopts the time that an inbound link reports, if the system clock agrees with that time", () => {
+test("a peer corrects its own wrong time when an inbound link and the system clock agree on a different time", () => {
   wallClock = new WallClock(START + 3 * DAY_MS, START, DAY_MS, 0);
   care = newComparison();
   tells(2, 0, false, 0);
@@ -114,7 +114,7 @@ test("in a clock comparison, remote hosts outvote any number of members on the p
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });
 
-test("in a clock comparison, each address has its own vote if all members run on the peer's own host", () => {
+test("when a peer compares clocks, each member has its own vote if all members run on the peer's own host", () => {
   for (const port of [1, 2, 3]) tellsFrom(`127.0.0.1:${port}`, 3 * DAY_MS);
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });
@@ -127,12 +127,12 @@ test("a peer does not change its wall-clock time for a member whose hello carrie
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("after a clock jump, a peer ignores the time that a link reported earlier until that link receives another frame", () => {
+test("after its clock jumps, a peer ignores a link's earlier time report until another frame arrives on that link", () => {
   for (const index of [2, 3, 4]) tells(index, 0, true, 0);
   care.onStep(2 * DAY_MS, 10_000);
   care.onPeriod(12_000);
   expect(wallClock.wallMs(0)).toBe(START + 2 * DAY_MS);
-  // The links are alive, so the clock was set and the process did not sleep.
+  // The links receive frames again, which shows that the jump was a clock adjustment and not a machine suspend.
   for (const link of links.values()) link.heardAtMs = 12_500;
   care.onPeriod(13_000);
   expect(wallClock.wallMs(0)).toBe(START);

@@ -14,8 +14,8 @@ import { newEntry, type TableEntry } from "./table-entry.js";
 import { Tombstones } from "./tombstones.js";
 
 /**
- * A dead member's last metadata is kept for display only if it has at most this many bytes. Tombstones last for a day,
- * and do not count against `maxMetadataOfAllBytes`.
+ * The largest metadata that is kept for display after a member has died. The size is limited because tombstones last
+ * for a day, and do not count against `maxMetadataOfAllBytes`.
  */
 const MAX_LAST_METADATA_BYTES = 16_384;
 
@@ -49,7 +49,10 @@ export class MembershipTable {
   readonly #limits: Limits;
   readonly #base: SharedMembers | undefined;
   readonly #onChange: (change: TableChange) => void;
-  /** The addresses in the shared list of initial members (`#base`) whose entry this table has replaced or removed. */
+  /**
+   * The addresses whose initial entry this table has replaced or removed. The initial entries (`#base`) are shared with
+   * other tables, so they are not modified in place.
+   */
   readonly #overridden = new Set<string>();
   readonly #entries = new Map<string, TableEntry>();
   readonly #dead = new Tombstones();
@@ -57,8 +60,8 @@ export class MembershipTable {
   #liveCount = 0;
   #neighbours: Set<string> | undefined;
   /**
-   * Caches our nearest neighbours on each ring, so that a new member has to be compared only with them to see whether
-   * it becomes a neighbour.
+   * Caches our nearest neighbours on each hash ring. To decide whether a new member becomes a neighbour, we then
+   * compare it only with these members.
    */
   #between:
     | { readonly neighbours: ReadonlySet<string>; readonly search: NeighbourSearch }
@@ -98,8 +101,8 @@ export class MembershipTable {
   }
 
   /**
-   * The first `length` coded symbols of the sketch (invertible Bloom lookup table) over all records. Another peer uses
-   * them to decode how its table differs from ours.
+   * Returns the first `length` symbols of an invertible Bloom lookup table (IBLT) over all member records. Another peer
+   * uses them to compute how its records differ from ours.
    */
   symbols(length: number): readonly CodedSymbol[] {
     if (length <= KEPT_SYMBOLS) return this.#digest.sketch.symbols.slice(0, length);
@@ -176,9 +179,9 @@ export class MembershipTable {
   }
 
   /**
-   * Merges a record, and returns the resulting record if the table changed. Returns undefined if the record contained
-   * nothing newer, or if a limit prevents storing it. `isDoubted` marks a failure declaration that the watchers did not
-   * agree on.
+   * Merges a record into the table, and returns the resulting record if the table changed. Returns undefined if the
+   * record contained nothing newer, or if a limit prevents storing it. `isDoubted` means that the record declares the
+   * member failed, but the member's watchers did not agree on that.
    */
   merge(record: MemberRecord, reason = "", isDoubted = false): MemberRecord | undefined {
     const entry = this.get(record.address);
@@ -203,12 +206,14 @@ export class MembershipTable {
 
   /**
    * Whether this record's metadata fits within `maxMetadataOfAllBytes` if it replaces the stored record. Half of that
-   * budget is first come, first served. The other half is reserved in equal parts for `maxMembers` members.
+   * budget is shared, first come, first served. The other half is divided into `maxMembers` equal parts, one reserved
+   * for each member.
    */
   hasRoomForMetadata(record: MemberRecord): boolean {
     if (record.metadata.size === 0) return true;
     const held = this.get(record.address)?.record;
-    // Accept a record that contains nothing newer than ours without hashing it. Many peers send us such copies.
+    // A record that contains nothing newer than ours changes nothing, so accept it early and avoid hashing it. Many
+    // peers send us such duplicates.
     if (held !== undefined && mergeRecords(held, record) === held) return true;
     const { maxMembers, maxMetadataOfAllBytes } = this.#limits;
     const { payloadBytes: metadataBytes } = hashOf(record);
@@ -225,7 +230,7 @@ export class MembershipTable {
   setUnreachable(address: string, isUnreachable: boolean, reason = ""): void {
     const entry = this.get(address);
     if (entry === undefined || entry.isUnreachable === isUnreachable) return;
-    // A dead member is not listed anyway, and is dialled like other dead members.
+    // Ignore a dead member. It is already unlisted and is redialled as a dead member, so it needs no unreachable mark.
     if (entry.record.status !== "live") return;
     const wasListed = isListed(entry);
     const own = this.#changeable(entry);
@@ -248,7 +253,10 @@ export class MembershipTable {
     this.listVersion += 1;
   }
 
-  /** Sets whether a member is known only from third-party records; see `newcomers.ts`. */
+  /**
+   * Marks a member as known only from other peers' reports, with no direct contact yet, or clears that mark. See
+   * `newcomers.ts`.
+   */
   setUnproven(address: string, isUnproven: boolean): void {
     const entry = this.get(address);
     if (entry === undefined || entry.isUnproven === isUnproven) return;
@@ -281,8 +289,8 @@ export class MembershipTable {
   }
 
   /**
-   * Replaces our own record without merging, even with a record that has lower counters. Used when no peer would accept
-   * the current record, because its generation is far in the future.
+   * Overwrites our own record, bypassing the merge rules, so the new record may have a lower generation or version.
+   * Used when the current record's generation is so far in the future that no peer would accept it.
    */
   restate(record: MemberRecord): void {
     this.#replace(this.get(this.#own), record, false);
@@ -298,9 +306,9 @@ export class MembershipTable {
   }
 
   /**
-   * Whether this tombstone would be evicted immediately because of `maxDeadMembers`. If so, `merge` rejects it. The
-   * decision must not depend on what we evicted earlier, or peers with different histories would hold different
-   * tombstones indefinitely.
+   * Whether a new tombstone would be evicted immediately because `maxDeadMembers` is reached. If so, `merge` rejects
+   * it. The answer must not depend on earlier evictions, or peers with different histories would never agree on the set
+   * of tombstones.
    */
   #isExcess(record: MemberRecord): boolean {
     return this.#dead.size >= this.#limits.maxDeadMembers && this.#dead.isBeforeAll(record);
@@ -313,9 +321,8 @@ export class MembershipTable {
   }
 
   /**
-   * The members that we link to: our ring neighbours among the unsuspected members. If any of these neighbours has not
-   * answered us yet, it may not exist. The set then also includes the ring neighbours computed without such unproven
-   * members.
+   * The members that we link to: our nearest unsuspected members on each hash ring. A neighbour that has never answered
+   * us may not exist. In that case the set also includes the neighbours that we would have without such members.
    */
   neighbours(): ReadonlySet<string> {
     const own = this.get(this.#own);

@@ -1,6 +1,6 @@
-// When a member leaves and no holder can take its copies, it hands them to heirs: members that have not opened the
-// store. An heir lists the copies in the registry like any other copy, so the next holder merges and then discards
-// them.
+// Preserves a store's data when a member leaves and no other holder can take its shard copies. The member sends the
+// copies to members that have not opened the store, called heirs. An heir announces these copies in the registry, so
+// that the store's next holder finds and merges them. The heir's copies are then discarded.
 //
 // Invariant: an heir counts as having the data only after it has acknowledged the last frame of every copy, and has
 // refused no frame.
@@ -14,8 +14,8 @@ import type { Copy } from "../copy/copy.js";
 
 const HEIRS = 2;
 /**
- * A recipient of the leaving member's copies is replaced by the next candidate if it does not answer for this many
- * silence timeouts.
+ * How long a leaving member waits for a recipient of its shard copies to answer, before it tries another member. The
+ * unit is the store's timeout for an unresponsive member.
  */
 const SILENT_PERIODS = 4;
 
@@ -27,8 +27,8 @@ interface Heir {
 type Context = Pick<StoreContext, "mesh" | "silence" | "channelTo">;
 
 /**
- * Sends a leaving member's copies to members that have not opened the store (heirs), when no holder remains to take
- * them.
+ * Sends a leaving member's shard copies to members that have not opened the store, when no holder remains to take the
+ * copies.
  */
 export class LastCopyHandoff implements Waiter {
   /** The number of recipients that have acknowledged all of the leaving member's copies. */

@@ -24,8 +24,9 @@ class Rig {
   a = recordingChannel("a");
   b = recordingChannel("b");
   /**
-   * The registry entries that the member has published about its copies, each as the string "holderEpoch state round".
-   * When the member generates a `holderEpoch` itself, the value is always 1.
+   * Records what the member has published in the registry about its shard copies. Each entry is the published fields
+   * joined by spaces ("holderEpoch state round"), or "none" for a deletion. The test's random source is fixed, so a
+   * `holderEpoch` that the member generates is always 1.
    */
   listings = [];
   clocks = { common: 50_000, own: 50_000 };
@@ -141,7 +142,7 @@ test.each([
   ["that is a duplicate", {}, 2, ["summary"]],
   ["that is stale", {}, 1, []],
 ])(
-  "a backup answers a request to take control of its copy only if the request is not stale, and refuses unless the sender may hold the shard (a request %s)",
+  "a backup ignores a stale request to take over its copy, and refuses a sender that may not hold the shard (a request %s)",
   (_, directory, round, replies) => {
     const rig = adopted();
     Object.assign(rig.context.directory, directory);
@@ -149,7 +150,7 @@ test.each([
   },
 );
 
-test("a backup attaches its stored write results to its copy's summary only if the results fit in one frame", () => {
+test("a backup includes its deduplication records in its reply to a new holder only if they fit in one frame", () => {
   const { copies, a } = adopted();
   const { copy } = copies.of(0);
   const summaryAfter = (added) => {
@@ -189,7 +190,7 @@ test("a backup stops sending its copy, and sends a refusal, when another holder 
   expect(rig.reply("onPull", ADOPTION)).toEqual(["page", "refusal"]);
 });
 
-test("a backup that is not fenced yet accepts a replaced holder's writes if its copy is listed in the registry, and refuses them otherwise", () => {
+test("a backup keeps accepting a replaced holder's writes until it is fenced, but only if it has announced its copy to the cluster", () => {
   const [listed, unlisted] = [adopted(), adopted()];
   listed.write(record(5));
   for (const { context } of [listed, unlisted]) context.directory.holderOf = () => "b";
@@ -224,7 +225,7 @@ test.each([
   },
 );
 
-test("a member that accepts a leaving member's last copy detaches its own copy from the previous holder, and refuses frames that follow the end of the transfer", () => {
+test("a member accepts a leaving member's last copy of a shard, and refuses frames that arrive after the transfer has ended", () => {
   const rig = adopted();
   const replies = [{ isLast: false }, { isFirst: false }, { isFirst: false }].map((fields) =>
     rig.reply("onKeep", { ...PAGE, ...fields }, rig.b),
@@ -233,7 +234,7 @@ test("a member that accepts a leaving member's last copy detaches its own copy f
   expect([rig.keys, rig.listings]).toEqual([["k"], ["1 partial 0", "1 whole 0"]]);
 });
 
-test("a member that has refused one frame of a leaving member's last copy refuses the rest, and lists the copy as partial", () => {
+test("a member that refuses one frame of a shard from a leaving member also refuses the rest, and announces its copy as partial", () => {
   const rig = new Rig();
   rig.reply("onKeep", { ...PAGE, isLast: false });
   for (const refusesCopies of [true, false]) {
@@ -246,7 +247,7 @@ test("a member that has refused one frame of a leaving member's last copy refuse
 });
 
 test.each(["restore", "takeIn"])(
-  "%s() merges a copy loaded from disk into the local copy, and detaches the result from its holder",
+  "%s() merges a copy loaded from disk into a backup's copy, which then stops following the shard's holder",
   (method) => {
     const rig = adopted();
     rig.write(record(5));
@@ -255,7 +256,7 @@ test.each(["restore", "takeIn"])(
   },
 );
 
-test("a holder merges a copy loaded from disk only until it starts to serve the shard, and discards a copy that is loaded later", () => {
+test("a holder merges a copy loaded from disk if it does not serve the shard yet, and discards the copy otherwise", () => {
   const { copies, listings } = new Rig();
   const [local, late] = [copies.of(0), fromDisk()];
   local.copy.setHeld(true);
@@ -271,7 +272,7 @@ test("a holder merges a copy loaded from disk only until it starts to serve the 
 });
 
 test.each(["common", "own"])(
-  "copies loaded from disk report no digest while the member's '%s' clock is more than 5 s away from the clock used to load them",
+  "a member refuses to send a copy loaded from disk once its '%s' clock has shifted by more than 5 s since the load",
   (clock) => {
     const rig = new Rig();
     const { copies, clocks } = rig;
@@ -310,7 +311,7 @@ test.each([
   [["own"], undefined, false],
   [[], { weight: 1 }, false],
 ])(
-  "a member takes work for a store only if it is one of the store's holders and announces a positive weight (holders %j, announcement %j)",
+  "a member accepts shards only if it is one of the store's holders and announces a positive weight (holders %j, announcement %j)",
   (holders, candidacy, takesWork) => {
     const { context, copies } = new Rig();
     context.directory = { holders: new Set(holders), candidates: new Map([["own", candidacy]]) };

@@ -1,9 +1,10 @@
 // Detects a member whose application is not responding, long before the member is declared failed. A member that is
-// waiting for an answer publishes a suspicion (`doubt`) in the registry. The other holders then ping the suspect
-// themselves, and publish `witness` if it stays silent.
+// waiting for an answer publishes a suspicion (`doubt`) in the registry. The other holders then ping the suspect, and
+// each publishes a confirmation (`witness`) if the suspect stays silent.
 //
-// Invariant: a suspect counts as blocked only with two witnesses, and a member that gets no answer from two or more
-// members publishes nothing. Time is counted in timer ticks, so a stall of this process cannot cause an accusation.
+// Invariant: a suspect counts as blocked only after two confirmations. A member that gets no answer from two or more
+// members publishes nothing. Time is counted in timer ticks, so a stall of this process cannot make another member
+// appear silent.
 
 import { bytesOfText } from "../../../base/core/byte-text.js";
 import { thrownCode } from "../../../base/core/thrown.js";
@@ -15,7 +16,10 @@ import type { StoreFrame } from "../model/store-frames.js";
 import type { Patience } from "./patience.js";
 import { TICKS, TICKS_UNTIL_SILENT } from "./silence.js";
 
-/** The registry table for suspicions. The key is the silent member's address, and the value is `doubt` or `witness`. */
+/**
+ * The registry table in which members report an unresponsive member, keyed by that member's address. The value is
+ * `doubt` for a suspicion, or `witness` for a confirmation by pings.
+ */
 export const SILENT_TABLE = "store-silent";
 const WITNESSES = 2;
 /**
@@ -57,8 +61,8 @@ export class BlockedMembers implements Patience {
   }
 
   /**
-   * The member that at least two holders have reported as not answering pings, if there is exactly one such member.
-   * Members that announce their own blocked thread are not counted.
+   * The member that at least two holders have reported as not answering pings. Undefined unless there is exactly one
+   * such member. A member that has itself announced that its thread is blocked is ignored.
    */
   get silent(): string | undefined {
     const { registry, mesh } = this.#context;
@@ -88,8 +92,9 @@ export class BlockedMembers implements Patience {
   }
 
   /**
-   * Handles a pong. Only a timely pong clears the suspicion, and a late pong triggers another ping. Merely receiving
-   * frames is not enough, because a member on a saturated link sends frames continuously, but each is seconds old.
+   * Handles a pong. A timely pong clears the suspicion that the member is blocked, and a late pong triggers another
+   * ping. Other frames do not clear the suspicion, because a saturated link delivers frames continuously although each
+   * is seconds old.
    */
   onPong({ linkId, address }: ReadyLink, now: number): void {
     const watch = this.#watches.get(address);
@@ -159,8 +164,8 @@ export class BlockedMembers implements Patience {
   }
 
   /**
-   * Records a late pong or a local stall as a sign of overload. The sign stores how much longer the timeouts would have
-   * to be to tolerate that delay without a ping.
+   * Records a late pong or a local stall as evidence of overload. It also stores the factor by which the timeouts would
+   * have to grow for this delay to count as normal.
    */
   #noteDelay(source: string | number, ticks: number, now: number): void {
     const factor = Math.min(OVERLOAD.maxFactor, ticks / TICKS.untilPing);
@@ -174,8 +179,8 @@ export class BlockedMembers implements Patience {
   #judge(address: string, watch: Watch, mayAnnounce: boolean, now: number): void {
     const { registry, holdsWith } = this.#context;
     const isDoubted = registry.ownersOf(SILENT_TABLE, address).size > 0;
-    // Only another holder may confirm that a suspected member is silent. A member that only calls the store has less
-    // load, and cannot judge how slow the holders are.
+    // Only a holder of the same store may confirm that a suspect is unresponsive. A member that merely calls the store
+    // is less loaded, and cannot judge what delay is normal for a holder.
     if (isDoubted && holdsWith(address)) watch.doubtedTicks += 1;
     if (!mayAnnounce || this.#isWitnessed(address)) return;
     if (watch.doubtedTicks >= TICKS_UNTIL_SILENT) this.#announce("witness", address, now);
@@ -186,7 +191,8 @@ export class BlockedMembers implements Patience {
     try {
       this.#context.registry.set(SILENT_TABLE, address, bytesOfText(word), now);
     } catch (error) {
-      // If the registry is full, leave the report to other members or to the failure detector.
+      // If the registry is too full for our report, other members or the failure detector must report the unresponsive
+      // member.
       if (thrownCode(error) !== "REGISTRY_FULL") throw error;
     }
   }

@@ -18,30 +18,39 @@ export interface Dialect {
   /** Whether the member, as a backup, accepts a replicated `touch` that omits the key's value. */
   readonly takesBareTouches: boolean;
   readonly answersPings: boolean;
-  /** Whether the member can keep a leaving holder's last copies of a store that it has not opened itself. */
+  /**
+   * Whether the member can keep a store's data for a departing last holder, even if the member has not opened that
+   * store.
+   */
   readonly canInherit: boolean;
-  /** Whether the member understands that a holder may decline a shard, or be excluded because it is blocked. */
+  /**
+   * Whether the member understands two placement rules: a holder may decline a shard, and a blocked holder may be
+   * excluded.
+   */
   readonly heedsPlacement: boolean;
-  /** Whether the member announces in the registry that its calls have a short timeout. */
+  /**
+   * Whether the member, if its store calls have a short timeout, announces that fact to the other members through the
+   * registry.
+   */
   readonly announcesShortTimeout: boolean;
   /**
-   * Whether the member moves a shard by first copying it to the next holder. Earlier library versions choose each
-   * holder by a hash.
+   * Whether the member moves a shard by copying it to the new holder before handing it over. Without this feature, a
+   * hash determines each shard's holder.
    */
   readonly movesByCopy: boolean;
   /**
-   * Whether the member, as a holder, answers reads from non-holders only while it has a lease. A holder that replaces
-   * it then need not wait for the non-holders to confirm the take-over.
+   * Whether the member, as a shard's holder, needs a valid lease to answer reads from members that hold no shards. If
+   * so, its successor can take over the shard without waiting for those members to confirm the change.
    */
   readonly guardsCallers: boolean;
   /**
-   * Whether the member accepts an age with each transferred write result (receipt), and keeps the result only for the
-   * rest of its lifetime.
+   * Whether the member honours the age of each deduplication record (a stored write result) that it receives, and keeps
+   * the record only for its remaining lifetime.
    */
   readonly takesReceiptAges: boolean;
   /**
-   * Whether the member avoids placing both copies of a shard on the older holders, which a rolling deploy may be about
-   * to kill together.
+   * Whether the member avoids placing both copies of a shard on long-running holders. A rolling deploy may be about to
+   * kill those holders together.
    */
   readonly protectsDeploys: boolean;
   knows(operation: OperationName): boolean;
@@ -81,9 +90,9 @@ const HASHING_DIALECT: Dialect = { ...MOVING_DIALECT, movesByCopy: false };
 /** Library version 0.3.0 rejects a frame if a stored write result (receipt) in it has a longer value than this. */
 const MAX_RECEIPT_VALUE_BYTES = 32;
 /**
- * The maximum total size of the stored write results (receipts) in one frame. Library version 0.3.0 reads only the
- * receipts in a transfer's last frame, so the limit is as high as a frame allows while leaving space for one large
- * receipt.
+ * The maximum total size of the deduplication records (stored write results) in one frame. It is nearly a whole frame,
+ * less the space for one large record. It is so high because library version 0.3.0 reads these records only from a
+ * transfer's last frame.
  */
 export const RECEIPT_FRAME_BYTES = 1_000_000;
 
@@ -126,8 +135,8 @@ function forOldestRelease<Body extends FrameBody>(body: Body, clockMs: number): 
     ({ answer }) => (answer.value?.length ?? 0) <= MAX_RECEIPT_VALUE_BYTES,
   );
   if (!("isLast" in body)) return { ...body, receipts };
-  // Extend the lifetime of the tombstones that are sent. If library version 0.3.0 purges a tombstone during a transfer,
-  // it treats the older records that arrive afterwards as deleted.
+  // Extend the lifetime of the tombstones that are sent, so that a receiver on version 0.3.0 does not purge them during
+  // the transfer. After such a purge, it would treat all older records that it then receives as deleted.
   const renewed = (record: StoreRecord): StoreRecord =>
     record.kind === "value" ? record : { ...record, expiresAtMs: clockMs + TOMBSTONE_MS };
   return { ...body, receipts, records: body.records.map(renewed) };

@@ -61,27 +61,27 @@ function expectEitherWay(a: Side, b: Side, expected: StoreRecord[], losses = {})
 describe("merging a record that one copy lacks", () => {
   const records = [record(10)];
 
-  test("a merge keeps a record that one copy lacks and has never seen", () => {
+  test("a merge keeps a record that only one replica has, if the other replica has never seen it", () => {
     expectEitherWay({ records, marks: [mark(1, 10)] }, { marks: [mark(1, 9)] }, records);
   });
 
-  test("a merge counts a record as revived if it comes from an outdated copy and the other copy opened empty after the record was written", () => {
+  test("a merge counts a stale replica's record as revived if the other replica started empty after that record was written", () => {
     expectEitherWay({ records, isOld: true }, { since: 15 }, records, { revived: 1 });
   });
 
-  test("a merge drops a record that one copy has seen but no longer has", () => {
+  test("a merge drops a record if the other replica has seen that record and has since removed it", () => {
     expectEitherWay({ records }, { marks: [mark(1, 10)] }, []);
   });
 
-  test("a merge drops a record, and counts a possible loss, if its copy missed a later delete of an unknown key", () => {
+  test("a merge drops a replica's record as a possible loss if the replica missed a later delete whose key is no longer known", () => {
     expectEitherWay({ records }, { marks: [mark(2, 20, 10)] }, [], { doubted: 1 });
   });
 
-  test("a merge keeps a record if its copy missed only an earlier delete of an unknown key", () => {
+  test("a merge keeps a replica's record if the only delete that the replica missed is older than the record", () => {
     expectEitherWay({ records }, { marks: [mark(2, 20, 9)] }, records);
   });
 
-  test("a merge keeps a tombstone even if its copy missed a later delete of an unknown key", () => {
+  test("a merge keeps a replica's tombstone even if the replica missed a later delete whose key is no longer known", () => {
     const tombstones = [record(10, { kind: "deleted" })];
     expectEitherWay({ records: tombstones }, { marks: [mark(2, 20, 20)] }, tombstones);
   });
@@ -111,18 +111,18 @@ describe("merging two versions of a key", () => {
     },
   );
 
-  test("in a merge, a key's version wins despite an earlier timestamp if only its copy has seen both versions", () => {
+  test("in a merge, an older version of a key wins if its replica has already seen the newer version", () => {
     expectEitherWay({ records: [early], marks }, { records: [late] }, [early]);
   });
 
-  test("in a merge, a touch wins over the write that it touched, but not over a delete", () => {
+  test("in a merge, a touch() of a key wins over the key's original write, but loses to a delete", () => {
     const touched = record(10, { touched: 30 });
     const deleted = record(20, { kind: "deleted" });
     expectEitherWay({ records: [touched] }, { records: [early] }, [touched]);
     expectEitherWay({ records: [touched] }, { records: [deleted] }, [deleted]);
   });
 
-  test("in a merge, a write that assumed its key was absent loses to a value from a copy that opened earlier", () => {
+  test("a merge undoes a write that assumed its key was absent, if an older replica has a value for that key", () => {
     expectEitherWay({ records: [early], since: 4 }, { records: [guess], since: 5 }, [early], {
       undone: 1,
     });
@@ -154,9 +154,12 @@ describe("a write based on a stale value, in an outdated copy that began to serv
       "a write from another outdated copy that had newer data",
       { records: [record(30, { guessedSince: 21 })], marks: [mark(21, 21)] },
     ],
-  ])("in a merge, a write based on a stale value in an outdated copy loses to %s", (_, other) => {
-    expectEitherWay(forked, other, other.records, { undone: 1 });
-  });
+  ])(
+    "in a merge, a stale replica's write that relied on an outdated value loses to %s",
+    (_, other) => {
+      expectEitherWay(forked, other, other.records, { undone: 1 });
+    },
+  );
 
   describe("made ten minutes after the outdated copy first served", () => {
     const SERVED_AT = 5e9;
@@ -168,7 +171,7 @@ describe("a write based on a stale value, in an outdated copy that began to serv
       ["a stale value", 11],
       ["the key's absence", summary().since],
     ])(
-      "in a merge, a write that relies on %s wins over a write that its outdated copy missed, once that copy has served for ten minutes",
+      "a merge keeps a stale replica's write over a conflicting write if the replica had already served for ten minutes (the write relied on %s)",
       (_, guessedSince) => {
         const records = [{ ...late, guessedSince }];
         const earlier = [{ ...late, guessedSince, stamp: late.stamp - 1 }];
@@ -177,12 +180,12 @@ describe("a write based on a stale value, in an outdated copy that began to serv
       },
     );
 
-    test("in a merge, an outdated copy's write loses to a delete that the copy missed, even after the copy has served for ten minutes", () => {
+    test("a merge lets a delete override a later write by a stale replica, even if that replica had been serving for ten minutes", () => {
       const records = [record(20, { kind: "deleted" })];
       expectEitherWay({ records: [late], marks }, { records }, records, { undone: 1 });
     });
 
-    test("in a merge, an outdated copy's late write wins over a write that it missed if version 0.5.0 left no record of when the copy began to serve", () => {
+    test("a merge keeps a stale replica's newer write over a write that the replica missed, if the replica's data comes from version 0.5.0", () => {
       expectEitherWay({ ...forked, records: [late] }, missed, [late]);
     });
   });
@@ -199,9 +202,12 @@ describe("a write based on a stale value, in an outdated copy that began to serv
       { records: [record(20)], marks: [fork] },
     ],
     ["a write from a copy that opened empty", { records: [record(20)], since: 15 }],
-  ])("in a merge, a write based on a stale value in an outdated copy wins over %s", (_, other) => {
-    expectEitherWay(forked, other, [guess]);
-  });
+  ])(
+    "in a merge, a stale replica's write that relied on an outdated value wins over %s",
+    (_, other) => {
+      expectEitherWay(forked, other, [guess]);
+    },
+  );
 });
 
 test.each([
@@ -220,7 +226,7 @@ test.each([
     0,
   ],
 ])(
-  "in a merge, a value that is too old for the other copy's pruned version vector %s",
+  "in a merge, a value that predates the oldest history that the other replica remembers %s",
   (_, own, other, tooOld) => {
     const records = [record(10)];
     const expected = tooOld > 0 ? [] : records;
@@ -228,13 +234,13 @@ test.each([
   },
 );
 
-test("a merge counts no loss when it drops a value that is too old for the pruned version vector, if both copies share a later vector entry", () => {
+test("a merge counts no loss for dropping a value that predates the other replica's remembered history, if both replicas saw a later write", () => {
   const marks = [mark(2, 30)];
   const returning = { records: [record(10)], isRecovered: true, marks };
   expectEitherWay(returning, { foldedUntil: 20, marks }, []);
 });
 
-test("a loaded copy's version vector counts as covering all its records, even a tombstone whose vector entry has been pruned", () => {
+test("a copy loaded from disk treats all of its records as seen, even a tombstone whose version vector entry was pruned", () => {
   const copy = copyOf({ records: [record(10, { kind: "deleted" })], foldedUntil: 20 });
   copy.onLoaded();
   expect(copy.isAllSeen()).toBe(true);
@@ -243,7 +249,7 @@ test("a loaded copy's version vector counts as covering all its records, even a 
 describe("merging a clear", () => {
   const clear = record(20, { kind: "deleted", key: keyOfPrefix("k"), term: 2 });
 
-  test("merging a clear(prefix) removes only the other copy's earlier values that have the prefix", () => {
+  test("merging a clear(prefix) removes the other replica's values only if they have the prefix and predate the clear", () => {
     const spared = [record(10, { key: "other" }), record(30, { key: "k2" })];
     expectEitherWay({ records: [clear] }, { records: [record(11), ...spared] }, [clear, ...spared]);
   });
@@ -255,7 +261,7 @@ describe("merging a clear", () => {
     expect(merged({ records: shared }, other).records).toEqual([clear, spared]);
   });
 
-  test("in a merge, a value removed by clear(prefix) does not override a later write that assumed the key was absent", () => {
+  test("a merge keeps a write that assumed its key was absent, if clear(prefix) had already removed the other replica's value", () => {
     const records = [clear, record(30, { term: 2, guessedSince: 5 })];
     expectEitherWay({ records: [record(10)] }, { records, since: 5 }, records);
   });
@@ -280,7 +286,7 @@ describe("the expiry time of a version that both copies have", () => {
       1_000,
     ],
     [
-      "a merge takes a value's expiry time from a running process's copy if the local copy was loaded from disk",
+      "a merge prefers a running replica's expiry time for a value to an expiry time that was loaded from disk",
       { isRecovered: true },
       {},
       1_101,
@@ -324,7 +330,7 @@ describe("before the last page of a merge", () => {
     expect(state()).toEqual([[record(10)], [receipt(1)], marks]);
   });
 
-  test("an incomplete copy stores merged records immediately, but takes over the other copy's version vector only with the last batch", () => {
+  test("an incomplete copy applies each batch of a merge immediately, but updates its version vector only after the last batch", () => {
     const copy = copyOf({ isComplete: false });
     new Merge(copy, summary({ marks })).add(page({ records: [record(10)] }), 0);
     expect(recordsIn(copy)).toEqual([record(10)]);

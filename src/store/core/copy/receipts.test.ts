@@ -19,7 +19,7 @@ test("a stored write result is found only by its own caller and call id", () => 
   expect([receipts.find(2, 5), receipts.find(1, 6)]).toEqual([undefined, undefined]);
 });
 
-test("a transferred write result keeps its age and so expires sooner, unless the receiver has a later result from the same caller", () => {
+test("a write result received from another replica expires according to its original age, unless its caller has a newer stored result", () => {
   const idsAfter = (id: number): number[] => {
     const receipts = holding(receipt(5));
     receipts.add({ ...receipt(id), ageMs: 59_000 }, 0);
@@ -36,34 +36,34 @@ test("a merge does not restore stored write results that have expired", () => {
   expect(idsIn(receipts)).toEqual([6]);
 });
 
-test("releasing a caller's stored write results drops only that caller's results with ids below its oldest pending call", () => {
+test("a shard drops a caller's stored write results for calls older than its oldest pending call, and keeps all other results", () => {
   const receipts = holding(receipt(2), receipt(3), receipt(4), receipt(1, { caller: 2 }));
   receipts.release({ caller: 1, oldestId: 3 });
   expect(idsIn(receipts)).toEqual([3, 4, 1]);
 });
 
-test("releasing a caller's stored write results returns whether any result was dropped", () => {
+test("`Receipts.release` returns whether it dropped any of the caller's stored write results", () => {
   const receipts = holding(receipt(5));
   const results = [5, 6, 6].map((oldestId) => receipts.release({ caller: 1, oldestId }));
   expect(results).toEqual([false, true, false]);
   expect(receipts.release({ caller: 2, oldestId: 9 })).toBe(false);
 });
 
-test("storing a write result drops the results of the calls for which its caller is no longer waiting", () => {
+test("storing a write's result for deduplication drops the same caller's results for calls that have completed", () => {
   expect(idsIn(holding(receipt(1), receipt(2, { oldestId: 2 })))).toEqual([2]);
 });
 
-test("a write result is not stored if its caller no longer waits for it, but that caller's earlier results are still dropped", () => {
+test("a shard does not store the result of a write whose caller has stopped waiting, and drops that caller's earlier results", () => {
   expect(idsIn(holding(receipt(1), receipt(2, { oldestId: 3 })))).toEqual([]);
 });
 
-test("a call stays marked as completed when a delayed message reports an earlier oldest pending call", () => {
+test("a completed call stays marked as completed when a delayed message from its caller says that it is still pending", () => {
   const receipts = holding(receipt(5, { oldestId: 5 }));
   receipts.release({ caller: 1, oldestId: 2 });
   expect([4, 5].map((id) => receipts.hasEnded(1, id))).toEqual([true, false]);
 });
 
-test("the result of a write that is still pending is left out of the committed write results", () => {
+test("a shard's list of committed write results omits a write that is still pending", () => {
   const receipts = holding({ ...receipt(1), isPending: true }, receipt(2));
   expect(receipts.committed()).toEqual([receipt(2)]);
 });
@@ -110,7 +110,7 @@ test("a caller's stored write results are kept for the maximum call timeout afte
   expect(idsIn(receipts)).toEqual([]);
 });
 
-test("an idle caller's earlier calls count as completed after its write results expire, and its later calls are still accepted", () => {
+test("a shard still treats an idle caller's old calls as completed after their stored results expire, and accepts new calls", () => {
   const receipts = holding(receipt(7), receipt(3));
   receipts.dropIdle(60_000);
   expect([7, 8].map((id) => receipts.hasEnded(1, id))).toEqual([true, false]);
@@ -118,7 +118,7 @@ test("an idle caller's earlier calls count as completed after its write results 
   expect(idsIn(receipts)).toEqual([8]);
 });
 
-test("a forged write result with a huge call id blocks its caller for only one minute after the first rejected call", () => {
+test("a caller that is locked out by a forged, huge call id is accepted again one minute after its first rejected call", () => {
   const receipts = holding(receipt(2 ** 40));
   receipts.dropIdle(60_000);
   for (const now of [100_000, 159_999]) {

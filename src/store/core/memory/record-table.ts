@@ -17,8 +17,8 @@ import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
 
 /**
- * Throttles the scans for expired values: the minimum interval between two scans is this many milliseconds times the
- * number of values in the table.
+ * Throttles the scans for expired values. The minimum interval between two scans is this many milliseconds for each
+ * value in the table.
  */
 const EXPIRY_PAUSE_MS = 0.05;
 
@@ -98,8 +98,9 @@ export class RecordTable {
   }
 
   /**
-   * Takes a snapshot of the records to send in a resync. A record that the receiver's version vector `seenBy` covers is
-   * sent only as a hash, unless it is expired at `clockMs`.
+   * Takes a snapshot of the records, to bring another member's copy up to date. If the receiver has already seen a
+   * record (according to its version vector, `seenBy`), only the record's hash is included. A record that has expired
+   * at `clockMs` is always included in full.
    */
   snapshot(
     seenBy: { hasSeen(version: RecordVersion): boolean } | undefined,
@@ -118,8 +119,8 @@ export class RecordTable {
   }
 
   /**
-   * Calls `visit` with each record's hashes and expiry time (`name`), and a function that reads its key on demand. For
-   * the tombstone of an expired value, `name` is undefined.
+   * Calls `visit` for each record. The first argument holds the record's hashes and expiry time, and is undefined for
+   * the tombstone of an expired value. The second argument is a function that reads the record's key.
    */
   eachName(visit: (name: RecordName | undefined, key: () => string) => void): void {
     let cell = NOWHERE;
@@ -183,8 +184,8 @@ export class RecordTable {
   }
 
   /**
-   * Adds those of the packed values whose keys are certainly not in the table yet. Returns the remaining values as
-   * records.
+   * Adds a received batch of encoded values to the table. A value whose key may already be in the table is not added,
+   * and is returned as a record instead.
    */
   addPacked(packed: PackedValues, onAdded?: (record: StoreRecord) => void): StoreRecord[] {
     const slabs = this.#slabs;
@@ -222,8 +223,8 @@ export class RecordTable {
   }
 
   /**
-   * Sorts the values into LRU order, because transfers and merges add values out of order. Last-use times from other
-   * members' clocks are capped at the timestamp `stamp`.
+   * Sorts the values into LRU order, because transfers and merges add values out of order. A last-use time that is
+   * later than `stamp`, which can come from another member's clock, is lowered to `stamp`.
    */
   sortByUse(stamp: number): void {
     const values = this.#values;

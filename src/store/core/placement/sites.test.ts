@@ -4,8 +4,8 @@ import { probationNoticeOf } from "../compat/hashed-probation.js";
 import { changedSites, isNewMember, surveyOf } from "./sites.js";
 
 /**
- * Returns the placement code's snapshot of the given holders. Each has an age in seconds, and optionally a zone and a
- * weight.
+ * Builds the input for shard placement from the given holders. Each holder has an age in seconds, and optionally a zone
+ * and a weight.
  */
 function survey(members, wallMs = 0) {
   const candidates = new Map(
@@ -52,7 +52,7 @@ test.each([
   },
 );
 
-test("in a cluster with an older library version, a new member declines shards if all members in other zones are new", () => {
+test("a new member declines shards if the other zones have only new members and the cluster includes an older release", () => {
   const noticeWithOldIn = (zone) => {
     const { directory, own, sites } = survey({
       old: { age: 600, zone },
@@ -109,7 +109,7 @@ test.each([
   },
 );
 
-test("the placement snapshot omits an excluded holder that has announced that it is blocked, unless that holder is the local member", () => {
+test("shard placement leaves out a holder that is both excluded and blocked, unless that holder is the local member", () => {
   const blocked = { isExcluded: true, isBlocked: true };
   const without = surveyOf(contextOf(blocked, blocked), undefined, 0);
   const back = surveyOf(contextOf(), without, 0);
@@ -120,7 +120,7 @@ test("the placement snapshot omits an excluded holder that has announced that it
   ]);
 });
 
-test("placement treats a member that takes no work as starting for its first minute, and as new for its first three minutes", () => {
+test("shard placement treats a member with weight 0 as starting for its first minute, and as new for its first three minutes", () => {
   const context = contextOf({ weight: 0 });
   const surveys = [60_999, 61_000].map((now) => surveyOf(context, undefined, now));
   expect(surveys.map(({ sites }) => sites.get("other").status)).toEqual(["starting", "idle"]);
@@ -141,7 +141,7 @@ test.each([
   [199_999, true],
   [200_000, false],
 ])(
-  "placement guesses the capacity of a holder with an older library version, and counts it as new for three minutes (checked at %i ms)",
+  "shard placement estimates the capacity of a holder on an older release, and treats that holder as new for three minutes (at %i ms)",
   (now, isOnProbation) => {
     const context = contextOf(
       { startMs: 20_000, room: { inMemory: 3 } },

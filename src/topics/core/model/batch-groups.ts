@@ -11,7 +11,7 @@ import type { Limits } from "../../../base/core/limits.js";
 import { type Batch, heldBytesOf } from "./message-batch.js";
 import type { DirectRun, LogId } from "./topic-frames.js";
 
-/** A batch, and the log that it belongs to. */
+/** A batch of messages, and the ID of the publisher's log that it belongs to. */
 export interface LogBatch {
   readonly log: LogId;
   readonly batch: Batch;
@@ -27,8 +27,8 @@ interface Group {
 type OnGroup = (batches: readonly LogBatch[], now: number) => void;
 
 /**
- * The fraction of a subscriber's queue that one group of batches may fill. The limit is needed because all batches of a
- * group are delivered at the same time.
+ * The fraction of a subscriber's queue that one group of message batches may fill. A group is a set of batches of
+ * different topics that are delivered all at once, so it could otherwise overflow the queue.
  */
 const QUEUE_SHARE = 3 / 4;
 
@@ -39,7 +39,10 @@ const QUEUE_SHARE = 3 / 4;
 export class ArrivingGroups {
   readonly #limits: Limits;
   readonly #onGroup: OnGroup;
-  /** For each link ID, the group of batches that has only partly arrived on that link. */
+  /**
+   * For each link ID, the message batches that are buffered until the rest of their group arrives. A group is a set of
+   * batches that must be delivered together.
+   */
   readonly #groups = new Map<number, Group>();
   #byteLength = 0;
 
@@ -53,8 +56,8 @@ export class ArrivingGroups {
   }
 
   /**
-   * Whether a batch of this topic is buffered in the link's incomplete group of batches. If so, later batches of the
-   * topic must not overtake it.
+   * Whether messages of this topic from the link are buffered, waiting for the rest of their group of batches. If so,
+   * later messages of the topic must not overtake them.
    */
   holds(linkId: number, topic: string): boolean {
     return this.#groups.get(linkId)?.topics.has(topic) === true;
@@ -83,9 +86,9 @@ export class ArrivingGroups {
   }
 
   /**
-   * Delivers the link's buffered group of batches before it is complete, in two cases: another frame of this size might
-   * overflow a subscriber's queue, or too many bytes are buffered. That sacrifices the order across topics, but loses
-   * no messages.
+   * Delivers the link's buffered batches early, without waiting for the rest of their group. This happens if too many
+   * bytes are buffered, or if another frame of this size might overflow a subscriber's queue. Early delivery loses the
+   * order across topics, but loses no messages.
    */
   endIfFull(linkId: number, frame: readonly DirectRun[], now: number): void {
     const { maxRetainedBytes, maxQueuedMessages } = this.#limits;
@@ -101,8 +104,8 @@ export class ArrivingGroups {
   }
 
   /**
-   * Discards the batches that are buffered for the link because their group is incomplete. The publisher resends the
-   * whole group on its next link.
+   * Discards the messages that were buffered from this link while waiting for the rest of their group of batches. The
+   * publisher resends the whole group over its next link.
    */
   drop(linkId: number): void {
     this.#byteLength -= this.#groups.get(linkId)?.byteLength ?? 0;

@@ -1,6 +1,6 @@
-// The table of a peer's retained logs, indexed by publisher and topic, with a limit on its total bytes. After a log's
-// messages have expired, the table keeps only the log's last sequence number (its head), and drops the log ten minutes
-// later.
+// Holds the message logs that a peer retains, indexed by publisher and topic, within a limit on their total size. When
+// all of a log's messages have expired, the table keeps only the log's last sequence number, and drops that too after
+// ten minutes.
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import type { LogId } from "../model/topic-frames.js";
@@ -14,7 +14,10 @@ import {
 import type { TopicsContext } from "../model/topics-context.js";
 import { TopicLog } from "./topic-log.js";
 
-/** A publisher's logs, and this peer's place in the broadcast tree that all those logs share. */
+/**
+ * The message logs of one publisher, and this peer's position in the broadcast tree that carries that publisher's
+ * messages.
+ */
 export interface Publisher {
   readonly address: string;
   /** The log of the latest generation for each topic. */
@@ -29,7 +32,7 @@ export interface Publisher {
   latest: HeldLog | undefined;
 }
 
-/** A retained log, with the table's bookkeeping for it. */
+/** The messages that this peer retains for one publisher and topic (a log), with the table's bookkeeping for them. */
 export interface HeldLog {
   readonly id: LogId;
   readonly log: TopicLog;
@@ -131,7 +134,7 @@ export class LogTable {
     return this.#publishers.values();
   }
 
-  /** Returns the latest generation of a publisher's log on a topic. */
+  /** Returns the newest log that the publisher `origin` has for the topic: the one with the highest generation. */
   latestOf(origin: string, topic: string): HeldLog | undefined {
     return this.#publishers.get(origin)?.logs.get(topic);
   }
@@ -330,8 +333,9 @@ export class LogTable {
       }
       if (log.first > retainedFirst) reject("retained-full", id.topic);
     }
-    // The table may still be above its limit, because our own unconfirmed messages cannot be dropped (the publish queue
-    // limits those). To avoid useless scans, try to free memory again only after the table has grown further.
+    // The table may still exceed its limit, because our own unconfirmed messages cannot be dropped. (The publish queue
+    // limits their size.) To avoid useless scans, postpone the next attempt to free memory until the table has grown
+    // further.
     this.#makeRoomAtBytes = this.byteLength + limits.maxRetainedBytes - wantedBytes;
   }
 

@@ -15,9 +15,9 @@ const PART_HEAD_BYTES = 24;
 const FROM_THE_FIRST: LogBase = { base: 1, lostAgeMs: 0, bornAgeMs: 0 };
 
 /**
- * Collects a log's consecutive messages from sequence number `first` on, to be sent in a frame. The result contains as
- * many batches as fit in `room` bytes. The first batch is included even if it exceeds `room`, provided that it is still
- * in memory.
+ * Collects a log's consecutive messages for one frame, starting at sequence number `first`. The result contains as many
+ * batches as fit in `room` bytes. The first batch is included even if it is larger than `room`. The result is empty if
+ * the log does not have that batch in memory.
  */
 export function runOf(
   { log, id }: HeldLog,
@@ -69,7 +69,8 @@ export function lastIn({ first, batches }: TopicRun): number {
 }
 
 /**
- * Describes which sequence numbers of a log this peer has, for an announcement to a neighbour or for a delivery check.
+ * Describes the range of sequence numbers that this peer has of a publisher's message log. The result is announced to
+ * neighbours, or used to check delivery.
  */
 export function headOf({ log, id }: HeldLog, now: number): TopicHead {
   const { topic, origin, generation } = id;
@@ -78,8 +79,8 @@ export function headOf({ log, id }: HeldLog, now: number): TopicHead {
 }
 
 /**
- * Describes the messages below sequence number `base`, which we will not send to the receiver. The result contains the
- * ages of the newest and the oldest of those messages.
+ * Describes the messages below sequence number `base`, which the receiver will not get from us. The result gives the
+ * ages of the newest and the oldest of them.
  */
 export function baseOf(log: TopicLog, base: number, now: number): LogBase {
   if (base === 1) return FROM_THE_FIRST;

@@ -41,10 +41,16 @@ export const WHOLE_LIST: ListQuery = {
   columns: undefined,
 };
 
-/** Round trips that the page requested, by address, in milliseconds. */
+/**
+ * The round-trip times that the dashboard page has asked the agent to measure, in milliseconds, keyed by member
+ * address.
+ */
 export type AskedRoundTrips = ReadonlyMap<string, number>;
 
-/** The round trip to a member, from the agent's probes or the page's own request. */
+/**
+ * Returns the round-trip time to a member. It comes from the agent's regular probes, or else from a measurement that
+ * the page requested.
+ */
 export function roundTripTo(member: MemberView, asked: AskedRoundTrips): number | undefined {
   if (member.isSelf || !isPresent(member.status)) return undefined;
   return member.roundTripMs ?? asked.get(member.address);
@@ -77,8 +83,8 @@ export function selectMembers(
 }
 
 /**
- * Counts the members for each value of these fields. A field's own filter is ignored, so that a
- * count is the number of members that choosing the value shows.
+ * Counts the members that have each value of the given fields. The filter on the field being counted is ignored, so
+ * each count is the number of members that selecting that value would show.
  */
 export function countValues(
   members: Iterable<MemberView>,
