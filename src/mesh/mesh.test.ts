@@ -68,7 +68,7 @@ test("the mesh keeps a link's unsent bytes below a maxUnsentBytes of 64 KiB duri
   expect(unsentBytes).toBeLessThan(65_536);
 });
 
-test("the mesh buffers less than four times maxUnsentBytes of answers to a burst of 1,000 requests, if the link closes on exceeding that limit", () => {
+test("the mesh's buffered answers stay below four times maxUnsentBytes when a burst of 1,000 requests overflows and closes a link", () => {
   let mostBytes = 0;
   const { mesh } = meshOn({
     isOpen: () => mostBytes <= DEFAULT_LIMITS.maxUnsentBytes,
@@ -101,7 +101,7 @@ test.each([
   },
 );
 
-test("mesh.run() for one service updates the other services only if their deadline is due or the call affects them", () => {
+test("a mesh.run() call for one service also updates the other services only if they are due or affected by the call", () => {
   const { mesh } = meshOn({});
   const named = { update: vi.fn() };
   const other = { update: vi.fn(), nextAtMs: vi.fn(() => Infinity) };
@@ -121,7 +121,7 @@ test("mesh.run() for one service updates the other services only if their deadli
   expect(updatedBy(() => {})).toEqual([named, other]);
 });
 
-test("the timeout of a mesh service with timesOutAlone wakes no other service, unless that other service is also due", () => {
+test("a mesh service that sets timesOutAlone wakes no other service when it times out, unless the other service is also due", () => {
   const core = new MeshCore({ limits: DEFAULT_LIMITS });
   const alone = { timesOutAlone: true, nextAtMs: () => 5, onTimeout: vi.fn() };
   const other = { nextAtMs: () => 10, onTimeout: vi.fn() };
@@ -141,7 +141,7 @@ test("a mesh service whose deadline has passed is updated when the mesh next run
   expect(alone.update.mock.calls).toEqual([[5, true]]);
 });
 
-test("the mesh runs one full service update per event-loop iteration and coalesces the rest, unless an effect is pending", async () => {
+test("the mesh updates its services at most once per event-loop iteration, unless a deferred callback is waiting to run", async () => {
   const environment = { ...ENVIRONMENT, now: () => 0, defer: queueMicrotask };
   const mesh = new Mesh(LEGACY_BASE, environment, DEFAULT_LIMITS);
   const service = { update: vi.fn() };

@@ -70,7 +70,7 @@ export class AdapterHost {
     return this.#runtime.beforeEnd;
   }
 
-  /** Whether a store would lose data if this process were killed before its leave. */
+  /** Whether a store would lose data if this process were killed before the peer has left the cluster. */
   get storesDependOnLeave(): boolean {
     return this.#runtime.features.stores.dependOnLeave;
   }

@@ -36,7 +36,10 @@ export class KeyOrder {
     return before === undefined || (holder !== undefined && before.sentTo === holder);
   }
 
-  /** Resolves when the request may be sent to the current holder. */
+  /**
+   * Resolves when the request can be sent to the shard's current holder without overtaking an earlier request to the
+   * same key.
+   */
   turn(ticket: Ticket, holder: () => string | undefined, options: WaitOptions): Promise<void> {
     ticket.waits ??= new Waits(this.#clock);
     const whyNot = (): string => "an earlier request to the key has not ended";

@@ -1,5 +1,6 @@
 // Lets a member open its store alone when its seeds do not answer. This applies only to the member that was the store's
-// last holder. Its journal has every write, so it waits for the seeds only for a limited time.
+// last holder. That member's journal has every write, so the member can safely stop waiting for the seeds after a
+// timeout.
 
 import { DEFAULT_RECOVERY_MS } from "./core/cluster/recovery-gate.js";
 import type { StoreState } from "./store-state.js";

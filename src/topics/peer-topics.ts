@@ -47,9 +47,12 @@ export interface PeerTopicsContext extends FeatureContext {
 
 /** The names of the bounded queues that topics report. */
 export type TopicQueue =
-  /** The number of topics with retained logs. Topics that the application itself uses may push it above the limit. */
+  /**
+   * The number of topics whose messages this peer retains. The number may exceed its limit, because topics that the
+   * application itself uses are always kept.
+   */
   | "topics"
-  /** The size of all held messages, in bytes. */
+  /** The total size of the topic messages that this peer keeps in memory, in bytes. */
   | "retainedBytes";
 
 /** Implements the topic API of one peer: opening topics, pattern subscriptions, `flush` and statistics. */
@@ -93,8 +96,8 @@ export class PeerTopics implements Feature {
     const { mesh, join, registry, limits, environment, logger } = context;
     const counters = new TopicCounters(limits.maxTopics);
     const now = environment.now();
-    // Even a peer without seeds may still connect to a cluster: it may reach members that are saved in its data
-    // directory, or be contacted by members that remember its address.
+    // Decide how long to wait before assuming that this peer is alone. Even without seeds it may still find a cluster:
+    // it may reach members that are saved in its data directory, or be contacted by members that remember its address.
     const foundWithinMs = context.hasFixedPort ? FOUND_WITHIN_MS : 0;
     const aloneAtMs = now + (context.hasFormerMembers ? HEAD_KEPT_MS : foundWithinMs);
     const onRoom = (): void => this.publisher.onRoom();

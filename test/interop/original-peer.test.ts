@@ -63,7 +63,7 @@ test("a legacy peer keeps and gossips an address that does not answer, but does 
   expect(original.dialled).toEqual([]);
 });
 
-test("a legacy peer starts anti-entropy exchanges with a newly reported address that answers a ping, and resets that address's record to version 0", async () => {
+test("a legacy peer that is told of a new, reachable address dials that address, and records it at version 0 instead of the reported version", async () => {
   const peer = await start({ name: "peer" });
   const original = await start({ pingPeriodMs: 3_600_000 });
   const told = { addr: peer.addr, version: 9, name: "what others say" };

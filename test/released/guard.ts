@@ -24,8 +24,8 @@ import { upgrade } from "./upgrade.js";
 const NAMES = new URL("names/", import.meta.url);
 const COMMITS = readdirSync(NAMES).map((file) => file.replace(".txt", ""));
 /**
- * The releases whose defaults are not checked. Release 0.2.0 changed some defaults of these earlier releases, and the
- * checkout must match 0.2.0.
+ * The old releases whose default settings are not compared with this checkout's. Release 0.2.0 changed some of their
+ * defaults, and the checkout must match 0.2.0.
  */
 const SUPERSEDED = ["0f4be30", "070bc21"];
 const { values } = parseArgs({

@@ -86,8 +86,8 @@ describe.each(["failed", "left", "forgotten"] as const)(
       const reporters = 2 * FULL_MESH_MEMBERS;
       const most = honest.length * reporters * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length).toBeLessThanOrEqual(most);
-      // By this time the peers distrust most members that send or forward the false reports, so only a few more
-      // removals are allowed.
+      // By now the peers distrust most members that send or forward the false reports. From here on, the test therefore
+      // allows only a few more wrongful removals.
       const struck = watch.removals.length;
       expect(absence(it, WATCHED_MS)).toBeLessThan(0.01);
       const rest = honest.length * DEFAULT_LIMITS.maxRefutedReports;
@@ -107,8 +107,8 @@ describe.each(["failed", "left", "forgotten"] as const)(
       sim.runFor(WARM_UP_MS);
       const watch = new ListWatch(sim);
       expect(absence(it, WATCHED_MS, honest)).toBeLessThan(0.001);
-      // The bound on removals allows for several senders of false reports at each peer, because honest members forward
-      // the false reports that they accept.
+      // Honest members forward the false reports that they accept, so each peer receives them from several senders. The
+      // limit on wrongful removals is therefore multiplied by the number of possible senders.
       const most = honest.length * FULL_MESH_MEMBERS * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length).toBeLessThanOrEqual(most);
       for (const peer of honest) expect(isListedByAll(honest, peer)).toBe(true);
@@ -184,7 +184,7 @@ describe("a forged record of another member", () => {
     },
   );
 
-  test("a member stays listed and does not adopt a forged generation (start time) that only one peer with a fast clock accepts", () => {
+  test("a member stays listed and keeps its true start time (generation) when a peer with a fast clock accepts a forged start time for it", () => {
     const { sim, liar, victim } = scene();
     const fast = sim.peer(7);
     const AHEAD_MS = 3_600_000;
@@ -229,7 +229,7 @@ describe("a forged record of another member", () => {
 
 describe("a watcher that lies about indirect probes", () => {
   test.each(["reachable", "silent", "refused"] as const)(
-    'a watcher cannot keep a dead member listed or get a live member removed by answering every indirect probe with "%s"',
+    'a member that answers every indirect probe request with "%s" can neither keep a dead member listed nor get a live member removed',
     (result) => {
       const { sim, liar, victim, honest } = scene();
       liar.rewrite = (frame) =>
@@ -286,7 +286,7 @@ describe("a member that reports a victim as failed to everyone except the victim
     }, FEW_PEERS);
   });
 
-  test("a liar cannot keep a victim unlisted by reporting it as failed while sending the victim a forged record with a later generation", () => {
+  test("a liar cannot keep a victim unlisted by reporting the victim as failed and also sending it a forged record with a later start time", () => {
     expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         const held = heldOf(liar);
@@ -323,7 +323,7 @@ describe("a member that reports members that do not exist", () => {
     return [...peer.members().keys()].filter((address) => /^10\.2\d\d\./.test(address)).length;
   }
 
-  test("peers list only a bounded number of invented members, even if the liar reports each first as failed and then as live", () => {
+  test("peers list only a bounded number of the members that a lying member invents, even if it reports each first as failed and then as live", () => {
     const { honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         const records = fresh(liar);
@@ -334,7 +334,7 @@ describe("a member that reports members that do not exist", () => {
     for (const peer of honest) expect(falseMembersOf(peer)).toBeLessThanOrEqual(MOST_LISTED);
   });
 
-  test("peers list only a bounded number of invented members whose links a liar fakes, and remove them within 60 s after the liar stops", () => {
+  test("peers list only a bounded number of the members that a lying member invents and impersonates, and remove them within 60 s after it stops", () => {
     let isLying = true;
     const { sim, honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {

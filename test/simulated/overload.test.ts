@@ -85,7 +85,8 @@ test("a paused member causes fewer than 40 dials in 50 s in a cluster of 30", ()
   sim.pause(sim.peer(29));
   const before = sum(sim, "dials");
   sim.runFor(50_000);
-  // Besides the watchers' dials of the paused member, some dials request indirect probes or repair the overlay.
+  // The limit allows for the dials of the paused member by its watchers, and for further dials that request indirect
+  // probes or repair the overlay.
   expect(sum(sim, "dials") - before).toBeLessThan(40);
 });
 
@@ -175,7 +176,7 @@ function removedBy(sim: Simulator, observers): Set<string> {
   return removed;
 }
 
-test("a minority that cannot receive packets from the majority does not get any majority member removed by the majority", () => {
+test("members of the majority do not remove each other because of a minority that cannot receive their packets", () => {
   const sim = settled(24);
   const deaf = sim.peers.slice(5, 13);
   const healthy = sim.peers.filter((peer) => !deaf.includes(peer));
@@ -185,7 +186,7 @@ test("a minority that cannot receive packets from the majority does not get any 
   expect(removed).toEqual(new Set(deaf.map(({ address }) => address)));
 });
 
-test("a minority that intermittently cannot receive packets from the majority does not get any majority member removed by the majority", () => {
+test("members of the majority do not remove each other because of a minority that intermittently cannot receive their packets", () => {
   const sim = new Simulator({ seed: 3, peers: 24, start: "converged" });
   sim.runFor(5_411);
   const deaf = sim.peers.slice(1, 9);
@@ -217,7 +218,7 @@ test("a member whose host has vanished is removed within 5 s, even while other m
   expect(sim.runUntil(isRemoved, { withinMs: 5_000 })).toBeDefined();
 });
 
-test("majority members with high latency do not remove each other when a split heals and the minority's stale failure reports arrive", () => {
+test("members of the majority do not remove each other when a split heals and the minority's stale failure reports arrive, even with high latency", () => {
   const sim = settled(34, { network: withDelay(150) });
   const healthy = sim.peers.slice(4);
   sim.partition(sim.peers.slice(0, 3), sim.peers.slice(3));

@@ -1,4 +1,4 @@
-// Tests that requests and questions run at most once, and report why they failed.
+// Tests that requests to one member and to many members (`peer.ask`) run at most once, and report why they failed.
 
 import type { HandlerOptions } from "../../src/requests/handlers.js";
 import type { AskOptions } from "../../src/requests/requests.js";

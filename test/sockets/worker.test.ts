@@ -54,7 +54,7 @@ test("a peer with the worker detector stays a member while its application threa
   expect(watcher.stats().failuresDeclared).toBe(0);
 });
 
-test('with detector: "worker", leave() hands over the maps even if the peer joined while its application thread was blocked', async () => {
+test('with detector: "worker", leave() hands the peer\'s map entries to another member, even if the peer joined while its application thread was blocked', async () => {
   const stayer = await startPeer({ detector });
   const leaver = await startPeer({ detector, seeds: [stayer.address], leaveTimeoutMs: 30_000 });
   leaver.map("flags").set("key", Uint8Array.of(1));
@@ -111,7 +111,7 @@ test('with detector: "worker", an event\'s timestamp is the time at which it hap
   expect(event.at).toBeLessThanOrEqual(seenAt);
 });
 
-test('with detector: "worker", a peer without other members is not-serving while its application thread is blocked, and serves again afterwards', async () => {
+test('with detector: "worker", a lone peer\'s health is "not-serving" while its application thread is blocked, and "serving" afterwards', async () => {
   const peer = await startPeer({ detector, pingPeriodMs: 1_000 });
   blockUntilNoticed(peer);
   await eventually(() => expect(peer.detail(peer.address)?.health).toBe("serving"));

@@ -87,7 +87,10 @@ export class RoutedRequest {
     return sendToNext();
   }
 
-  /** Fails the request without sending it. Like undici, it passes the error to the handler without a controller. */
+  /**
+   * Fails the request without sending it. The handler's error callback gets no controller argument, just as when undici
+   * itself rejects a request.
+   */
   refuse(error: Error): false {
     const handler = this.#handler;
     if (handler.onRequestStart !== undefined && handler.onResponseError !== undefined)

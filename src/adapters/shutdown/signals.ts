@@ -18,9 +18,9 @@ import { Shutdown, type ShutdownOptions } from "./shutdown.js";
  */
 const ECHO_MS = 500;
 /**
- * The shortest delay after which another library's timer that raises the shutdown signal again is taken for a watchdog,
- * and may kill the process. A signal from an earlier timer is suppressed, because such a timer has only waited for a
- * clean-up, such as flushing logs.
+ * Another library may raise the shutdown signal again from a timer. Within this time of the first signal, the repeat is
+ * suppressed, because the timer has probably only waited for a clean-up such as flushing logs. A later repeat is
+ * treated as a watchdog, and may kill the process.
  */
 const SHORTEST_WATCHDOG_MS = 1_500;
 /**

@@ -12,11 +12,11 @@ export interface PendingCall {
   readonly purpose: CallPurpose;
   readonly isPing: boolean;
   readonly begunAtMs: number;
-  /** The version of our stored record for the called address when the call began, or -1 if we had no record. */
+  /** The version of our record of the called member at the time the call began, or -1 if we had no record. */
   readonly heldVersion: number;
-  /** The version of our own record that the call sent. */
+  /** The version of this peer's own record that was sent in the call. */
   readonly sentVersion: number;
-  /** Whether, when the call began, a relayed record had already reported that the member left. */
+  /** Whether another peer had already told us that the called member had left, at the time the call began. */
   readonly saidToLeave: boolean;
 }
 
@@ -32,8 +32,8 @@ export class Calls {
   }
 
   /**
-   * The number of pending calls that count towards `limits.maxExchanges`: periodic exchanges, exchanges that correct
-   * stale records, and the pings that follow when either fails.
+   * The number of pending calls that count towards `limits.maxExchanges`. These are periodic exchanges, exchanges that
+   * correct stale records, and the pings that are sent after either kind of exchange fails.
    */
   get rotationCount(): number {
     return this.#inRotation.size;
@@ -61,7 +61,7 @@ export class Calls {
     this.pingAfter(this.#callTo(address, { type: "rotation" }, now), now);
   }
 
-  /** Pings an address whose exchange failed. */
+  /** Pings an address after an exchange of member lists with that address has failed. */
   pingAfter(failed: Omit<PendingCall, "callId">, now: number): void {
     const { counters, timing, effects } = this.#state;
     const { callId, address } = this.#begin({ ...failed, isPing: true, begunAtMs: now });
@@ -108,8 +108,8 @@ export class Calls {
 }
 
 /**
- * Whether a call counts towards `maxExchanges`. Periodic exchanges (purpose `rotation`) do. So does a follow-up call
- * that corrects the other peer's stale records, because it takes over the slot of the exchange that revealed them.
+ * Whether a call counts towards `maxExchanges`. Periodic exchanges (purpose `rotation`) count. A follow-up call that
+ * corrects the other peer's stale records also counts, because it continues the exchange that revealed those records.
  */
 function takesRotationSlot({ purpose }: PendingCall): boolean {
   return purpose.type === "rotation" || purpose.type === "correction";

@@ -6,8 +6,8 @@ import type { PeerRecord } from "../../base/core/members/record.js";
 import { type MemberEntry, newEntry } from "./legacy-entry.js";
 
 /**
- * An immutable initial list of live members that simulated peers share. Its records are trusted as if each member had
- * sent its own.
+ * An immutable initial list of live members that simulated peers share. Each record is trusted as if it had come
+ * directly from the member that it describes.
  */
 export class SharedPeers {
   readonly records: readonly PeerRecord[];

@@ -58,8 +58,8 @@ export class Node extends NodeView {
     const record = this.#parts.table.get(address)?.record;
     if (record === undefined || address === this.#parts.address || this.lists(address)) return;
     this.#enter(now);
-    // Make this tombstone outlive the member's tombstones at other peers, so that no peer adds the member back from an
-    // older tombstone.
+    // Make the "forgotten" tombstone last at least as long as the member's other tombstones. If it expired first, a
+    // peer with an older tombstone could add the dead member back to the list.
     const expiresAt = Math.max(record.expiresAt, this.#parts.wallClock.expiry(now));
     this.#parts.rumorSender.announce(deadRecord(record, "forgotten", expiresAt), now);
     this.#dispatcher.drain(now);
@@ -127,9 +127,9 @@ export class Node extends NodeView {
   }
 
   /**
-   * Dials an address to find out whether it speaks the native protocol, and reports the result in a `dialect` effect.
-   * `isRemembered` means that the address is only remembered from earlier, so the process that is there now may belong
-   * to another cluster.
+   * Dials an address to find out whether the peer there speaks the native protocol, and reports the result in a
+   * `dialect` effect. Set `isRemembered` if the address is known only from an earlier member, because the process that
+   * listens there today may belong to another cluster.
    */
   findDialect(address: string, isRemembered: boolean, now: number): void {
     this.#parts.control.open(address, { type: "dialect", isRemembered }, true, now);
@@ -188,9 +188,10 @@ export class Node extends NodeView {
   }
 
   /**
-   * The fast path for a frame of application messages. For membership, such a frame only proves that its link works. No
-   * timer deadline changes unless {@link hasEffects} is true afterwards, so the driver can deliver the messages without
-   * rescheduling its timer. Returns false if the frame must go through {@link handle} instead.
+   * The fast path for a frame of application messages. For the membership protocol, such a frame only proves that its
+   * link works. Returns false if the frame must go through {@link handle} instead.
+   *
+   * After this call, the caller needs to reschedule its timer only if {@link hasEffects} is true.
    */
   passMessages(linkId: number, frame: Frame, now: number): boolean {
     const { links, stalls } = this.#parts;

@@ -70,7 +70,7 @@ test("a link accepts a burst of maxFramesPerSecond frames, and is closed after o
   onFrame(empty);
   expect(isClosed).toBe(true);
   expect(driver.rejected["caller-too-fast"]).toBe(1);
-  // Later frames are ignored.
+  // The link is closed, so later frames are ignored and are not counted as further rejections.
   onFrame(empty);
   expect(driver.rejected["caller-too-fast"]).toBe(1);
 });
@@ -114,7 +114,7 @@ test("a peer at its link limit admits a new caller by closing a link of the call
   expect(refused).toEqual(["greedy"]);
 });
 
-test("a peer rejects probes beyond the sender's share of maxRequestsOfAllPerSecond, and compressed records beyond its share of maxInflatedBytesPerSecond", () => {
+test("a peer rejects probes and compressed records from a sender that has used up its share of the peer's rate limits", () => {
   const limits = { ...DEFAULT_LIMITS, maxRequestsOfAllPerSecond: 4, maxInflatedBytesPerSecond: 4 };
   const driver = driverAt(200_000, limits);
   const link: Link = {

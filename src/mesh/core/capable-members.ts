@@ -1,6 +1,6 @@
-// Tracks the members that support a given optional protocol feature (a capability), and the overlay among them. While
-// members of an older release lack the capability, that overlay skips them, so it needs links that membership does not
-// maintain.
+// Tracks the members that support a given optional protocol feature (a capability), and the overlay among them. That
+// overlay skips members of older releases that lack the capability. It may therefore need links that the membership
+// protocol does not keep open.
 
 import type { LiveMember } from "../../membership/core/table/member-capabilities.js";
 import {
@@ -32,7 +32,10 @@ export class CapableMembers {
     return this.#ownNeighbours ?? this.#context.membership.neighbours();
   }
 
-  /** Refreshes the view from the member list, and returns true if that list has changed. */
+  /**
+   * Recomputes which members have the capability, and our neighbours among them. Returns true if the member list has
+   * changed since the last call.
+   */
   update(now: number): boolean {
     const { links, membership } = this.#context;
     const live = membership.liveMembers();

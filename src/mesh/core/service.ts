@@ -8,7 +8,7 @@ import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Membership } from "./member-lookup.js";
 import type { ReadyLinks } from "./ready-links.js";
 
-/** A frame of any feature. No two features use the same type. */
+/** A protocol frame of a feature, such as topics or requests. No two features use the same `type`. */
 export interface Message {
   readonly type: string;
 }
@@ -60,8 +60,8 @@ export interface Service<Frame extends Message = never> {
   readonly frames?: ServiceFrames<Frame>;
   readonly facts?: ServiceFacts;
   /**
-   * Lets the service react to state changes. It is called after each input to the mesh, unless that input was a frame
-   * or call for another service. The member list may have changed, unless `hadOnlyOwnInput` is true.
+   * Lets the service react to state changes. The mesh calls it after each input, except after a frame or call that is
+   * meant for another service. If `hadOnlyOwnInput` is false, the member list may have changed since the last call.
    */
   update?(now: number, hadOnlyOwnInput: boolean): void;
   /** When {@link onTimeout} or {@link update} must next be called, or Infinity if nothing is scheduled. */

@@ -47,7 +47,7 @@ export class TransferWindow<Input = void> {
     (isUrgent ? this.#urgent : this.#first).push(piece);
   }
 
-  /** Queues a further chunk of a transfer that has already started. */
+  /** Queues the next chunk of a transfer that has already started. */
   proceed(piece: Piece<Input>): void {
     this.#further.push(piece);
   }
@@ -74,7 +74,8 @@ export class TransferWindow<Input = void> {
 }
 
 /**
- * Returns one page: the items from `offset` up to and including the item that brings their total size to `maxBytes`.
+ * Returns one page of `all`, starting at `offset`. The page ends with the first item that brings its total size to
+ * `maxBytes` or more.
  */
 export function pageAt<Item>(
   all: readonly Item[],

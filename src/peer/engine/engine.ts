@@ -93,7 +93,7 @@ export abstract class Engine {
   /** Problems that an operator has to fix. */
   abstract readonly warnings: readonly string[];
   abstract readonly hasLeft: boolean;
-  /** Handles inbound calls other than links. */
+  /** Handles inbound gRPC calls, except those that open a link. */
   abstract readonly onCall: CallHandler;
   isLeaving = false;
   protected abstract readonly driver: NativeDriver | undefined;
@@ -117,7 +117,7 @@ export abstract class Engine {
   abstract watchersOf(address: string): readonly string[];
   abstract stats(): EngineStats;
   abstract start(): void;
-  /** Returns false if there are too many seeds. */
+  /** Adds a seed. Returns false if there are already too many seeds. */
   abstract addSeed(seed: string): boolean;
   /** Removes a dead member from the list. */
   abstract forget(address: string): void;
@@ -125,14 +125,14 @@ export abstract class Engine {
   /** Counts and logs rejected input. */
   abstract reject(reason: RejectionReason, from: string): void;
   /**
-   * Sets a fallback timer if the protocol's wake-up timer is long overdue and may never fire. Call this whenever the
-   * application reads the peer's state.
+   * Sets a fallback timer if the membership protocol's own timer is long overdue and may never fire. Call this whenever
+   * the application reads the peer's state.
    */
   abstract checkWake(): void;
   abstract stop(): void;
   protected abstract announceLeave(now: number): void;
   protected abstract stepsOf(address: string): readonly TimedStep[];
-  /** Our own version and the members, to be saved in the snapshot. */
+  /** Returns our own record's version and the members, to be saved in the snapshot file. */
   protected abstract kept(now: number): { version: number; members: KeptMember[] };
 
   /** Accepts inbound links. */
@@ -141,9 +141,9 @@ export abstract class Engine {
   }
 
   /**
-   * Whether our member list is considered complete. It becomes true when an exchange finds our list identical to
-   * another member's, with no member added since, and then stays true. It is also true if there is no member of the
-   * native protocol to compare with.
+   * Whether our member list is considered complete. It becomes true, and stays true, when our list matches another
+   * member's list and no member has been added since that comparison. It is also true if no other member speaks the
+   * native protocol, because there is then no list to compare with.
    */
   get isListComplete(): boolean {
     return true;

@@ -1,16 +1,17 @@
-// Decides whether a seed is "lone", which means that it leads to no peer except this one. This peer may then become the
-// first member.
+// Decides whether a seed is "lone", which means that it leads to no peer except this one. This peer may then start a
+// new cluster as its first member.
 
 import type { SeedFinding } from "../../membership/core/discovery/seed-failures.js";
 
 /**
- * How long a seed must resolve only to this peer before this peer may become the first member. The wait allows for
- * other replicas that are starting too.
+ * How long a seed must resolve only to this peer before this peer may start a new cluster as its first member. The wait
+ * gives other replicas that are also starting time to appear.
  */
 const SOLE_REPLICA_MS = 3_000;
 /**
- * If a seed resolves to this peer and to other addresses, how long the other addresses must refuse connections before
- * this peer may become the first member. In a first rollout, the old pods run no peer and so refuse connections.
+ * How long a seed's other addresses must refuse connections before this peer may start a new cluster as its first
+ * member. This applies if the seed resolves to this peer and to other addresses. That happens when an application first
+ * deploys this library: its old pods run no peer, and so refuse connections.
  */
 const FIRST_ROLLOUT_MS = 10_000;
 /** `localhost` resolves to both loopback addresses, but a peer listens on only one of them. */
@@ -31,7 +32,10 @@ export class LoneSeed {
   readonly #soleReplicaMs: number;
   #sinceMs: number | undefined;
 
-  /** `hasMemory` means that the peer has saved members or maps, so a cluster has existed and may only be restarting. */
+  /**
+   * `hasMemory` is true if the peer has members or maps saved on disk. A cluster has then existed before, and its other
+   * members may just be restarting.
+   */
   constructor(hasMemory: boolean, isDev = false) {
     this.#hasMemory = hasMemory;
     this.#soleReplicaMs = isDev ? 0 : SOLE_REPLICA_MS;

@@ -47,7 +47,7 @@ it("a list of registry changes survives packing, encoding, decoding and unpackin
   );
 });
 
-it("64 shards' registry entries that are written together travel as one packed change on each hop", () => {
+it("registry entries that are written together for 64 shards cross each link as a single packed change", () => {
   const net = new MessagesNet(3, "line");
   claim(net, 64, Uint8Array.of(1));
   expect(sentIn(net)).toHaveLength(2);

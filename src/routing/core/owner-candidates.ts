@@ -10,7 +10,7 @@ const MAX_WEIGHT = 1_000_000;
 /** The inputs, other than the member list, that decide which members may own keys. */
 export interface CandidateRules {
   readonly isPicked: (member: Member) => boolean;
-  /** No member owns a key while fewer than this many take work. */
+  /** The minimum number of members that must be accepting work. With fewer, no key has an owner. */
   readonly minMembers: number;
   /**
    * Whether some live member runs a release that lacks `ownerId` and `ownsKeys`. If so, this peer must compute key
@@ -34,7 +34,7 @@ export function ownerCandidates(
 }
 
 /**
- * Whether at least `minMembers` members take work. Members with `ownsKeys: "never"` do not count, and members with
+ * Whether at least `minMembers` members are accepting work. Members with `ownsKeys: "never"` do not count. Members with
  * `ownsKeys: "auto"`, such as agents, count only if no ordinary application member exists.
  */
 export function hasMinMembers(members: readonly Member[], minMembers: number): boolean {
@@ -42,8 +42,8 @@ export function hasMinMembers(members: readonly Member[], minMembers: number): b
 }
 
 /**
- * Whether the member is an ordinary application member (one that announces no `ownsKeys` restriction), takes work, and
- * has a weight above 0.
+ * Whether the member is an ordinary application member (one that announces no `ownsKeys` restriction), is accepting
+ * work, and has a weight above 0.
  */
 export function isWorker(member: Member): boolean {
   return member.ownsKeys === undefined && isTakingWork(member) && weightOf(member) > 0;

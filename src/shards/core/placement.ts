@@ -43,7 +43,8 @@ export type ShardView = Pick<
 export function viewOf(directory: ShardView, placement: Placement, ownAddress: string): ShardView {
   const shown = <Entry>(entries: ReadonlyMap<string, Entry>): ReadonlyMap<string, Entry> => {
     const { excluded } = placement;
-    // If this member is itself excluded as unresponsive, hide nothing, so that it takes no shard from another member.
+    // Hide the entries of unresponsive members, unless this member is itself marked as unresponsive. In that case it
+    // must see all entries, so that it takes no shard from another member.
     if (excluded.size === 0 || excluded.has(ownAddress)) return entries;
     return new Map([...entries].filter(([address]) => !excluded.has(address)));
   };

@@ -1,13 +1,13 @@
-// The claim protocol of one member for one group of shards. The group's candidates are the members that can hold its
-// shards.
+// The protocol by which one member claims shards, for one group of shards. A member that can hold the group's shards is
+// called a candidate.
 //
 // Invariant: a member opens a shard only after every candidate has confirmed its claim, and then only if (a) it sees no
 // other claim, or (b) the holder has closed the shard and handed it to this claim. Of two confirmed claims at least one
 // sees the other, and a holder keeps its claim until its successor holds the shard.
 //
-// The next holder claims first and then fetches the state, so a shard stays open while the claim is confirmed. A
-// successor that the holder has named, and that sees no third claim, needs no confirmation: a third member would see
-// the successor's claim while confirming its own.
+// The next holder claims first and then fetches the state, so the shard stays open while the claim is being confirmed.
+// A successor needs no confirmation if the holder has named it and it sees no third claim. That is safe because a third
+// member would see the successor's claim while confirming its own.
 
 import { AdaptiveConcurrency } from "./pace.js";
 import type { ShardCandidate, Standing } from "./shard-candidate.js";
@@ -20,9 +20,9 @@ import { ShardSlots } from "./shard-slots.js";
 /** Limits the shard state in transit to this member, to bound memory when many shards move at once. */
 const MAX_MOVING_BYTES = 64 * 1_024 * 1_024;
 /**
- * The maximum number of shards in transit to this member, for a feature that transfers the shards' data itself, such as
- * a store. Calls have to wait only for the shards in transit; all other shards are still served by their current
- * holders.
+ * The maximum number of shards whose data may be in transfer to this member at once. It applies to features that
+ * transfer the data themselves, such as a store. The limit keeps most shards available, because calls to a shard must
+ * wait during its transfer.
  */
 const MAX_ARRIVING = 3;
 const MAX_FETCH_RETRY_MS = 1_000;
@@ -36,15 +36,18 @@ export class ShardClaims {
   readonly #candidate: ShardCandidate;
   readonly #slots: ShardSlots;
   readonly #conflicts: ShardConflicts;
-  /** Limits concurrent fetches. A fetch can be slow, because it lasts as long as the holder's `close`. */
+  /**
+   * Limits how many shards' states are fetched at once. A fetch can be slow, because it waits for the application's
+   * `close` callback at the previous holder.
+   */
   readonly #pace: AdaptiveConcurrency;
   readonly #awaitingFetch = new Set<Slot>();
   #standing: Standing = { isJoined: false, mayTakeOver: false, weight: 0 };
   #isAllDirty = true;
   #seenRound = 0;
   /**
-   * The number of the registry confirmation that `end` requested. After that confirmation has completed, this member
-   * knows every member that could take over its shards.
+   * The sequence number of the registry confirmation that `end` requested, or undefined before `end` is called. When
+   * that confirmation completes, this member knows every member that could take over its shards.
    */
   #endRound: number | undefined;
   #isAbandoning = false;
@@ -81,7 +84,7 @@ export class ShardClaims {
     return this.#slots.all.get(shard)?.stage === "open";
   }
 
-  /** No handler of the shard may start while this is true. */
+  /** Whether the shard is paused. No request handler of a paused shard may start. */
   isPaused(shard: number): boolean {
     return this.isStalled || this.#slots.all.get(shard)?.isPaused === true;
   }
@@ -131,8 +134,8 @@ export class ShardClaims {
   }
 
   /**
-   * Cancels all fetches and confirmations. Returns the shards whose state is still at this member, because it was not
-   * handed to another member.
+   * Cancels all pending fetches of shard state and all pending confirmations of claims. Returns the shards whose state
+   * is still at this member, because it was not handed to another member.
    */
   stop(): Slot[] {
     this.#candidate.stop();
@@ -152,8 +155,8 @@ export class ShardClaims {
   }
 
   /**
-   * Called when a request is waiting for the shard. Caps the takeover delay at `atMs`. Normally this member delays a
-   * takeover in case the failed holder is only paused.
+   * Called when a request is waiting for the shard. Normally this member delays taking over a failed holder's shard, in
+   * case that holder is only paused. This call ends the delay at `atMs` at the latest.
    */
   onNeeded(shard: number, atMs: number): void {
     const slot = this.#slots.all.get(shard);
@@ -214,7 +217,10 @@ export class ShardClaims {
     this.#slots.retryLater(slot, MAX_FETCH_RETRY_MS, now);
   }
 
-  /** Handles another member's request for the state of a shard. The first valid request closes the shard. */
+  /**
+   * Handles another member's request for the state of a shard. The first valid request closes the shard. Returns the
+   * state if the shard has closed, "pending" if the requester must wait, and otherwise "refused".
+   */
   offer(shard: number, to: ClaimRef, now: number): Parcel | "pending" | "refused" {
     const slot = this.#slots.all.get(shard);
     if (slot === undefined) return "refused";
@@ -225,8 +231,8 @@ export class ShardClaims {
   }
 
   /**
-   * Records which claim receives a shard's state. Call it just before sending the last chunk of the state that `offer`
-   * returned.
+   * Records that a shard's state is handed to the member whose claim is `to`. Call it just before sending the last
+   * chunk of the state that `offer` returned.
    */
   onGiven(shard: number, to: ClaimRef): void {
     this.#slots.of(shard).taker = to;
@@ -361,8 +367,8 @@ export class ShardClaims {
       return;
     }
     if (slot.isInGrace === true) {
-      // After the grace period, request another confirmation of our claim. The failed holder may be back in the member
-      // list although its claims have not arrived here yet.
+      // After waiting for a failed holder to return, ask the other members to confirm our claim again. That holder may
+      // already be back in the member list, although its claims have not arrived here yet.
       slot.isInGrace = false;
       slot.round = this.#candidate.nextRound();
       this.#slots.retryAtMs.delete(shard);
@@ -376,9 +382,9 @@ export class ShardClaims {
   }
 
   /**
-   * Cancels the fetch of a shard's state if the holder's claim is gone, or if this member is abandoning its shards. The
-   * fetch continues even if the shard is now assigned to another member, because the holder may already have closed the
-   * shard for this member.
+   * Cancels the fetch of a shard's state if the holder's claim is gone, or if this member is abandoning its shards. A
+   * reassignment of the shard to a third member does not cancel the fetch, because the holder may already have closed
+   * the shard to hand it to this member.
    */
   #reconcileFetching(slot: Slot): void {
     const isSourceThere =
@@ -441,8 +447,8 @@ export class ShardClaims {
   }
 
   /**
-   * Whether a request for a shard's state has overtaken its sender's claim. This is true if the sender is the successor
-   * that this holder has named, the shard is open, and the sender's claim has not arrived yet.
+   * Whether another member's request for the shard's state has arrived before that member's claim to the shard. True
+   * only if the shard is open here, and this holder has named that member as its successor.
    */
   #isExpected({ shard, stage }: Slot, to: ClaimRef): boolean {
     const { address, placement } = this.#context;
@@ -450,7 +456,7 @@ export class ShardClaims {
     return isNamed && stage === "open" && this.#slots.claimOf(shard, to) === undefined;
   }
 
-  /** Whether the claim `to` is entitled to receive the state of this shard. */
+  /** Whether the member whose claim is `to` may receive the state of this shard. */
   #isNext(slot: Slot, to: ClaimRef): boolean {
     const { shard, taker } = slot;
     if (taker !== undefined) return taker.address === to.address && taker.id === to.id;

@@ -1,6 +1,6 @@
-// Plays the store's protocol frame by frame. Each scenario starts with a counter at 1, of which `holder` and `backup`
-// have copies. `spare` can keep a copy but has none, and `client` only makes calls. The members keep these names when
-// their roles change.
+// Steps through the store's protocol frame by frame. Each scenario starts with a counter whose value is 1, and has four
+// members. `holder` and `backup` have copies of the counter. `spare` can keep a copy but has none, and `client` only
+// makes calls. The members keep these names when their roles change.
 
 import {
   clientWaits,
@@ -38,8 +38,8 @@ scenario("a repeated call", [
 
 scenario("a replaced backup", [
   ({ backup }) => backup.setWeight(0),
-  // The `adopt` frame puts the spare's copy under this holder's control. The `summary` reply describes that copy, which
-  // is empty here.
+  // With the `adopt` frame, the holder asks the spare member to keep a copy of the shard under the holder's control.
+  // The `summary` reply describes the spare's current copy, which is empty here.
   "holder -> spare: adopt",
   "spare -> holder: summary",
   // While the new copy is sent, the old backup stays, and a write goes to both.
@@ -48,7 +48,8 @@ scenario("a replaced backup", [
   "holder -> backup: writes",
   "backup -> holder: ack",
   copiesAre({ holder: 1, backup: 2 }),
-  // The first resync frame carries the records, and the last one carries the stored write results.
+  // The holder copies the shard to the spare member in two `resync` frames. The first carries the records. The second
+  // carries the results of recent writes, which are kept to deduplicate retries.
   "holder -> spare: resync",
   "holder -> spare: resync",
   "holder -> spare: writes",
@@ -64,13 +65,14 @@ scenario("a replaced backup", [
 
 scenario("a hand-over", [
   ({ net, backup }) => net.moveTo(backup),
-  // The new holder serves only after it has merged every listed copy.
+  // The shard moves to the backup. The backup answers calls only after it has compared its copy with every other known
+  // copy, and merged any differences.
   increment,
   "client -> backup: calls",
   "backup -> holder: adopt",
   clientWaits,
   "holder -> backup: summary",
-  // The digests are equal, so the former holder becomes the backup without a transfer.
+  // The two copies have equal checksums, so the former holder becomes the backup without any data transfer.
   "backup -> holder: same",
   "backup -> holder: writes",
   "holder -> backup: ack",
@@ -84,12 +86,13 @@ scenario(
     increment,
     "client -> holder: calls",
     "holder -> backup: writes",
-    // The holder crashes before it answers. The shard opens at the spare, where the client retries its call.
+    // The holder crashes before it answers. The spare member takes over the shard, and the client retries its call
+    // there.
     ({ net, holder }) => net.crash(holder),
     "client -> spare: calls",
     "spare -> backup: adopt",
     "backup -> spare: summary",
-    // The copies differ, so the new holder fetches the backup's copy.
+    // The two members' copies differ, so the spare, which is the new holder, fetches the backup's copy.
     "spare -> backup: pull",
     "backup -> spare: page",
     clientWaits,
@@ -98,13 +101,13 @@ scenario(
     "spare -> backup: ack",
     "spare -> backup: same",
     "backup -> spare: ack",
-    // The call's stored result arrived with the copy, so the increment is not applied twice.
+    // The copy included the saved result of the first attempt, so the retried increment is not applied twice.
     "spare -> backup: writes",
     "backup -> spare: ack",
     "spare -> client: answers",
     copiesAre({ backup: 2, spare: 2 }),
   ],
-  // The members that the test crashes after each step, to check the recovery. Only the spare is listed, because the
-  // holder has already crashed and the backup has the last copy.
+  // The test crashes each of these members after each step, to check the recovery. Only the spare may crash, because
+  // the holder has already crashed and the backup has the last copy.
   ["spare"],
 );

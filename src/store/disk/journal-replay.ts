@@ -20,16 +20,18 @@ export class JournalReplay {
   roster: Roster = { ownId: 0, ids: [], missing: [] };
   /** The segments that were read, oldest first. */
   readonly segments: Segment[] = [];
-  /** The segments that were skipped because their id differs from the directory's id. */
+  /**
+   * The journal segments that were skipped because their id shows that they were written in a different data directory.
+   */
   readonly foreign: string[] = [];
-  /** Whether the segments after the last missing or damaged part of the journal contained all copies. */
+  /** Whether the journal contains a complete snapshot of every shard copy after its last missing or damaged part. */
   isComplete = false;
   /**
    * Whether the loaded copies differ from the state that the journal's files describe, so that the journal must be
    * rewritten.
    */
   differs = false;
-  /** A description of the first damage found. */
+  /** A description of the first damage that was found in the journal's files. */
   fault: string | undefined;
   readonly #folder: StoreFolder;
   readonly #copies: LoadedCopies;
@@ -60,8 +62,8 @@ export class JournalReplay {
     // A negative age means that the clock was set back. In that case, treat the time offline as zero.
     if (this.#blockAgeMs >= -CLOCK_SLACK_MS) return;
     this.#copies.shiftExpiries(this.#blockAgeMs);
-    // Some blocks may have been written with a correct clock, so the shifted expiry times may be wrong. Mark them as
-    // unreliable, so that a merge prefers any other copy's expiry times.
+    // Parts of the journal may have been written while the clock was correct, so the adjustment above may be wrong for
+    // them. Mark the expiry times as unreliable, so that a merge prefers any other copy's expiry times.
     for (const copy of this.#copies.all.values()) copy.onClockStepped();
     this.differs = true;
   }
@@ -81,7 +83,10 @@ export class JournalReplay {
     if (hasStarted) this.segments.push({ name, bytes: reader.wholeBytes });
   }
 
-  /** Checks a segment's `start` entry. Returns false if the segment belongs to another directory. */
+  /**
+   * Checks the `start` entry of a journal segment. Returns false if the segment was written in a different data
+   * directory.
+   */
   #start(name: string, entries: readonly JournalEntry[], id: number): boolean {
     const start = entries.find((entry) => entry.type === "start");
     const previous = this.segments.at(-1);
@@ -100,8 +105,8 @@ export class JournalReplay {
 
   #onGap(): void {
     for (const [shard, copy] of this.#copies.all) {
-      // If the compaction had not finished, the copy may be incomplete. Clear its version vector, so that a record's
-      // absence does not count as a delete.
+      // If the journal's compaction had not finished, the shard's copy may lack records. Clear the copy's version
+      // vector, so that a merge does not mistake a missing record for a deleted one.
       if (!this.isComplete) copy.resetVersions();
       this.#copies.setAsOld(shard, this.#folder.clock.now());
     }

@@ -20,7 +20,7 @@ interface State {
    * determines the key's value again.
    */
   readonly isDoubtful?: boolean;
-  /** The state last synced to disk, which the next power cut restores. */
+  /** The key's state as last synced to disk. A power cut reverts the key to this state. */
   readonly synced?: State | undefined;
 }
 

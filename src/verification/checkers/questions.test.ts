@@ -1,5 +1,5 @@
-// Tests the checker for questions (`QuestionAccount`): it accepts the valid outcomes of a question, and reports all
-// others as violations.
+// Tests `QuestionAccount`, the checker for `peer.ask` calls. It must accept the valid outcomes of a call, and report
+// all others as violations.
 
 import { expect, test } from "vitest";
 import type { FailureReason } from "../../base/core/errors.js";
@@ -17,7 +17,10 @@ function answered(value: string): QuestionReply {
   return { type: "answered", from: ASKED, value };
 }
 
-/** Runs a scenario for a question to one member, and returns the violations. */
+/**
+ * Runs a scenario in which `peer.ask` sends a request to one member, and returns the violations that the checker
+ * reports.
+ */
 function faultsOf(happens: (account: QuestionAccount) => void): string[] {
   const faults: string[] = [];
   const account = new QuestionAccount((message) => faults.push(message));
@@ -54,7 +57,7 @@ test.each<[string, (account: QuestionAccount) => void]>([
       account.checkEnded();
     },
   ],
-])("the simulation's question checker reports no violation when %s", (_, happens) => {
+])("the simulator's checker for `peer.ask` calls reports no violation when %s", (_, happens) => {
   expect(faultsOf(happens)).toEqual([]);
 });
 
@@ -110,6 +113,9 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
     (account) => account.onEnded(1),
   ],
   ["a question never ends", /has not ended/, (account) => account.checkEnded()],
-])("the simulation's question checker reports a violation when %s", (_, expected, happens) => {
-  expect(faultsOf(happens).join()).toMatch(expected);
-});
+])(
+  "the simulator's checker for `peer.ask` calls reports a violation when %s",
+  (_, expected, happens) => {
+    expect(faultsOf(happens).join()).toMatch(expected);
+  },
+);

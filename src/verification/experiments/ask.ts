@@ -1,5 +1,5 @@
-// Measures how long a question to all members takes until each has answered: without faults, with packet loss, and when
-// a member crashes just as it is asked.
+// Measures how long all members take to answer a `peer.ask` call: without faults, with packet loss, and when a member
+// crashes just as the request is sent.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
@@ -21,11 +21,11 @@ const PAUSE_MS = 5_000;
 const STEP_MS = 1;
 const QUESTION = "size";
 
-/** The outcome of one question. */
+/** The outcome of one `peer.ask` call, which sends a request to all members. */
 interface Outcome {
   /** The time until the last member had answered or failed. */
   readonly tookMs: number;
-  /** The time that each answer took. */
+  /** For each member that answered, the time until its answer arrived. */
   readonly answeredMs: readonly number[];
   readonly failed: readonly string[];
 }
@@ -34,8 +34,8 @@ interface Result {
   readonly lossRate: number;
   readonly calm: readonly Outcome[];
   /**
-   * The outcomes of the questions during which a member crashed. `isNamed` is true if the question reported that
-   * member, and no other, as failed.
+   * The outcomes of the `peer.ask` calls during which a member crashed. `isNamed` is true if the call reported the
+   * crashed member, and no other, as failed.
    */
   readonly crashed: readonly (Outcome & { readonly isNamed: boolean })[];
   readonly numbers: RunNumbers;
@@ -112,8 +112,8 @@ async function askAll(lossRate: number, seed: number, budget: Budget): Promise<R
 }
 
 /**
- * Sends one question to all members through the public API, and measures the replies. Returns undefined if the CPU
- * budget runs out.
+ * Sends one request to all members with `peer.ask`, and measures the replies. Returns undefined if the CPU budget runs
+ * out.
  */
 async function askOnce(
   { sim }: Cluster,

@@ -97,7 +97,7 @@ test.each([
   },
 );
 
-test("an agent's store survives a crash, and the agent does not become a key owner in `owners()` by holding that store", async () => {
+test("an agent's store survives a crash, and holding the store does not make the agent appear in `owners()`", async () => {
   needsPosix("signals");
   const flags = ["--store", "sessions", "--admin-stores", "--data-dir", testFolder()];
   {

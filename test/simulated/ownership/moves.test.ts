@@ -83,7 +83,7 @@ describe("oneAtATime", () => {
     ["key", "cab"],
     ["shard", "abc"],
   ])(
-    "oneAtATime: %s makes three overlapping shard requests finish in the order %s (a and b are slow and share a key, c is fast and has another key)",
+    "with oneAtATime: %s, three overlapping shard requests finish in the order %s (a and b are slow and share a key, c is fast and has another key)",
     async (oneAtATime, order) => {
       const scene = await startScene(1);
       await scene.hold([0], { oneAtATime });

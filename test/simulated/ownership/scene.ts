@@ -70,8 +70,8 @@ class OwnershipScene extends Simulator {
   }
 
   /**
-   * Sends a request that appends `letter` to the shard's text. Resolves with the whole text, or with the error's reason
-   * or code.
+   * Sends a request that appends `letter` to the shard's text. Resolves with the resulting text. If the request fails,
+   * resolves with the error's reason or code.
    */
   send(index: number, letter: string, { key = "key", takesMs = 0, ...options } = {}) {
     this.sets[index] ??= this.peer(index).peer.shards("notes", { count: 1 });

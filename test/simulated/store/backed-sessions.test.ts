@@ -52,7 +52,7 @@ test.each([
   ["both", { cluster: "ada", found: "eve" }],
   ["cluster", { cluster: "ada", found: undefined }],
 ])(
-  '`sessionStore` with readFrom: "%s" follows that mode\'s rules for saving sessions to the cluster and for reading them from the backing database',
+  'the `sessionStore` option readFrom: "%s" decides whether the cluster keeps a copy of a session, and whether reads query the backing database',
   async (readFrom, expected) => {
     const { database, here, run } = await withLogin([readFrom]);
     await run(
@@ -114,7 +114,7 @@ test("a Fastify request that only extends its session does not wait for the back
 });
 
 test.each([0, 1])(
-  "a logout at replica %i is not undone by a slow touch that rewrites the session's row in the backing database",
+  "a logged-out session stays deleted from the backing database even if a slow touch rewrites its row (logout at replica %i)",
   async (index) => {
     const { sim, database, adapters, here, run } = await withLogin();
     database.touch = (id, data, callback) => sim.after(500, () => database.set(id, data, callback));
@@ -125,7 +125,7 @@ test.each([0, 1])(
   },
 );
 
-test("saving a session that was loaded from the backing database with an expired cookie gives it a full lifetime in both the cluster and the database", async () => {
+test("saving a session whose cookie in the backing database has expired gives the session a full lifetime in both the cluster and the database", async () => {
   const { sim, database, here, run } = await withLogin();
   const text = JSON.stringify(sessionWith({ user: "eve" }, -1_000));
   database.rows.set("old", { text, expiresAt: Date.now() + 5_000 });
@@ -153,7 +153,7 @@ test("a logout fails while the backing database is down, but removes the cluster
   expect(database.rows.size).toBe(0);
 });
 
-test("a session that is saved again after its logout exists in both the cluster and the backing database", async () => {
+test("a session that is saved again after a logout is stored in both the cluster and the backing database", async () => {
   const { here, run, loseCluster, userAt } = await withLogin();
   await run(Promise.all([here.destroy("id"), here.set("id", sessionWith({ user: "bob" }))]));
   await run(here.store.delete("id"));

@@ -296,7 +296,7 @@ describe("a store's journal", () => {
 });
 
 describe("a stale copy of a shard on disk", () => {
-  test("a store discards writes made to a stale shard copy in favour of the changes that the copy missed, when a member with those changes returns", async () => {
+  test("a store discards writes to a stale shard copy when a returning member brings conflicting changes that the copy had missed", async () => {
     const { sim, run, stores, start, errors } = await cluster(3, { running: 2, shards: 2 });
     await run(sim.peer(0).peer.leave());
     await run(
@@ -316,7 +316,7 @@ describe("a stale copy of a shard on disk", () => {
     expect(errors.join()).toMatch(/may be missing or old.*lost their latest writes/);
   });
 
-  test("a write to a stale shard copy wins over a conflicting change that the copy missed only if the copy first served at least ten minutes earlier", async () => {
+  test("a write to a stale shard copy overrides a change that the copy missed only if the copy reopened at least ten minutes before the write", async () => {
     const { sim, run, stores, start, write } = await cluster(3, { running: 2, shards: 1 });
     await run(sim.peer(0).peer.leave());
     await write(1, "missed");
@@ -458,7 +458,7 @@ describe("a wrong clock", () => {
     },
   );
 
-  test("a store keeps the writes made after a shard reopened empty, even when a member returns with older writes whose timestamps are two hours ahead", async () => {
+  test("a store keeps writes made after a shard restarted empty, even against a returning member's older writes with timestamps two hours ahead", async () => {
     const { sim, run, start, write, read } = await cluster(3, { running: 2 });
     sim.jumpClock(sim.peer(2), 7_200_000);
     start(2);
@@ -507,7 +507,7 @@ describe("a store's wait for other members' journals after a crash", () => {
     expect([new Set(values), errors]).toEqual([new Set([1]), []]);
   });
 
-  test("a store's wait for journals starts when the first crashed member restarts, even if that member has lost its disk", async () => {
+  test("a store's timeout for crashed members to return with their journals starts when the first of them restarts, even with an empty disk", async () => {
     const { sim, run, start, read } = await cluster(3, { shards: 24 });
     for (const peer of sim.peers.slice(1)) sim.crash(peer);
     await sim.runForAsync(6_000);
@@ -536,7 +536,7 @@ describe("a store's wait for other members' journals after a crash", () => {
     expect(await run(read(0))).toContain(1);
   });
 
-  test("a store waits its full time for journals after an outage, even if calls from during the outage are about to time out", async () => {
+  test("after an outage, calls that are about to time out do not shorten a store's wait for members to return with their journals", async () => {
     const { sim, run, start, read } = await afterCrashes(4);
     start(3, { hold: false });
     read(3).catch(() => {});
@@ -595,7 +595,7 @@ describe("a store's wait for other members' journals after a crash", () => {
     expect(await run(read(1))).toEqual([1]);
   });
 
-  test("a store recovers its keys after a crash from the journals of restarted members that have not opened the store yet", async () => {
+  test("after a crash, a store recovers its keys from restarted members' journals even if those members have not opened the store yet", async () => {
     const { run, boot, start, read, errors } = await afterCrashes();
     for (const index of [1, 2]) boot(index);
     start(0);
@@ -658,7 +658,7 @@ describe("a store without a data directory", () => {
     expect(peer.storeStats()).toEqual([]);
   });
 
-  test("non-holders keep an in-memory store's data after its last holder leaves, and pass the data on until a new holder opens the store", async () => {
+  test("an in-memory store's data survives its last holder's leave, because members that have not opened the store keep the data until a new holder starts", async () => {
     const { sim, run, boot, start, read, shareOf, errors } = await cluster(4, {
       running: 1,
       dataDir: "",

@@ -30,7 +30,7 @@ async function missing({ run, store }, keys) {
 }
 
 describe("near the container's memory limit", () => {
-  test("an evicting store gives up memory to a non-evicting store near the container's limit, so that the non-evicting store loses no key in a crash", async () => {
+  test("near the container's memory limit, a cache store evicts keys so that a non-evicting store can replicate all its keys and survive a crash", async () => {
     const all = await cluster(3);
     const containers = all.sim.peers.map(({ peer }) => limitMemory(peer, 36 * MIB));
     const [cache] = all.sim.peers.map(({ peer }) =>
@@ -104,13 +104,16 @@ test("near the heap limit, a store refuses the last write of a large burst with 
 test.each([
   ["succeeds if the heap has enough free space for the burst", 0, true],
   ["fails with STORE_FULL if V8's young generation may need the free space", 4 * MIB, "STORE_FULL"],
-])("the last store write of a burst near the heap limit %s", async (_, youngBytes, last) => {
-  const { sim, store, run } = await cluster(2);
-  const { memory } = sim.peer(0).peer.runtime.setup.environment;
-  memory.heap = () => ({ usedBytes: 36 * MIB, youngBytes, limitBytes: 40 * MIB });
-  const write = (index) => store.set(`k${index}`, PAGE).catch(({ code }) => code);
-  expect((await run(Promise.all(range(50).map(write)))).at(-1)).toBe(last);
-});
+])(
+  "when the heap is nearly full, the last write in a burst of store writes %s",
+  async (_, youngBytes, last) => {
+    const { sim, store, run } = await cluster(2);
+    const { memory } = sim.peer(0).peer.runtime.setup.environment;
+    memory.heap = () => ({ usedBytes: 36 * MIB, youngBytes, limitBytes: 40 * MIB });
+    const write = (index) => store.set(`k${index}`, PAGE).catch(({ code }) => code);
+    expect((await run(Promise.all(range(50).map(write)))).at(-1)).toBe(last);
+  },
+);
 
 test("a store with little data accepts writes and reports no memory shortage, even if other allocations have brought its process near the memory limits", async () => {
   const { sim, store, run } = await cluster(2);

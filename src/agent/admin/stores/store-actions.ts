@@ -88,7 +88,8 @@ function checkAccess({ hasStoreAccess, isReadOnly }: ResolvedAdminOptions): void
       "this agent gives no access to the keys of stores: start it with --admin-stores (hasStoreAccess in startAdmin)";
     throw new ConnectError(message, Code.PermissionDenied);
   }
-  // Deny even reads of a store, because a read-only admin port may be open to everyone without a token.
+  // A read-only agent denies even reads of a store's keys, because its admin port may be open to everyone without a
+  // token.
   if (isReadOnly) {
     const message =
       "this agent is read-only, and even reading a store counts as an action: start it without --read-only";

@@ -18,8 +18,8 @@ const MAX_PAGE_KEYS = 1_000;
  */
 const MAX_BATCH_KEYS = 1_024;
 /**
- * The number of batches of reads in flight. Batches overlap, so that the agent adds up sizes while the holders read and
- * scan.
+ * How many batches of value reads may be in flight at once. With several in flight, the agent can add up the sizes of
+ * one batch while the holders work on the next.
  */
 const BATCHES_AT_ONCE = 4;
 const PROGRESS_PERIOD_MS = 200;

@@ -25,8 +25,8 @@ interface Sum {
 interface PrefixSum extends Sum {
   readonly prefix: string;
   /**
-   * An upper bound on the bytes of this prefix's keys that were not counted, because they were added while the prefix
-   * was not tracked.
+   * The most by which this prefix's byte total may be too low. Keys that were added while the prefix was not tracked
+   * are missing from the total.
    */
   readonly missedBytes: number;
 }

@@ -47,7 +47,7 @@ const ENTRIES: Record<string, v.GenericSchema> = Object.assign(
   Object.create(null),
   Object.fromEntries(SETTING_KEYS.map((key) => [key, v.optional(schemaOf(key))] as const)),
 );
-/** The cast is safe: the entries are the settings' own schemas. */
+/** The schema of the whole config file. The cast is safe, because `ENTRIES` holds the settings' own schemas. */
 const SCHEMA = v.strictObject(ENTRIES) as unknown as v.GenericSchema<unknown, AgentSettings>;
 
 /** Reads and validates the file. Rejects with a usage error that names the file, the line and the key. */

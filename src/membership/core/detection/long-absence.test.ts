@@ -1,4 +1,5 @@
-// Tests how a peer uses its links to decide whether it slept, after a large jump of the wall clock.
+// Tests how a peer decides, after a large jump of the wall clock, whether its machine was suspended. It checks whether
+// its links still answer.
 
 import { expect, test } from "vitest";
 import { forged } from "../../../../test/support/lone-node.js";
@@ -12,7 +13,7 @@ import {
 } from "../../../../test/support/lone-parts.js";
 import { addressOf } from "../../../../test/support/native-records.js";
 
-test("a peer concludes that it slept when its existing links stay silent for the link timeout after a large wall-clock jump", () => {
+test("after a large wall-clock jump, a peer concludes that it was suspended if its existing links stay silent until the link timeout", () => {
   const parts = loneParts();
   const { absence, timing } = parts;
   linkedMember(parts, ALICE);
@@ -22,7 +23,7 @@ test("a peer concludes that it slept when its existing links stay silent for the
   expect(absence.onHeard(fresh, undefined, timing.linkTimeoutMs + 1)).toBe(true);
 });
 
-test("a peer assumes that it slept while most of its links stay silent after a large wall-clock jump, but ignores links to failed members", () => {
+test("after a large wall-clock jump, a peer concludes that it was suspended if most of its links stay silent, not counting links to failed members", () => {
   for (const status of ["live", undefined, "failed"] as const) {
     const parts = loneParts();
     const link = linkedMember(parts, ALICE);

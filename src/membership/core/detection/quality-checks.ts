@@ -1,8 +1,9 @@
 // Checks the connection quality of a member that answers only intermittently, by sending it a fixed series of probes.
-// As in the Rapid membership protocol, the member is declared failed if most watchers find at least half of their
-// probes late, even though no watcher finds it completely silent. A single watcher whose probes were all answered in
-// time vetoes the failure, because the fault then lies in particular routes, and not in the member's own network
-// connection.
+// As in the Rapid membership protocol, the member is declared failed if it answers at least half of the probes late for
+// most of its watchers. It need not be completely silent.
+//
+// A single watcher can veto the failure if all its probes were answered in time. The fault then lies in particular
+// routes, and not in the member's own network connection.
 
 import {
   QUALITY_CHECK_END_MS,
@@ -24,7 +25,10 @@ import { confirmationsNeeded } from "./suspicion-timeout.js";
  */
 interface QualityCheck {
   readonly askers: Asker[];
-  /** Whether this peer started the check for itself, and not only on behalf of other watchers. */
+  /**
+   * Whether this peer needs the check's result itself. False if it runs the check only because other watchers asked for
+   * it.
+   */
   isOwn: boolean;
   sent: number;
   results: number;
@@ -40,8 +44,8 @@ interface JointQualityCheck {
   readonly questions: Map<string, number>;
   readonly watchers: ReadonlySet<string>;
   /**
-   * The watchers that saw at least one late ack from the member. Even one late ack supports declaring the member
-   * failed, because a watcher with a good connection sees no late acks from a healthy member.
+   * The watchers that received at least one late probe answer from the member. Each counts in favour of declaring the
+   * member failed, because a healthy member never answers late over a good connection.
    */
   readonly witnesses: string[];
   confirmations: number;
@@ -58,13 +62,14 @@ export interface QualityCheckContext {
    */
   ask(watcher: string, address: string, probes: number, now: number): number | undefined;
   /**
-   * True if too few of the `asked` watchers have confirmed the problem. This peer and the confirming watchers may then
-   * be cut off themselves, and the member may be healthy.
+   * Whether the fault may lie with this peer rather than with the member at `address`. True if too few of the `asked`
+   * watchers have confirmed the member's bad connection. This peer and the `confirming` watchers may then be the ones
+   * that are cut off.
    */
   mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean;
   /**
-   * Whether this watcher, if it received all its acks in time, may stop the member from being declared failed. False if
-   * the watcher may be behind the same faulty connection as the member.
+   * Whether `watcher` may veto declaring the member at `address` failed, provided that the member answered all its
+   * probes in time. False if the watcher may be behind the same faulty connection as the member.
    */
   mayVeto(watcher: string, address: string): boolean;
   declareFailed(address: string, now: number): void;
@@ -84,8 +89,8 @@ export class QualityChecks {
    */
   readonly #cooldowns = new Map<string, { readonly untilMs: number; readonly isLate: boolean }>();
   /**
-   * Members that died during a quality check, or shortly after failing one, each with a deadline. A member that rejoins
-   * before its deadline is checked again at once.
+   * The members that died during a check of their connection quality, or shortly after failing such a check. If a
+   * member rejoins before the deadline stored here, it is checked again at once.
    */
   readonly #unsettled = new Map<string, number>();
 
@@ -94,8 +99,9 @@ export class QualityChecks {
   }
 
   /**
-   * Starts a series of probes that tests the member's connection, on this peer's own behalf. It is a no-op during the
-   * cooldown after the last series, and while other watchers' results for the member are being collected.
+   * Starts a series of probes that tests the member's connection, because this peer itself needs the result. It is a
+   * no-op during the cooldown after the last series, and while other watchers' results for the member are being
+   * collected.
    */
   beginOwn(address: string, now: number): void {
     const rest = this.#cooldowns.get(address);
@@ -146,8 +152,8 @@ export class QualityChecks {
       if (late >= QUALITY_CHECK_LATE) joint.confirmations += 1;
       const mayVeto = (each: string): boolean => this.#context.mayVeto(each, address);
       if (result === "reachable" && late === 0 && mayVeto(watcher)) this.#joint.delete(address);
-      // Decide only when no watcher with a veto is still probing. A veto tends to arrive last, because watchers that
-      // see many late probes finish their series early.
+      // Wait with the decision until every watcher that could veto the failure has reported. A veto tends to arrive
+      // last, because a watcher that sees many late answers stops probing early.
       else if (![...joint.questions.keys()].some(mayVeto)) this.#judge(address, joint, now);
       return true;
     }

@@ -7,16 +7,13 @@ import { bareIp, parseAddress } from "../../../base/core/members/address.js";
 export type LinkPurpose =
   | { readonly type: "seed"; readonly seed: string }
   | { readonly type: "dial" }
-  /**
-   * The link is opened to find out whether the peer at that address speaks the native protocol or only the legacy
-   * protocol.
-   */
+  /** The link is opened to find out whether the remote peer speaks the native protocol or only the legacy protocol. */
   | { readonly type: "dialect"; readonly isRemembered: boolean }
-  /** To check whether our advertised address leads to this process. */
+  /** The link is opened to check whether our advertised address leads to this process. */
   | { readonly type: "own-address" }
   | { readonly type: "other" };
 
-/** A link, as the core knows it. */
+/** The state that the membership protocol keeps for one link. */
 export interface LinkState {
   readonly id: number;
   readonly isOutbound: boolean;
@@ -31,20 +28,23 @@ export interface LinkState {
   host: string | undefined;
   /** The other side's hello has been accepted. */
   isReady: boolean;
-  /** We dialled the address that the other side announces, which proves that the address is real. */
+  /**
+   * True if we dialled this link at the same address that the remote peer announces in its hello. That proves that the
+   * announced address is real.
+   */
   isReached: boolean;
   /** The remote process's start time, from its hello. 0 until the hello arrives. */
   generation: number;
   /** The capabilities in the other side's hello. Undefined until the hello arrives. */
   capabilities: number | undefined;
   readonly openedAtMs: number;
-  /** For an outbound link, whether it may merge two separate clusters, as a link to a seed may. */
+  /** Whether this outbound link is allowed to merge two separate clusters. A link to a seed is an example. */
   isMerging: boolean;
-  /** True if either end may be joining the cluster through this link. Valid once the link is ready. */
+  /** True if either peer may be using this link to join the cluster. Valid only after the link is ready. */
   isForJoining: boolean;
   /** True if either end has asked to keep the link open for the messages of a feature, such as topics or requests. */
   isForMessages: boolean;
-  /** When the link was last used for real work. The idle timeout counts from this time. */
+  /** When the link was last used for a purpose that should keep it open. The idle timeout counts from this time. */
   usedAtMs: number;
   /** When the link last received a frame. */
   heardAtMs: number;
@@ -52,7 +52,10 @@ export interface LinkState {
   bulkAtMs: number;
   /** Consecutive probes that went unanswered, with nothing received since they were sent. */
   missed: number;
-  /** When a new link to the same process last became ready while probes on this link were going unanswered. */
+  /**
+   * The last time that a new link to the same member became ready while this link's probes were going unanswered. It is
+   * used to warn about links that stall although new links work.
+   */
   bypassedAtMs: number;
   /** When we last answered a request for our list of links on this link. */
   linksReportedAtMs: number;
@@ -65,7 +68,10 @@ export interface LinkState {
   clockOffsetMs: number | undefined;
 }
 
-/** A link hangs after this many missed probes: TCP is backing off, or the other end is gone. */
+/**
+ * A link counts as hung after this many consecutive missed probes. TCP is then probably backing off, or the other end
+ * is gone.
+ */
 export const HUNG_PROBES = 2;
 
 /** True if the link has missed so many consecutive probes that opening a new link is better than waiting for it. */
@@ -141,8 +147,8 @@ export class LinkTable {
   }
 
   /**
-   * Updates the generation on all links to a remote peer that has raised its generation without restarting. A peer does
-   * this to override a record that lists its address with a later generation.
+   * Updates the generation (start time) stored on all links to a remote peer that has raised its generation without
+   * restarting. A peer raises it to override a member record that claims a later generation for its address.
    */
   noteGeneration({ address = "", generation: former }: LinkState, generation: number): void {
     if (generation <= former) return;
@@ -152,8 +158,8 @@ export class LinkTable {
   }
 
   /**
-   * Called when a new link to a member becomes ready. Sets `bypassedAtMs` on the member's other links that have
-   * unanswered probes but were still receiving frames after `sinceMs`.
+   * Called when a new link to a member becomes ready. Marks the member's stalled links by setting their `bypassedAtMs`.
+   * A link counts as stalled if it has unanswered probes, although it last received a frame after `sinceMs`.
    */
   noteBypass({ address = "" }: LinkState, sinceMs: number, now: number): void {
     for (const link of this.#byAddress.get(address) ?? []) {
@@ -198,7 +204,10 @@ export class LinkTable {
     return this.#byAddress.get(address)?.some((link) => link.isReached) ?? false;
   }
 
-  /** The ready link to a member, unless it hangs. */
+  /**
+   * Returns the ready link to a member. Returns undefined if there is no ready link, or if the link has missed too many
+   * consecutive probes.
+   */
   readyTo(address: string): LinkState | undefined {
     const link = this.to(address);
     return link?.isReady === true && !isHung(link) ? link : undefined;
@@ -231,7 +240,7 @@ export class LinkTable {
   #isBetter(link: LinkState, than: LinkState): boolean {
     if (isHung(link) !== isHung(than)) return !isHung(link);
     if (link.isReady !== than.isReady) return link.isReady;
-    // A link that missed an answer may have been dropped by a middlebox.
+    // Prefer a link that has missed no probe, because a middlebox may have dropped the other link.
     if (link.missed > 0 !== than.missed > 0) return link.missed === 0;
     const isPreferred = this.#isBySmallerId(link);
     if (isPreferred !== this.#isBySmallerId(than)) return isPreferred;

@@ -69,7 +69,7 @@ describe("the limit of one new neighbour link per second", () => {
     theOpened();
   });
 
-  test("the rate limit on new neighbour links refunds a dial whose target is then suspected or declared failed", () => {
+  test("a dial does not count against the rate limit on new neighbour links if its target is then suspected or declared failed", () => {
     table.setSuspected(theOpened(), true);
     maintain(START_MS + 1);
     table.merge(nativeRecord(theOpened(), { status: "failed", expiresAt: 10_000 }));

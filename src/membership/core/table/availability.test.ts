@@ -31,13 +31,13 @@ test.each<[Availability, Record<string, string>]>([
   },
 );
 
-test("a member's reports of which call targets succeed or fail round-trip through its metadata", () => {
+test("a member's reports of which addresses it could and could not call survive encoding into its metadata and decoding", () => {
   const reports = { "a:1": "failed", "[::1]:2": "ok" } as const;
   expect(read(reportEntries(Object.entries(reports))).reports).toEqual(reports);
   expect(reportEntries([])).toEqual({});
 });
 
-test("a member's call reports are capped by count and by size when encoded as metadata, and by count when decoded", () => {
+test("the call results that a member publishes in its metadata are limited in number and size, and readers also limit their number", () => {
   const many = (host: string) =>
     Array.from({ length: 99 }, (_, port) => [`${host}:${port}`, "failed"] as const);
   const textOf = (host: string) =>

@@ -13,7 +13,7 @@ type Info = readonly [version: number, name: string, metadata: Record<string, st
 const ADDRESS = addressOf(1);
 const MAX_COUNTER = 2 ** 30;
 
-/** Combinations of incarnation, status and expiry, in ascending order of precedence. */
+/** Test values for a member's incarnation, status and tombstone expiry, ordered so that a later value wins a merge. */
 const LIVES: readonly Life[] = [
   [0, "live", 0],
   [0, "failed", 100],
@@ -28,7 +28,7 @@ const LIVES: readonly Life[] = [
   [MAX_COUNTER, "forgotten", 100],
 ];
 
-/** A member's infos, in ascending order of precedence. */
+/** Test values for a member's version, name and metadata, ordered so that a later value wins a merge. */
 const INFOS: readonly Info[] = [
   [0, "", {}],
   [0, "b", {}],
@@ -145,7 +145,8 @@ test("sameMemberRecord is true exactly when all fields of the two records are eq
     }),
     { numRuns: 1_000 },
   );
-  // Most of the records above differ in their counters. Here only the info may differ.
+  // Compare records that differ at most in name and metadata. The random records above rarely cover this case, because
+  // most of them also differ in their counters.
   fc.assert(
     fc.property(recordsOfOne, recordsOfOne, (a, other) => {
       const metadata = a.status === "live" ? other.metadata : a.metadata;

@@ -9,7 +9,7 @@ const LIVE = firstRecord("a:1", { name: "a" }, 1, 1);
 const BARE = deadRecord(LIVE, "failed", 9);
 const EXPLAINED = deadRecord(LIVE, "failed", 9, { cause: "silent", by: "b:1" });
 
-test("removalReason names the declaring member and the cause of a failure, or the record's sender if the cause is missing", () => {
+test("removalReason says who declared a member failed and why, and names the record's sender instead if the record has no cause", () => {
   expect(removalReason(EXPLAINED, "c:1")).toBe("b:1 says so: it does not answer");
   expect(removalReason(BARE, "c:1")).toBe("c:1 says so, but an older release left out the cause");
 });

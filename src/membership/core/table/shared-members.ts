@@ -1,5 +1,5 @@
-// A list of live members that many tables share, each keeping only its differences. It lets a simulated cluster
-// that starts joined fit into memory.
+// A list of live members that is shared by the member tables of many simulated peers. Each table stores only its
+// differences from the list, so that a large simulated cluster fits into memory.
 
 import type { MemberRecord } from "./member-record.js";
 import { type NeighbourSearch, RING_COUNT } from "./rings.js";
@@ -11,7 +11,7 @@ export class SharedMembers {
   /** The entries are shared, so a table must copy an entry before changing it. */
   readonly entries: ReadonlyMap<string, TableEntry>;
   readonly sum = new TableDigest();
-  /** The members in the order of each ring. */
+  /** For each hash ring of the overlay, the members sorted by their position on that ring. */
   readonly #rings: readonly (readonly TableEntry[])[];
 
   constructor(records: readonly MemberRecord[]) {
@@ -23,7 +23,10 @@ export class SharedMembers {
     );
   }
 
-  /** Offers the nearest eligible members to the search, by walking outwards from `around` on each ring. */
+  /**
+   * Finds the possible neighbours of the member `around`. On each hash ring, it passes the nearest eligible member in
+   * each direction to `search`.
+   */
   offerNearest(
     search: NeighbourSearch,
     around: TableEntry,
@@ -37,7 +40,7 @@ export class SharedMembers {
           const position = positionOn(ring, member);
           if (found !== undefined && position !== found) break;
           if (member.address === around.address || !isEligible(member)) continue;
-          // Members at the same position are offered too, and the search breaks the tie.
+          // If several members share the nearest position on the ring, pass them all to `search`, which breaks the tie.
           search.offerOn(ring, member);
           found = position;
         }

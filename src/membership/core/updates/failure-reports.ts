@@ -1,14 +1,18 @@
-// Holds claims that the member concerned may still refute: failure declarations that most watchers have not confirmed
-// or that arrived in an exchange, and disputed names and metadata. A claim takes effect only after a grace period, in
-// which the member is notified and can refute it. As a result, a single peer with a bad network cannot remove anybody,
-// and the two halves of a split keep their members when they reconnect.
+// Delays reports about a member for a grace period, in which the member is notified and can refute them. This applies
+// to:
+// - failure declarations that most of the member's watchers have not confirmed;
+// - failure declarations that arrived in an exchange of member lists;
+// - disputed names and metadata.
+//
+// As a result, a single peer with a bad network cannot remove anybody, and the two halves of a split keep their members
+// when they reconnect.
 
 import type { MemberRecord } from "../table/member-record.js";
 import { compareInfo, compareLiveness } from "../table/merge.js";
 
 /**
- * A received or self-made claim about a member, usually of its failure, that waits for a grace period so that the
- * member can refute it.
+ * A report about a member, usually that it has failed. The report takes effect only after a grace period, so that the
+ * member can refute it. It may come from another peer or from this peer.
  */
 export interface FailureReport {
   readonly record: MemberRecord;
@@ -45,9 +49,11 @@ export class FailureReports {
   }
 
   /**
-   * Starts the grace period in which a member may refute a report. Returns `known` if an equal or newer report is
-   * already pending, and `too-many` if the sender has too many pending reports. An equal report with `isDoubted` false
-   * can shorten the pending report's grace period.
+   * Queues a failure report, and starts the grace period in which the reported member may refute it. Returns `known` if
+   * an equal or newer report is already pending, and `too-many` if the sender has too many pending reports.
+   *
+   * A duplicate of a pending report can shorten the grace period, if most of the member's watchers have confirmed the
+   * duplicate (`isDoubted` is false).
    */
   hold(
     failureReport: Omit<FailureReport, "dueAtMs">,
@@ -63,8 +69,8 @@ export class FailureReports {
     }
     if (from !== undefined && (this.#counts.get(from) ?? 0) >= this.#limit) return "too-many";
     if (held !== undefined) this.#end(held);
-    // Keep the earlier deadline for an info change, so that info that changes constantly is still applied once per
-    // grace period.
+    // If both reports only change a live member's name or metadata, keep the earlier deadline. Otherwise constant
+    // changes would postpone the deadline forever, and no change would be applied.
     const isWord = record.status === "live" && held?.record.status === "live";
     const dueAtMs = isWord ? held.dueAtMs : now + graceMs;
     this.#waiting.set(record.address, { ...failureReport, dueAtMs });

@@ -1,8 +1,9 @@
 // Caches the answers to reads, so that this member can serve repeated reads without calling the keys' holders.
 //
-// Invariant: an entry is used only under a lease received on the same link as the entry, and only if its shard has had
-// a single, unchanged claim since the read was sent. An entry's invalidation always arrives before the next lease on
-// that link.
+// Invariant: a cache entry is used only if both of these hold:
+// - This member has a valid lease from the holder, received on the same link as the entry. The holder's invalidation of
+//   an entry always arrives before the next lease on that link.
+// - The entry's shard has had a single, unchanged claim since the read was sent.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -96,9 +97,9 @@ export class NearCache {
     if (rules.nearCacheBytes === 0 || !channel.dialect.hasLeases || guard.isHeapShort)
       return undefined;
     this.#reads ??= new RecentReads();
-    // Do not cache a key whose reads are at least twice `expiryLagMs` apart. An entry is usable for only `expiryLagMs`,
-    // so it would be too old at the next read, and would only cost an invalidation. The threshold is doubled because
-    // even a hot key misses the cache, and gets here, only once per `expiryLagMs`.
+    // Do not cache a rarely read key. A cache entry is usable for only `expiryLagMs`, so it would expire before the
+    // next read, and would only cost an invalidation. The threshold is twice `expiryLagMs`, because this code sees only
+    // cache misses, and even a hot key misses only once per `expiryLagMs`.
     if (this.#reads.note(hash, now) >= 2 * expiryLagMs) return undefined;
     if (directory.claimsOf(shard).size !== 1) return undefined;
     const lease = this.#leases.of(channel);
@@ -146,8 +147,8 @@ export class NearCache {
   }
 
   /**
-   * True if this member is marked as blocked. A new holder may then take over a shard without this member's
-   * confirmation, so this member's cached entries may be stale.
+   * True if this member's application thread has been announced as blocked. Another member may then take over a shard
+   * without waiting for this member, so this member's cached entries may be stale.
    */
   get #mayBeSkipped(): boolean {
     const { blocked, membership } = this.#context.mesh;

@@ -1,5 +1,5 @@
-// Decides when a holder drops tombstones. A tombstone is needed only to override a change that the holder's copy has
-// not seen, and only a copy at an absent member can have such a change.
+// Decides when a holder drops tombstones. A tombstone is needed only to override an old value in another copy of the
+// shard, and only an absent member's copy can still have such a value.
 //
 // Invariant: while a member with a copy is absent, the holder keeps each shard's most recent deletes, however old they
 // are and however full the store is. With journals it always keeps them, because any disk may have a copy. The holder
@@ -89,8 +89,8 @@ export class Tombstones {
   }
 
   /**
-   * The time since the most recent disappearance of a holder that had a copy. Returns 0 while the registry lists an
-   * out-of-date copy of the shard.
+   * How long ago a holder with a copy last disappeared from the cluster. Returns 0 while the registry shows that some
+   * member has a stale copy of the shard.
    */
   #missingForMs({ replicas }: OpenShard, now: number): number {
     return replicas?.isSettled === true ? this.#context.missing.latestForMs(now) : 0;

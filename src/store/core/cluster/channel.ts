@@ -33,8 +33,8 @@ const WINDOW_BYTES = 512 * 1_024;
 const HURRIED_WINDOWS = 4;
 const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
 /**
- * After sending this many bytes, the channel pauses so that the link can signal backpressure. The channel from this
- * peer to itself pauses after the same amount.
+ * After sending this many bytes, the channel pauses so that the link can signal backpressure. The limit also applies to
+ * the loopback channel, on which this peer sends to itself.
  */
 const BURST_BYTES = 256 * 1_024;
 
@@ -104,8 +104,8 @@ export class Channel {
   #awaitsAnswers = false;
   #awaitsAck = false;
   /**
-   * The replication frames that backups have not acknowledged yet, and that carry writes requested by the member at the
-   * other end of this channel.
+   * The replication frames that are awaiting a backup's acknowledgement. Only frames with writes requested by this
+   * channel's remote member are listed.
    */
   readonly #replicating: Batch[] = [];
   #burstBytes = 0;
@@ -136,9 +136,9 @@ export class Channel {
   }
 
   /**
-   * Returns how many bytes of the flow-control window are charged for one batch (page) of a copy transfer: normally at
-   * least `workBytes`, and more on a slow link. While this store yields to another store's transfers, the charge is so
-   * high that only one full page is in flight at a time.
+   * Returns how many bytes of the flow-control window to reserve for one batch (page) of a shard transfer. The result
+   * is normally at least `workBytes`, and is higher on a slow link. While another store's transfers have priority, it
+   * is so high that only one full page fits in the window.
    */
   windowBytesOf(pageBytes: number, workBytes: number): number {
     const { isHurried, givesWay } = this.#context;
@@ -162,7 +162,8 @@ export class Channel {
   }
 
   /**
-   * Reports reads of keys. The reports only improve the eviction order, so they are dropped when the link is congested.
+   * Tells the holder which keys have been read. These reports only improve the holder's eviction order, so they are
+   * dropped when the link is congested.
    */
   sendUses(keys: readonly string[]): void {
     if (this.dialect.takesUses && !this.isCongested)
@@ -186,16 +187,17 @@ export class Channel {
   }
 
   /**
-   * Notes that a write from the remote member is in flight to a backup. Answers to that member's other writes are held,
-   * so that they can share a frame with this write's answer.
+   * Records that a write requested by this channel's remote member is being replicated to a backup. Answers to that
+   * member's other writes are delayed, so that they can share a frame with this write's answer.
    */
   onReplicating(batch: Batch): void {
     if (this.#replicating.lastIndexOf(batch) < 0) this.#replicating.push(batch);
   }
 
   /**
-   * Adds an answer to the current batch. For a write, `acknowledged` is the frame that replicated the write to the
-   * backup. If `acknowledged` is undefined, the batch is sent at the next flush, without waiting for further answers.
+   * Adds an answer to the current batch. For the answer to a write, `acknowledged` is the replication frame that the
+   * backup has acknowledged. If it is undefined, the batch is sent at the next flush, without waiting for further
+   * answers.
    */
   addAnswer(answer: Answer, acknowledged: Batch | undefined): void {
     if (this.#replicating.length > 0) this.#onReplicated(acknowledged);

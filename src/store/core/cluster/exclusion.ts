@@ -1,8 +1,8 @@
-// Decides which blocked holders of a store are excluded, so that other holders replace them.
+// Decides which unresponsive (blocked) holders of a store are excluded, so that other holders take over their shards.
 //
-// Invariant: at most half of the holders are excluded, and at least `minMembers` remain. A holder that has not itself
-// announced that it is blocked is excluded only if there are two other holders. It then needs a lease from one of those
-// two to read its own shards.
+// Invariant: at most half of the holders are excluded, and at least `minMembers` remain. A holder that has not
+// announced its own blocking is excluded only if there are two other holders. To read its own shards, such a holder
+// needs a lease from one of those two.
 
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Dialect } from "../compat/dialect.js";

@@ -13,14 +13,17 @@ function openedEmpty(agoMs: number, wasLost = false) {
   return { ...RUNNING, versions: { isComplete: true, since: 1_000 * (WALL_MS - agoMs), wasLost } };
 }
 
-/** The fields of the journal state that a member publishes in the registry, in their order on the wire. */
+/**
+ * Builds the announcement that a member publishes in the registry about its own journal and the journals that it waits
+ * for. The fields are in wire order.
+ */
 function fields(id: number, { hasLostTwo = false, awaited = [], givenUp = [] } = {}) {
   return [id, hasLostTwo, awaited, givenUp, [], false];
 }
 
 /**
- * A fake member with a `RecoveryGate`, which keeps shards closed while absent journals may have newer copies. The
- * methods that simulate an event also call the gate's `update`.
+ * A fake member with a `RecoveryGate`. The gate keeps shards closed while absent members' journals may have newer data.
+ * Each method that simulates an event also calls the gate's `update`.
  */
 class Member {
   now = 0;
@@ -118,14 +121,14 @@ function survivorOf(...failedIds: number[]): Member {
 }
 
 describe("a member's list of known journals", () => {
-  test("the recovery gate remembers the other members' journal ids, and its update() returns true only when that list changes", () => {
+  test("a store's recovery logic remembers the other members' journal ids, and its update() returns true only when that list changes", () => {
     const member = new Member([2]).begin(1);
     expect([3, 3, 0].map((id) => member.hear(fields(id)))).toEqual([true, false, false]);
     expect(member.gate.roster).toEqual([2, 3]);
     expect(member.gate.update(0)).toBe(false);
   });
 
-  test("a restarted member keeps its saved list of known journals during and after loading", () => {
+  test("a restarted member keeps its saved list of the other members' journal ids, both while and after it loads its own journal", () => {
     const { gate } = new Member();
     expect(gate.roster).toEqual([]);
     gate.restore([2]);
@@ -138,7 +141,7 @@ describe("a member's list of known journals", () => {
     ["during", 0],
     ["after", 10_000],
   ])(
-    "a member forgets absent journals as soon as every shard is fully replicated again (%s the wait for those journals)",
+    "a member stops tracking failed members' journals as soon as every shard is fully replicated again (%s the wait for those journals)",
     (_, now) => {
       const member = survivorOf(2, 3).at(now);
       expect(member.gate.roster).toEqual([2, 3, 4]);
@@ -148,7 +151,7 @@ describe("a member's list of known journals", () => {
     },
   );
 
-  test("a restarted member remembers absent journals until its wait for them times out, even if every shard is fully replicated", () => {
+  test("a restarted member keeps tracking missing members' journals until its wait for them times out, even if every shard is fully replicated", () => {
     const member = restarted();
     member.regainAllCopies();
     expect(member.gate.roster).toEqual([2, 3]);
@@ -157,7 +160,7 @@ describe("a member's list of known journals", () => {
 });
 
 describe("after a restart", () => {
-  test("after a restart, a shard loaded from disk waits until every previously known journal is back, at any address", () => {
+  test("after a restart, a shard loaded from disk stays closed until all previously known members return with their journals, even at new addresses", () => {
     const member = restarted();
     member.hear(fields(2));
     expect([member.verdictOn(FROM_DISK), member.gate.awaitedCount]).toEqual(["wait", 1]);
@@ -172,13 +175,13 @@ describe("after a restart", () => {
     ["opened empty ten seconds ago", "open", openedEmpty(10_000)],
     ["has just opened empty after a known data loss", "open", openedEmpty(0, true)],
   ])(
-    "while a restarted member waits for absent journals, a shard whose copy %s is told to '%s'",
+    "while a restarted member waits for other members to return with their journals, a shard whose copy %s must %s",
     (_, verdict, copy) => {
       expect(restarted().verdictOn(copy)).toBe(verdict);
     },
   );
 
-  test("after a restart, a shard that has merged an up-to-date copy opens without waiting for absent journals", () => {
+  test("after a restart, a shard that has merged an up-to-date copy opens without waiting for other members to return with their journals", () => {
     expect(restarted().verdictOn(FROM_DISK, true)).toBe("open");
   });
 
@@ -186,7 +189,7 @@ describe("after a restart", () => {
     [undefined, 10_500],
     [3_000, 3_500],
   ])(
-    "a restarted member's wait for absent journals is not extended when another member starts (recoveryMs: %s, the wait ends at %i ms)",
+    "a restarted member stops waiting for other members' journals on time, even if one of them returns just before the deadline (recoveryMs: %s, deadline: %i ms)",
     (recoveryMs, endMs) => {
       const member = new Member().at(500);
       member.rules.recoveryMs = recoveryMs;
@@ -199,20 +202,20 @@ describe("after a restart", () => {
     },
   );
 
-  test("a restarted member keeps waiting for absent journals beyond the timeout if it has not found its cluster yet", () => {
+  test("a restarted member that has not found its cluster yet keeps waiting beyond the timeout for other members to return with their journals", () => {
     const member = restarted();
     member.isSeeking = true;
     member.at(10_000);
     expect([member.verdictOn(FROM_DISK), member.timers.nextAtMs]).toEqual(["wait", 21_000]);
   });
 
-  test("a shard loaded from disk no longer counts as possibly missing writes when the absent journals return after the timeout", () => {
+  test("a shard loaded from disk stops being flagged as possibly stale when the missing members return with their journals, even after the timeout", () => {
     const member = restarted().at(10_000);
     for (const id of [2, 3]) member.hear(fields(id));
     expect(member.verdictOn(FROM_DISK)).toBe("open");
   });
 
-  test("a restarted member stops waiting for an absent journal that another member has given up on", () => {
+  test("a restarted member stops waiting for a missing member's journal when another member announces that it has stopped waiting for that journal", () => {
     const member = restarted();
     member.hear(fields(4, { givenUp: [3] }));
     expect(member.verdictOn(FROM_DISK)).toBe("wait");
@@ -223,7 +226,7 @@ describe("after a restart", () => {
 });
 
 describe("in a running cluster", () => {
-  test("the failure of one member with a journal does not delay shards that have a complete copy in memory, and no wait is announced", () => {
+  test("shards with a complete copy in memory open without waiting when only one member with a journal has failed", () => {
     const member = survivorOf(2);
     const verdicts = [RUNNING, openedEmpty(0), PARTIAL].map((copy) => member.verdictOn(copy));
     expect(verdicts).toEqual(["open", "open", "wait"]);
@@ -238,7 +241,7 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(RUNNING)).toBe("open");
   });
 
-  test("members that leave, change their journal id or have no journal do not count as a second failed journal, so shards stay open", () => {
+  test("shards stay open after one member with a journal fails, even if other members then leave, change journal id, or fail without a journal", () => {
     const member = survivorOf(2);
     member.lose(3, "left");
     member.hear(fields(5), "host-4");
@@ -247,7 +250,7 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(RUNNING)).toBe("open");
   });
 
-  test("the timeout for failed members' journals restarts only once, when the first member starts up during the wait", () => {
+  test("a store extends its wait for failed members to return with their journals only once, when the first of them restarts", () => {
     const member = survivorOf(2, 3).at(1_000);
     member.hear(fields(4));
     member.hear(fields(0, { hasLostTwo: true }));
@@ -258,7 +261,7 @@ describe("in a running cluster", () => {
     expect(member.timers.nextAtMs).toBe(12_000);
   });
 
-  test("a shard that has just opened empty is held back while a restarted member waits for absent journals", () => {
+  test("a shard that was just created empty does not serve while a restarted member still waits for other members to return with their journals", () => {
     const member = survivorOf();
     member.hear(fields(5, { awaited: [1, 2, 6] }));
     expect([member.verdictOn(openedEmpty(0)), member.gate.awaitedCount]).toEqual(["wait", 1]);
@@ -273,14 +276,14 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(openedEmpty(0), true)).toBe("open");
   });
 
-  test("the recovery gate does not reset its timer if no journal has appeared or disappeared", () => {
+  test("a store's recovery logic leaves its timer alone if no member with a journal has appeared or disappeared", () => {
     const member = survivorOf();
     member.timers.set = vi.fn();
     member.at(1).regainAllCopies();
     expect(member.timers.set).not.toHaveBeenCalled();
   });
 
-  test("the recovery gate notifies the holder only when the decision to open or close shards may have changed", () => {
+  test("a store's recovery logic reports a change only when a failure or timeout may alter which shards are allowed to open", () => {
     const member = survivorOf();
     const counts = [2, 3, 4].map((id) => {
       member.lose(id);
@@ -291,7 +294,7 @@ describe("in a running cluster", () => {
 });
 
 describe("journal announcements", () => {
-  test("a member that is loading its journal announces that journal as awaited, until it has listed its copies in the registry", () => {
+  test("a member that is loading its journal asks the other members to wait for that journal until loading has finished", () => {
     const member = new Member();
     member.gate.announceLoading(1, 0);
     member.hear(fields(2));
@@ -299,13 +302,13 @@ describe("journal announcements", () => {
     expect(member.announced).toEqual([fields(0, { awaited: [1] }), fields(1, { awaited: [3] })]);
   });
 
-  test("a member that fails to load its journal withdraws its announcement that it is loading", () => {
+  test("a member that fails to load its journal withdraws its announcement that the journal is being loaded", () => {
     const member = new Member();
     member.gate.announceLoading(1, 0);
     expect(member.begin(0).announced.at(-1)).toBe("withdrawn");
   });
 
-  test("a member without a journal publishes a journal state only while it waits for absent journals", () => {
+  test("a member that keeps no journal announces which other members' journals it is waiting for, and withdraws the announcement when the wait ends", () => {
     const member = new Member([2, 3]).begin(0);
     for (const id of [2, 3]) member.lose(id);
     member.regainAllCopies();
@@ -315,7 +318,7 @@ describe("journal announcements", () => {
     ]);
   });
 
-  test("a member's registry entry lists at most 200 journals that it waits for, and at most 200 that it has given up on", () => {
+  test("a member announces at most 200 journals of other members that it is waiting for, and at most 200 that it has stopped waiting for", () => {
     const roster = Array.from({ length: 201 }, (_, index) => index + 2);
     const named = roster.slice(0, 200);
     const { announced } = new Member().begin(1, roster).at(10_000);
@@ -330,11 +333,14 @@ describe("journal announcements", () => {
       [1, false, [0, -1, 1.5, "5", null], 5],
       "other",
     ],
-  ])("a member ignores a journal announcement that %s", (_, announcement, address) => {
-    const member = new Member().begin(1);
-    member.hear(announcement, address);
-    expect([member.verdictOn(FROM_DISK), member.gate.roster]).toEqual(["open", []]);
-  });
+  ])(
+    "a store's member ignores an announcement about journals if the announcement %s",
+    (_, announcement, address) => {
+      const member = new Member().begin(1);
+      member.hear(announcement, address);
+      expect([member.verdictOn(FROM_DISK), member.gate.roster]).toEqual(["open", []]);
+    },
+  );
 });
 
 test.each([
@@ -343,7 +349,7 @@ test.each([
   [[true, false], false],
   [[true, undefined], false],
 ])(
-  "a member may suspend its slow journal only if all other holders announce fast journals (their isQuick flags: %j, may suspend: %s)",
+  "a member with a slow disk may suspend journaling only if all other holders report fast disks (their reports: %j, may suspend: %s)",
   (others, mayYield) => {
     const member = new Member().begin(1);
     for (const [index, isQuick] of others.entries())

@@ -1,6 +1,6 @@
-// The packed format in which a resync carries values. They are copied as bytes from the sender's off-heap memory to the
-// receiver's, without creating objects or strings. The format is described at `Store.packed_values` in
-// proto/gossip/v1/gossip.proto.
+// The packed format for transferring a shard's values to another member (a resync). The values are copied as bytes from
+// the sender's off-heap memory to the receiver's, without creating objects or strings. The format is described at
+// `Store.packed_values` in proto/gossip/v1/gossip.proto.
 //
 // Invariant: bytes that pass `checkPacked` unpack to records that would also have been valid if sent individually.
 
@@ -29,8 +29,8 @@ const AT = {
 const MAX_KEY_LENGTH = MAX_KEY_BYTES / 2;
 
 /**
- * Whether a record can be sent as raw bytes in a resync. Tombstones, values written by library version 0.3.0 (`term`
- * 0), and keys that are very long or not in Latin-1 are sent as ordinary records.
+ * Whether a record can be sent as raw bytes when its shard is transferred to another member. False for tombstones, for
+ * values written by library version 0.3.0 (whose `term` is 0), and for keys that are very long or not in Latin-1.
  */
 export function isPackable(slabs: Slabs, cell: Address): boolean {
   const shape = slabs.integer(cell, cells.KEY_SHAPE);
@@ -65,8 +65,8 @@ export function pack(slabs: Slabs, all: readonly Address[], size: number): Packe
 }
 
 /**
- * Validates values that arrived as raw bytes in a resync. Throws if a value is malformed, or has a timestamp above
- * `highestStamp`.
+ * Validates values that arrived as raw bytes in a shard transfer. Throws if a value is malformed, or has a timestamp
+ * above `highestStamp`.
  */
 export function checkPacked(bytes: Uint8Array, highestStamp: number): PackedValues {
   const view = viewOf(bytes);

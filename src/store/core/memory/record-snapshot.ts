@@ -1,9 +1,10 @@
-// A snapshot of the records that a table had when a resync began, grouped by the form in which they are sent. It
-// identifies records by hash and not by memory address, because compaction moves records. It avoids storing keys,
-// because creating the strings would cost more than the rest of the transfer.
+// A snapshot of a shard's records, taken when the shard's transfer to another member (a resync) begins. The records are
+// grouped by the form in which they are sent. They are identified by hash and not by memory address, because compaction
+// moves records. Keys are not stored where avoidable, because creating the strings would cost more than the rest of the
+// transfer.
 //
-// Invariant: each of those records is either sent as a hash (`names`), packed as raw bytes, listed in `keys`, or has
-// since been removed.
+// Invariant: each record in the snapshot is either sent as a hash (`names`), packed as raw bytes, listed in `keys`, or
+// has since been removed.
 
 import type { PackedValues, RecordName } from "../model/store-frames.js";
 import type { KeyIndex } from "./key-index.js";
@@ -12,16 +13,16 @@ import { BUCKET_HASH, keyIn, nameIn } from "./record-cell.js";
 import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
 
-/** The records that one resync has to send. */
+/** The records to be sent in one transfer of a shard's copy to another member (a resync). */
 export class RecordSnapshot {
   /**
-   * The hashes and expiry times that are sent in place of records that the receiver should already have, by record
-   * digest.
+   * The records that the receiver should already have, keyed by each record's checksum. For these records only a hash
+   * and the expiry time are sent.
    */
   readonly names = new Map<number, RecordName>();
   /**
-   * The keys of the records that cannot be sent as raw bytes (packed). The set is complete only after all other records
-   * have been packed.
+   * The keys of the records that must be sent as ordinary records, because they cannot be packed as raw bytes. Packing
+   * adds to this set, so it is complete only after packing has finished.
    */
   readonly keys = new Set<string>();
   readonly #slabs: Slabs;
@@ -67,8 +68,9 @@ export class RecordSnapshot {
   }
 
   /**
-   * Returns the address of the only record with this key hash, if that record can be sent as raw bytes. Otherwise adds
-   * the keys with this hash to `keys`, so that they are sent as ordinary records.
+   * Returns the memory address of the record with this key hash, if there is exactly one and it can be sent as raw
+   * bytes. Otherwise returns `NOWHERE`, and adds all keys with this hash to `keys`, so that their records are sent in
+   * the ordinary format.
    */
   #packableWith(hash: number): Address {
     const index = this.#index;

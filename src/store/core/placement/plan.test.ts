@@ -69,7 +69,7 @@ test.each([
   expect(loadsOf(plan, sites)).toEqual([8, 8, 0]);
 });
 
-test("a member that returns with its copies keeps a fair number of them, even without rebalancing", () => {
+test("a returning member that still has shard copies keeps its fair share of them, even without rebalancing", () => {
   const sites = sitesOf([{}, {}, { status: "starting", mayHold: false }]);
   const plan = planOf({ sites, shards: range(60).map(() => shardAt(...sites)) });
   expect(loadsOf(plan, sites)).toEqual([40, 40, 40]);
@@ -140,7 +140,13 @@ test.each([
     {},
     "0 of 01 missing",
   ],
-  ["a store's only member keeps its shard even if it takes no work", [IDLE], "0", COPIES, "0 of 0"],
+  [
+    "a store's only member keeps its shard even if that member accepts no new work",
+    [IDLE],
+    "0",
+    COPIES,
+    "0 of 0",
+  ],
   ["a shard without a holder or copies gets no copy", [IDLE, IDLE], "-", HOLDERS, "undefined of"],
   [
     "a shard's missing second copy goes to the least loaded member",
@@ -192,7 +198,7 @@ test.each([
     "0 of 02 unfit, 0 of 01",
   ],
   [
-    "the placement plan keeps the holder's copy when it drops a shard's third copy, unless rebalancing is allowed",
+    "without rebalancing, the placement plan never picks the holder's copy when it drops one of a shard's three copies",
     [{}, { weight: 2 }, HEAVY],
     "012",
     {},
@@ -220,7 +226,7 @@ test.each([
     "1 of 12 leaving",
   ],
   [
-    "the placement plan never moves the holder's copy while older library versions choose the holders by hash",
+    "the placement plan never moves the holder's copy while members on older releases still choose holders by hashing",
     [IDLE, {}, HEAVY],
     "012 01",
     FIXED,
@@ -262,7 +268,7 @@ test.each([
     "0 of 02 balance",
   ],
   [
-    "rebalancing moves no copy to a member that takes no work",
+    "rebalancing moves no shard copy to a member that accepts no new work",
     [{}, IDLE, { ...IDLE, ...HEAVY }],
     "01",
     COPIES,
@@ -341,7 +347,7 @@ test("the placement plan does not depend on the order of the members, and repeat
   }
 });
 
-test("after all planned moves, each shard spans two zones and has a copy at a member that is not new, where possible", () => {
+test("after all planned moves, each shard has copies in two zones and on a long-running member, where possible", () => {
   for (const seed of range(100)) {
     const random = forkRandom(seed, "plan");
     const situation = randomSituation(random, FIT_TRAITS);
@@ -363,7 +369,7 @@ test("after all planned moves, equal members have about the same number of copie
   }
 });
 
-test("a shard with a copy at a new member that is still starting does not count as at risk in a deploy", () => {
+test("a shard is not reported as at risk during a deploy if a newly deployed member has a copy, even while that member is starting", () => {
   const sites = sitesOf([OUTGOING, NEW, { ...NEW, status: "starting", mayHold: false }]);
   const shards = [shardAt(sites[0], sites[2])];
   const situation = { sites, shards, balances: "nothing", areHoldersFixed: false };

@@ -1,6 +1,6 @@
 // The placement function. It decides where each shard of a store should have its two copies, and which copy should
-// serve. Every holder plans all shards, and carries out the plan for its own. So holders with the same view neither all
-// pick the same member, nor undo each other's moves.
+// serve. Every holder computes the plan for all shards, but moves only the shards that it holds. Holders with the same
+// view of the cluster therefore do not all pick the same target member, and do not undo each other's moves.
 //
 // Invariant: a copy moves only if that lowers a risk, or evens out the load at equal risk. Moves therefore terminate.
 
@@ -23,11 +23,14 @@ export interface ShardState {
 export interface Situation {
   readonly sites: readonly Site[];
   readonly shards: readonly ShardState[];
-  /** What may move purely to balance the load. `copies` implies `holders`. */
+  /**
+   * What the plan may change only to balance the load: nothing, which of a shard's copies serves (`holders`), or also
+   * which members keep the copies (`copies`).
+   */
   readonly balances: "nothing" | "holders" | "copies";
   /**
-   * True while a holder runs an older library version. A hash then chooses the holders, and the plan cannot change
-   * them.
+   * True while any holder runs an older library version. Each shard's holder is then chosen by hashing, and the plan
+   * cannot change that choice.
    */
   readonly areHoldersFixed: boolean;
 }
@@ -160,8 +163,8 @@ class Planner {
     const takers = this.#staying.filter((to) => this.#loads.isUneven(from, to));
     if (takers.length === 0) return false;
     const own = this.#drafts.filter(({ sites }) => sites.includes(from));
-    // Consider the shards in pseudo-random order. In numerical order, a member would share all its shards with a single
-    // other member, which would have to take them all over after a crash.
+    // Consider the shards in pseudo-random order. In numerical order, all of a member's shards would get their second
+    // copy on the same other member. That member would then have to take them all over after a crash.
     own.sort((a, b) => tieBreakerOf(from, a.shard) - tieBreakerOf(from, b.shard));
     const planned = own.filter(({ copies }) => !copies.has(from));
     const movable = this.#situation.balances === "copies" ? [...planned, ...own] : planned;
@@ -184,8 +187,8 @@ class Planner {
   }
 
   /**
-   * Chooses each shard's holder. If no copy has to move, it also balances the holders: a shard moves to its backup if
-   * the backup holds notably fewer shards.
+   * Chooses each shard's holder. If no copy has to move, it also balances the load: a shard's backup becomes its holder
+   * if the backup serves notably fewer shards than the current holder.
    */
   #chooseHolders(): void {
     const drafts = this.#drafts;
@@ -246,8 +249,8 @@ class Planner {
 }
 
 /**
- * The states of a member's copy, from the quickest to the slowest to bring in sync. Undefined means that the member has
- * no copy.
+ * The possible states of a member's copy of a shard, ordered by how much must be transferred to bring it up to date,
+ * least first. Undefined means that the member has no copy.
  */
 const LAGS = ["whole", "partial", undefined] as const;
 

@@ -125,7 +125,7 @@ test("ties between equally suitable holders for a shard are broken in a fixed wa
   expect(dealtWith({ a: WHOLE, b: WHOLE })).toBe("abbababbabaa");
 });
 
-test("a shard's target holder is cached until the shard, the willing members or their memory shortages change, but is not cached while the shard has two claims", () => {
+test("the choice of a shard's next holder is cached until the shard or the eligible members change, unless two members claim the shard", () => {
   const facts = { claims: { a: "wanted" } };
   const { targets, directory } = targetsOf(facts);
   const targetWith = (holder) => {
@@ -160,7 +160,7 @@ test.each([
   },
 );
 
-test("ShardTargets lists a shard as arriving until setArriving(shard, false) is called", () => {
+test("ShardTargets lists a shard as being transferred to this member until setArriving(shard, false) is called", () => {
   const { targets } = targetsOf({});
   for (const shard of [1, 2]) targets.setArriving(shard, true);
   targets.setArriving(1, false);

@@ -15,14 +15,17 @@ import type { PartsContext } from "../state/parts-context.js";
 import type { DirectItem, MemberChannel } from "./member-channel.js";
 import { MemberChannels } from "./member-channels.js";
 
-/** The members that must confirm retained messages: all, or only the neighbours, which will pass them on. */
+/**
+ * Which members must confirm the delivery of messages on a topic with retention: all members, or only this peer's
+ * neighbours, which forward the messages.
+ */
 export type Reach = "all" | "neighbours";
 
 export interface PublishQueueContext extends PartsContext {
   neighbours(now: number): ReadonlySet<string>;
   /**
-   * Whether each log in `heads` has been sent, up to its given sequence number, to all neighbours that run an older
-   * release without delivery confirmations.
+   * Whether all neighbours that cannot confirm delivery, because they run an older release, have been sent the
+   * messages. `heads` gives, for each log, the last sequence number that must have been sent.
    */
   hasSent(heads: ReadonlyMap<HeldLog, number>): boolean;
 }
@@ -45,9 +48,9 @@ interface Flush {
   readonly reach: Reach;
   readonly onDone: () => void;
   /**
-   * The confirmations that this flush waits for. `id` identifies the round of delivery checks that was started for the
-   * flush. `waiting` maps each member's queue to the ID of the check that the member must confirm. Undefined until the
-   * checks have been queued.
+   * The delivery confirmations that this flush waits for, or undefined until they have been requested. `id` identifies
+   * the request that was made for this flush. `waiting` maps each member's outgoing queue to the ID of the request that
+   * the member must confirm.
    */
   begun: { readonly id: number; readonly waiting: Map<MemberChannel, number> } | undefined;
 }
@@ -70,7 +73,10 @@ const OVERTAKING_SHARE = 1 / 16;
  * too many are unconfirmed.
  */
 export class PublishQueue {
-  /** This peer's own retained logs that contain unconfirmed messages published before the peer joined the cluster. */
+  /**
+   * This peer's topic logs that contain messages which it published before it joined the cluster, and which no member
+   * has confirmed yet.
+   */
   readonly unjoinedLogs = new Set<HeldLog>();
   readonly channels: MemberChannels;
   readonly #context: PublishQueueContext;
@@ -78,17 +84,17 @@ export class PublishQueue {
   #inRounds: Totals = { bytes: 0, retainedBytes: 0, messages: 0 };
   #confirmed: Totals = this.#inRounds;
   /**
-   * The bytes of messages that `reserve` has counted, but that have not yet been added to a retained log or to members'
-   * outgoing queues.
+   * The size of the published messages that `reserve` has counted, but that are not yet in a topic's log or in a
+   * member's outgoing queue.
    */
   #unroutedBytes = 0;
   #lastId = 0;
   readonly #rounds: Round[] = [];
   readonly #flushes = new Set<Flush>();
   /**
-   * `#changedLogs` and `#changedChannels` are the logs and the members' queues that have grown since we last asked for
-   * delivery confirmations. `#unflushedLogs` are the logs that have grown since we last asked all members, rather than
-   * only neighbours.
+   * Records which topic logs and outgoing queues have new messages that need confirmation:
+   * - `#changedLogs` and `#changedChannels` have grown since we last requested any confirmations.
+   * - `#unflushedLogs` have grown since we last requested confirmations from all members, and not only from neighbours.
    */
   #changedLogs = new Set<HeldLog>();
   readonly #changedChannels = new Set<string>();
@@ -159,8 +165,8 @@ export class PublishQueue {
   }
 
   /**
-   * Registers a newly published batch of a retained log. The log's messages from this batch on are pinned in memory
-   * until other members have confirmed them.
+   * Registers a batch that this peer has just published on a topic with retention. The batch and all later messages
+   * stay in memory until other members have confirmed them.
    */
   addRetained(held: HeldLog, batch: Batch, now: number): void {
     held.log.pinnedFrom ??= batch.first;
@@ -172,7 +178,7 @@ export class PublishQueue {
     this.#scheduleRound(now);
   }
 
-  /** Queues messages without retention for the members that subscribe to them. */
+  /** Queues messages of topics without retention, to be sent directly to their subscribers. */
   addDirect(batches: readonly LogBatch[], now: number): void {
     if (this.#held.length === 0 && this.knowsSubscribers(now)) this.#route(batches, now);
     else for (const each of batches) this.#held.push(each);
@@ -180,8 +186,8 @@ export class PublishQueue {
   }
 
   /**
-   * Queues a batch, a query or a sequence-number report for one member. A sequence-number report is dropped while
-   * published messages are held back, because it must not overtake those messages.
+   * Queues an item for one member: a batch of messages, a query, or a report of our latest sequence number. While
+   * published messages are being held back, such a report is dropped, because it must not arrive before those messages.
    */
   addFor(address: string, item: DirectItem, now: number): void {
     if (item.type === "missed" && this.#held.length > 0) return;
@@ -201,10 +207,10 @@ export class PublishQueue {
   }
 
   /**
-   * Sets a deadline for holding back published messages while this peer waits to be discovered by an existing cluster.
-   * That wait is only a precaution, and must not make a call time out.
+   * Limits how long published messages are held back. A new peer holds them in case an existing cluster is about to
+   * contact it. That wait is only a precaution, and must not make a call time out.
    *
-   * The deadline applies only to topics, and the rest of the peer keeps waiting. Otherwise a flush with a short timeout
+   * The limit applies only to topics; the peer's other features keep waiting. Otherwise a flush with a short timeout
    * would let shards open without their data.
    */
   listenAtMostUntil(atMs: number): void {
@@ -222,8 +228,8 @@ export class PublishQueue {
     const logs = this.channels.get(address)?.unconfirmedLogs ?? [];
     this.channels.onMemberDead(address, status, now);
     if (logs.length === 0) return;
-    // Include the logs that the dead member had not confirmed in the next delivery check. The member that replaces it
-    // as our neighbour will then confirm them.
+    // The dead member had not confirmed the messages of these topic logs. Request confirmation for them again, from the
+    // member that replaces it as our neighbour.
     for (const held of logs) this.#changedLogs.add(held);
     for (const flush of this.#flushes) if (flush.reach === "neighbours") flush.begun = undefined;
     this.#scheduleRound(now);
@@ -254,8 +260,8 @@ export class PublishQueue {
   }
 
   /**
-   * Whether this peer knows the subscribers well enough to route messages without retention. A peer that has just
-   * joined first synchronizes the registry, but waits only briefly for a silent member.
+   * Whether this peer knows enough about the subscribers to send messages on topics without retention. A peer that has
+   * just joined first waits to receive the other members' subscriptions, for at most `JOIN_MS`.
    */
   knowsSubscribers(now: number): boolean {
     const { membership, registry, join, isJoining, joinedAtMs } = this.#context;
@@ -281,9 +287,9 @@ export class PublishQueue {
 
   #onRouted(batch: Batch): void {
     const { limits, onRoom } = this.#context;
-    // Wake the blocked `send` calls only if many bytes were still waiting to be assigned to members' queues. If only a
-    // few were waiting, a call can be blocked only by a member with many unconfirmed messages, and that member's
-    // confirmation will wake the call.
+    // Wake the `send` calls that are blocked by backpressure, but only if a large backlog of messages was waiting to be
+    // routed. A small backlog cannot be what blocks them. They are then waiting for a slow member, whose confirmation
+    // will wake them.
     if (this.#unroutedBytes >= ROUND_SHARE * limits.maxPublishQueueBytes) onRoom();
     this.#unroutedBytes -= heldBytesOf(batch);
   }

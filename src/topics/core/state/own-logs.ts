@@ -18,7 +18,7 @@ export interface DirectLog {
 }
 
 /**
- * The fraction of `limits.maxRetainedBytes` that may be used for the bookkeeping of this peer's logs on topics without
+ * The fraction of `limits.maxRetainedBytes` that this peer may use to track its sequence numbers on topics without
  * retention.
  */
 const DIRECT_SHARE = 1 / 2;
@@ -26,16 +26,16 @@ const DIRECT_SHARE = 1 / 2;
 /** The logs that this peer publishes to, with and without retention. */
 export class OwnLogs {
   /**
-   * The number of logs that this peer publishes to. This number plus the number of subscribed topics is an upper bound
-   * on the result of {@link countInUse}.
+   * The number of topic logs that this peer publishes to. {@link countInUse} never exceeds this number plus the number
+   * of subscribed topics.
    */
   size = 0;
   readonly #context: TopicsContext;
   readonly #table: LogTable;
   readonly #direct = new Map<string, DirectLog>();
   /**
-   * `#generation` is the generation that the next new log gets. Its initial value is `#recordGeneration`, the
-   * generation in this peer's own member record.
+   * The generation that this peer's next new topic log gets. It starts at `#recordGeneration`, which is the generation
+   * in this peer's own member record.
    */
   #generation: number;
   #recordGeneration: number;
@@ -47,7 +47,10 @@ export class OwnLogs {
     this.#generation = this.#recordGeneration;
   }
 
-  /** Whether this peer has a log on any topic without retention. If not, {@link sweep} has nothing to do. */
+  /**
+   * Whether this peer tracks its published messages for any topic that retains no messages. If not, {@link sweep} has
+   * nothing to do.
+   */
   get hasDirect(): boolean {
     return this.#direct.size > 0;
   }
@@ -72,8 +75,8 @@ export class OwnLogs {
     for (let held = this.findRetained(topic); ; ) {
       if (held !== undefined) return held;
       this.#table.evictIdle(now);
-      // Use a generation above that of the latest log under our address. Subscribers would treat a lower generation as
-      // a late arrival from an earlier process.
+      // Give the new log a higher generation than any earlier log that was published from our address. Subscribers
+      // would treat a log with a lower generation as a late arrival from an earlier process.
       this.#advanceGenerationPast(this.#table.latestOf(origin, topic)?.id.generation);
       held = this.#table.create({ topic, origin, generation: this.#generation }, now);
       if (held === undefined) continue;
@@ -104,9 +107,9 @@ export class OwnLogs {
   }
 
   /**
-   * Abandons all our logs if the generation in this peer's own member record has changed, so that later messages start
-   * new logs. That generation changes when our clock is corrected after running far ahead, because other peers reject a
-   * generation far in the future.
+   * Starts new topic logs for later messages if this peer's generation (its start time) has changed. The generation
+   * changes when our clock is corrected after running far ahead, because other peers reject a generation far in the
+   * future.
    */
   followRecord(): void {
     const generation = this.#context.membership.generation();
@@ -119,8 +122,9 @@ export class OwnLogs {
   }
 
   /**
-   * Called when a neighbour has a log that names our address as its publisher. If that log has a later generation or
-   * more messages than our own log of the topic, we continue publishing in a new log with a higher generation.
+   * Called when a neighbour has a topic log that names our address as its publisher. If that log is ahead of our own
+   * log of the topic, we switch to a new log with a higher generation. A log is ahead if it has a later generation, or
+   * the same generation and more messages.
    */
   onSeen({ topic, generation }: LogId, last: number): void {
     const held = this.findRetained(topic);
@@ -130,7 +134,7 @@ export class OwnLogs {
     this.#advanceGenerationPast(generation);
   }
 
-  /** Stops writing a retained log. */
+  /** Stops publishing to this log. Later messages on its topic go to a new log with a higher generation. */
   close(held: HeldLog): void {
     held.isOwn = false;
     this.size -= 1;
@@ -157,8 +161,8 @@ export class OwnLogs {
   }
 
   /**
-   * Forgets this peer's idle logs on topics without retention. A log is kept if a subscriber still relies on its last
-   * sequence number.
+   * Forgets the sequence counters (logs) of the topics without retention on which this peer has not published for a
+   * while. A counter is kept if a subscriber still relies on its last sequence number.
    */
   sweep(isFollowed: (topic: string) => boolean, now: number): void {
     for (const log of this.#direct.values()) {
@@ -166,7 +170,7 @@ export class OwnLogs {
     }
   }
 
-  /** Forgets the least recently used quarter of the logs without retention. */
+  /** Forgets the sequence counters of the least recently used quarter of the topics without retention. */
   #evictDirect(now: number): void {
     const logs = [...this.#direct.values()].sort((a, b) => a.activeAtMs - b.activeAtMs);
     for (const log of logs.slice(0, Math.ceil(logs.length / 4)))

@@ -32,8 +32,9 @@ export class RemoteSubscribers {
   readonly #generations = new Map<string, number>();
   #absentCount = 0;
   /**
-   * The address of the new or returning member whose subscriptions we received most recently, and the time of their
-   * arrival. All its subscriptions arrive in one event, so they have the same `atMs`.
+   * The new or returning member whose subscriptions arrived most recently (`owner`), and when they arrived (`atMs`).
+   * All of a member's subscriptions arrive at the same instant, so `atMs` identifies the ones that belong to this
+   * arrival.
    */
   #arrival: { readonly owner: string; readonly atMs: number } | undefined;
   readonly #onArrived: OnArrived;
@@ -87,8 +88,8 @@ export class RemoteSubscribers {
   }
 
   /**
-   * Forgets the remembered subscriptions of each failed member that has been absent for too long. If a member has
-   * returned, its remembered subscriptions are forgotten in the sweep after the one that notices its return.
+   * Forgets the subscriptions of failed members that have been absent for too long. If a failed member has returned,
+   * this call only marks its old subscriptions as expired, and the next call forgets them.
    */
   sweep(now: number): void {
     for (const [address, absence] of this.#absences) {
@@ -111,9 +112,9 @@ export class RemoteSubscribers {
         this.#generations.get(owner) !== this.generationOf(owner) || this.#absences.has(owner);
       if (isNew && owner !== this.#context.membership.address) this.#arrival = { owner, atMs: now };
       const { registry, limits } = this.#context;
-      // Record the member's generation only after we have received all its registry entries. Before that, we know only
-      // the subscriptions that the member sent ahead of its messages, and it must still count as new when its remaining
-      // subscriptions arrive.
+      // Remember the member's process generation only after all its registry entries have arrived. Remembering it stops
+      // the member from counting as new. Until then we may have only some of its subscriptions, and the remaining ones
+      // must also be handled as those of a new member.
       if (registry.hasCopyOf(owner))
         setLatest(this.#generations, owner, this.generationOf(owner), limits.maxMembers);
       this.#absent.delete(selector, owner);

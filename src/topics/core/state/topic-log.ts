@@ -1,6 +1,6 @@
-// This peer's copy of one publisher's messages on one topic. It holds a contiguous range of the most recent messages
-// (the tail), plus batches that arrived out of order. The result is the same whatever the order in which batches
-// arrive, and however often they are repeated.
+// This peer's copy of one publisher's messages on one topic. It holds a contiguous range of the most recent messages,
+// plus batches that arrived out of order. The result does not depend on the order in which batches arrive, or on
+// duplicates.
 
 import {
   type Batch,
@@ -16,13 +16,14 @@ import { LAG_MS, REPAIR_MS } from "../model/topic-timing.js";
 export const DEFAULT_RETENTION: Retention = { messages: 256, bytes: 1_048_576, forMs: 60_000 };
 
 /**
- * How many bytes a log may keep beyond its retention limit, for up to {@link REPAIR_MS}. The allowance is large enough
- * for a relaying peer to forward the contents of a publisher's whole publish queue.
+ * How many bytes a topic log may keep beyond its retention limit, for up to {@link REPAIR_MS}, so that lagging
+ * neighbours can catch up. It is large enough for a relaying peer to forward the contents of a publisher's whole
+ * publish queue.
  */
 const REPAIR_BYTES = 32 * 1_024 * 1_024;
 /**
- * Limits on the number and the total size of out-of-order batches that are buffered until the hole before them is
- * filled.
+ * Limits on the number and the total size of the out-of-order batches that are buffered until the missing earlier
+ * messages arrive.
  */
 const MAX_EARLY = 1_024;
 const MAX_EARLY_BYTES = 4 * 1_024 * 1_024;
@@ -68,7 +69,10 @@ export class TopicLog {
   /** Batches that arrived beyond a hole, sorted by their first sequence number. */
   #early: Batch[] | undefined;
 
-  /** The lowest sequence number received beyond a hole, or undefined if there is no hole. */
+  /**
+   * The lowest sequence number that was received out of order, while earlier messages are still missing. Undefined if
+   * there is no such message.
+   */
   get firstEarly(): number | undefined {
     return this.#early?.[0]?.first;
   }
@@ -184,8 +188,8 @@ export class TopicLog {
   }
 
   /**
-   * Drops the messages that are outside the retention, unless they are unconfirmed or are still kept for neighbours
-   * that may lack them.
+   * Drops the messages that exceed the retention limits. A message is kept anyway if it is unconfirmed, or if a
+   * neighbour may still need it.
    */
   trim(now: number): void {
     for (;;) {
@@ -225,8 +229,9 @@ export class TopicLog {
   }
 
   /**
-   * Returns the batch's first retained sequence number, or a number beyond the batch if none is retained. `bytesLeft`
-   * is the payload size of this batch and all later batches.
+   * Returns the sequence number of the batch's first message that is within the retention limits. If there is none,
+   * returns a number beyond the batch's last message. `bytesLeft` is the payload size of this batch and all later
+   * batches.
    */
   #firstRetainedOf(batch: Batch, bytesLeft: number, now: number): number {
     const { messages, bytes, forMs } = this.retention;
@@ -257,7 +262,8 @@ export class TopicLog {
   }
 
   /**
-   * Buffers a batch that arrived beyond a hole. If the buffer is full, the batch is dropped and requested again later.
+   * Buffers a batch that arrived while earlier messages are still missing. If the buffer is full, the batch is dropped
+   * and requested again later.
    */
   #keepEarly(batch: Batch): void {
     const early = this.#early ?? [];
