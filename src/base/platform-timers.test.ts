@@ -19,7 +19,7 @@ function takeDoubles(): void {
 }
 
 describe("the captured timers", () => {
-  test("the timers captured by platform-timers keep firing while the global timers are faked", async () => {
+  test("the timer functions that the platform-timers module saved at load keep working while a test fakes the global timers", async () => {
     vi.useFakeTimers();
     await new Promise((resolve) => setTimeout(resolve, 1));
     await nextTurn();
@@ -57,7 +57,7 @@ describe("a callback given to callSurely", () => {
     expect(setTimeout).toBe(real);
   });
 
-  test("callSurely runs its callback and switches to the global timers when the previously captured timers have stopped firing", async () => {
+  test("callSurely falls back to the global timers and still runs its callback if the module's saved timer functions never fire", async () => {
     takeDoubles();
     expect(setTimeout).not.toBe(real);
     await new Promise<void>(callSurely);
@@ -72,7 +72,7 @@ describe("a callback given to callSurely", () => {
   });
 });
 
-test("nextTurn resolves even if the timers captured earlier are fake timers that no longer fire", async () => {
+test("nextTurn resolves even if the module's saved timer functions are fake timers that never fire", async () => {
   takeDoubles();
   await nextTurn();
 });

@@ -1,5 +1,6 @@
-// Implements the two waits of maps: until a map has arrived (`ready`), and until all members have a write (`seenBy`).
-// Both send a request to every member, because replication itself involves only neighbours.
+// Implements the two ways to wait on a replicated map: until this peer's copy is up to date (`ready`), and until all
+// members have received a write (`seenBy`). Both send a request to every member, because replication itself involves
+// only neighbours.
 
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
@@ -16,14 +17,15 @@ import type { MapTable } from "./core/map-table.js";
 import type { Maps } from "./core/maps.js";
 
 /**
- * The concurrency limits of the `MAP_REQUEST` handler. The handler either returns the newest elements of a map's
- * version vector, or waits until the local copy has reached the version vector in the request.
+ * The concurrency limits of the handler for `MAP_REQUEST`, which other members send for their `ready()` and `seenBy`
+ * calls. The handler either reports which writes of a map this peer has, or waits until this peer has the writes that
+ * the request lists.
  */
 const HANDLER_BOUNDS = { concurrency: 4_096, maxWaiting: 4_096 };
 /**
- * The maximum number of version-vector elements in the answer to a `MAP_REQUEST`. The newest elements are enough. A
- * transfer always includes all missing writes, so a member that has another member's newest writes also has its older
- * ones.
+ * The maximum number of version-vector elements that a member returns when it is asked which writes of a map it has.
+ * Returning only the newest elements is enough. A sync between members transfers all missing writes, so a member that
+ * has received the newest writes also has the older ones.
  */
 const MAX_ANSWERED_HEADS = 128;
 const HEAD_JSON_BYTES = 40;
@@ -41,7 +43,7 @@ const ENDED = "nobody waits any longer";
 
 type Heads = readonly (readonly [writer: number, seq: number])[];
 
-/** What the waits need from their peer. */
+/** The parts of the peer that `MapWaits` uses to implement `ready()` and `seenBy`. */
 export interface MapWaitsContext extends FeatureContext {
   readonly maps: Maps;
   readonly requests: Requests;
@@ -51,11 +53,11 @@ export interface MapWaitsContext extends FeatureContext {
 /** A background task that runs for as long as some caller waits for it. */
 class Task extends AbortController {
   waiters = 0;
-  /** The members that have answered the latest question. */
+  /** The members that have answered this task's latest request. */
   readonly answered = new Set<string>();
   /**
-   * For a task that waits for `seenBy`: the sequence number of this peer's latest write that all members have
-   * confirmed.
+   * The sequence number of this peer's latest map write that all members have confirmed. Used only by tasks that wait
+   * for writes with the `seenBy` option.
    */
   seenSeq = 0;
 }
@@ -67,21 +69,24 @@ class Task extends AbortController {
 export class MapWaits {
   readonly #context: MapWaitsContext;
   /**
-   * The pending `ready()` and `seenBy` calls of the application. Their conditions are re-evaluated when a background
-   * task completes.
+   * The application's pending `ready()` calls, and its pending writes with the `seenBy` option. Each is rechecked
+   * whenever a background request to the other members completes.
    */
   readonly #callers: Waits;
   /**
-   * Internal waits for map entries to arrive. Their conditions are re-evaluated when map frames arrive or the join
-   * makes progress.
+   * Internal waits for map entries to arrive from other members. Each is rechecked when a map frame arrives, or when
+   * this peer makes progress in joining the cluster.
    */
   readonly #arrivals: Waits;
   /**
    * For each map, the background task that asks all members to confirm this peer's writes. Concurrent writes to a map
-   * share the task, so only one question per map is in flight at a time.
+   * share the task, so only one such request per map is in flight at a time.
    */
   readonly #writes = new WeakMap<MapTable, Task>();
-  /** All calls of `ready()` share the wait for the neighbours' maps. */
+  /**
+   * The pending wait until this peer has received all maps from its neighbours. Concurrent `ready()` calls share this
+   * promise.
+   */
   #supplied: Promise<void> | undefined;
 
   constructor(context: MapWaitsContext) {
@@ -195,8 +200,9 @@ export class MapWaits {
   }
 
   /**
-   * Sends a `MAP_REQUEST` to all members, and returns the version-vector elements from all answers. Members whose
-   * application thread is blocked may be skipped, except when a write is being confirmed (`wanted` is not empty).
+   * Asks all members which writes of a map they have, and returns the version-vector elements from all answers. If
+   * `wanted` is not empty, the members are asked to confirm those writes. Otherwise, a member whose application thread
+   * is blocked may be skipped.
    */
   async #askAll(task: Task, { name, lifetimeMs }: MapId, wanted: Heads): Promise<Heads> {
     const { askMembers, maps, environment } = this.#context;

@@ -188,8 +188,8 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
         return this.#parts.observers.add(mapIdKey(this.#id), prefix, onChange);
       },
       eventOf: (key): MapEvent<ReceivedValue<Schema, Value>> => {
-        // Read the store directly and not through the getter `#table`. The getter expires entries, which would change
-        // this iterator's queue while it is being read.
+        // Read the map's entries directly, and not through the getter `#table`. That getter removes expired entries,
+        // which would change this iterator's queue while the queue is being read.
         const stored = this.#parts.maps.store.get(this.#id)?.entries.get(key)?.value;
         return { ...(this.#decode(key, stored) ?? { type: "delete" }), key };
       },

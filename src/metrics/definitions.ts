@@ -324,7 +324,10 @@ function queue(name: string, help: string, part: "length" | "limit"): MetricDefi
   );
 }
 
-/** Returns no sample if there is no data directory, or no snapshot has been written yet. */
+/**
+ * Reads the age of the peer's latest snapshot on disk. Returns no sample if there is no data directory, or no snapshot
+ * has been written yet.
+ */
 function readSnapshotAge(peer: MeasuredPeer): Sample[] {
   const { snapshotAgeMs } = peer.stats();
   return snapshotAgeMs === undefined ? [] : [[{}, snapshotAgeMs / 1_000]];

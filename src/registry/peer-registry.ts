@@ -19,7 +19,10 @@ interface Confirming {
  * their confirmation by all members.
  */
 export class PeerRegistry implements Feature {
-  /** The underlying registry. Use it for reads, and from other protocol services that run inside the message layer. */
+  /**
+   * The underlying registry. Use it directly for reads. Protocol services that already run inside the message layer
+   * also use it for their other calls.
+   */
   readonly core: Registry;
   readonly #context: FeatureContext;
   readonly #waits: Waits;
@@ -33,7 +36,11 @@ export class PeerRegistry implements Feature {
     join.observe(() => this.#waits.look());
   }
 
-  /** @throws GossipError REGISTRY_FULL */
+  /**
+   * Sets one of this peer's registry entries.
+   *
+   * @throws GossipError REGISTRY_FULL
+   */
   set(table: string, key: string, value: Uint8Array): void {
     this.#context.mesh.run((now) => this.core.set(table, key, value, now));
   }
@@ -43,8 +50,8 @@ export class PeerRegistry implements Feature {
   }
 
   /**
-   * Waits until `isJoined` returns true, and then until this peer and all live members have received each other's
-   * entries.
+   * Waits until `isJoined` returns true. Then waits until this peer and all live members have received each other's
+   * registry entries.
    */
   async confirmed(
     options: WaitOptions,

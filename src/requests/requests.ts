@@ -52,13 +52,13 @@ export interface RequestOptions<Result extends StandardSchema | undefined = unde
   /** Only the owner of this key may run the request; any other member refuses it with NOT_OWNER. */
   readonly key?: string | undefined;
   /**
-   * With `key`: the hash of the set of key owners ({@link Peer.epoch}) that the receiver must also have, or it refuses
-   * the request. Default: any in which it owns the key.
+   * Used with `key`. The receiver refuses the request unless its own {@link Peer.epoch}, the hash of the set of key
+   * owners, equals this value. Default: any in which it owns the key.
    */
   readonly epoch?: string | undefined;
   /**
-   * With `key`: a text filter that selects the members among which the keys are distributed. The receiver applies it
-   * too. Default: all.
+   * Used with `key`. A text filter that selects the members among which keys are distributed. The receiver applies the
+   * same filter to check that it owns the key. Default: all.
    */
   readonly where?: string | undefined;
 }
@@ -101,12 +101,12 @@ export interface PreparedRequest {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Receives the replies to a question. */
+/** Receives the replies to a request that was sent to one or more members. */
 interface ReplyListener {
-  /** Called once for each target. */
+  /** Called once for each recipient of the request. */
   onReply(reply: Reply): void;
   /**
-   * Called once if the question is abandoned, because the peer has stopped or the caller's signal was aborted. No more
+   * Called once if the request is abandoned, because the peer has stopped or the caller's signal was aborted. No more
    * replies follow.
    */
   onGivenUp(reason: unknown): void;
@@ -115,7 +115,7 @@ interface ReplyListener {
 interface Asked {
   readonly listener: ReplyListener;
   readonly stopListening: () => void;
-  /** The number of targets that have not replied. */
+  /** The number of the request's recipients that have not replied. */
   left: number;
 }
 
@@ -139,7 +139,7 @@ export type RequestQueue =
   /** Requests that this peer is relaying for other members. */
   | "relayedRequests";
 
-/** One member's reply to a question: an answer or a failure. */
+/** One member's reply to a request that was sent to several members: an answer or a failure. */
 export type QuestionReply<Answer = unknown> =
   | {
       readonly type: "answered";
@@ -185,8 +185,8 @@ export class Requests implements Feature {
     const { mesh } = context;
     this.#context = context;
     const send = (linkId: number, frame: Message & { readonly asker?: string }): void => {
-      // Send the original requester's recent subscriptions first, so that the request cannot overtake them. `asker` is
-      // set only on requests that we relay; otherwise the requester is this peer.
+      // Send the requester's recent subscriptions before the request, so that the request cannot overtake them. The
+      // requester is `frame.asker` for a request that we relay, and otherwise this peer.
       context.registry.core.sendAhead(linkId, frame.asker || undefined);
       mesh.context.send(linkId, frame);
     };
@@ -214,7 +214,10 @@ export class Requests implements Feature {
     };
   }
 
-  /** Whether a leaving peer still waits for a handler, which may need to send requests of its own. */
+  /**
+   * Whether this peer is leaving and still waits for a request handler to finish. That handler may need to send
+   * requests of its own.
+   */
   get isFinishingWork(): boolean {
     return this.#isDraining && this.handlers.isWorking;
   }
@@ -272,7 +275,7 @@ export class Requests implements Feature {
     return giveUp;
   }
 
-  /** Asks one member, and returns its answer. */
+  /** Sends a request to one member, and resolves with its answer. */
   request<Result extends StandardSchema | undefined>(
     address: string,
     prepared: PreparedRequest,
@@ -319,7 +322,7 @@ export class Requests implements Feature {
     asked.listener.onReply(reply);
   }
 
-  /** Removes and returns a pending question. Returns undefined if it has already completed. */
+  /** Removes and returns the state of a pending request. Returns undefined if the request has already completed. */
   #end(id: number): Asked | undefined {
     const asked = this.#asked.take(id);
     if (asked === undefined) return undefined;
@@ -329,7 +332,10 @@ export class Requests implements Feature {
   }
 }
 
-/** Sends a request inside a trace, if tracing is on, with the headers that the trace's subscribers add. */
+/**
+ * Sends a request. If tracing is on, the request is sent inside a trace, and carries any headers that the tracing
+ * subscribers add.
+ */
 export function sendTraced<Result>(
   type: TracedCall["type"],
   member: string | undefined,

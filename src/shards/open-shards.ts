@@ -46,7 +46,10 @@ interface OpenShard<State> {
   merging?: Promise<void>;
 }
 
-/** The open shards of one group. The claim protocol decides when each opens and closes. */
+/**
+ * The shards of one shard set or singleton that are open at this member. The caller, which runs the protocol for
+ * claiming shards, decides when each shard opens and closes.
+ */
 export class OpenShards<State> {
   readonly #lifecycle: ShardLifecycle<State>;
   readonly #environment: Environment;
@@ -103,8 +106,9 @@ export class OpenShards<State> {
           const state = await this.#lifecycle.open(shard, handedOver?.slice(), {
             signal: life.signal,
           });
-          // If `open` finished after its timeout, discard the state that it returned, because another copy may have
-          // served requests since. The reason `conflict` tells the application not to save that state.
+          // If `open` finished after its timeout, discard the state that it returned, because another member may have
+          // opened the shard and served requests since. The close reason `conflict` tells the application not to save
+          // that state.
           if (inTime.aborted) void this.#discard(shard, state, "conflict");
           else
             this.#shards.set(shard, {
@@ -120,7 +124,7 @@ export class OpenShards<State> {
     });
   }
 
-  /** Prioritises a queued open, because a request is waiting for the shard. */
+  /** Moves a shard forward in the queue of shards waiting to be opened, because a request is waiting for it. */
   hurry(shard: number): void {
     this.#queue.hurry(shard);
   }
@@ -150,8 +154,9 @@ export class OpenShards<State> {
   }
 
   /**
-   * Called at the member that won a conflict over the shard. It waits for the shard's running handlers, and then calls
-   * `merge` with the losing copy's state. Never rejects.
+   * Resolves a conflict in which two members had the same shard open. It runs at the member whose copy won: it waits
+   * for the shard's running handlers, and then calls the application's `merge` with the losing copy's state. Never
+   * rejects.
    */
   async merge(shard: number, lost: Uint8Array | undefined): Promise<void> {
     const open = this.#shards.get(shard);

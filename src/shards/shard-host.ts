@@ -1,5 +1,5 @@
-// Drives the claim protocol for one group of shards that this peer can hold. It connects the protocol to timers, to the
-// application's callbacks and to the transfer of state.
+// Runs the protocol by which this peer claims and releases the shards of one shard set or singleton. It connects that
+// protocol to timers, to the application's callbacks and to the transfer of shard state.
 
 import type { GossipError } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
@@ -27,13 +27,13 @@ import { StallWatch } from "./stall-watch.js";
 
 const FETCH_RETRY_MS = 100;
 /**
- * The part of a waiting request's timeout that is reserved for opening the shard and running the request. Only the rest
- * may be spent on delaying the shard's takeover.
+ * When a request waits for a shard that is not open anywhere, this much of its timeout is reserved for opening the
+ * shard and running the request. A member may delay taking over the shard only for the rest of the timeout.
  */
 const OPENING_MS = 2_000;
 /**
- * How long a member takes no shards after its shards were taken over because its event loop was blocked. The period
- * grows each time that this recurs.
+ * How long a member refuses new shards after it lost its shards because its event loop was blocked. The period grows
+ * each time this happens again.
  */
 const QUIET_MS = 10_000;
 
@@ -53,18 +53,24 @@ export interface HostedGroup<State> extends ShardLifecycle<State> {
   readonly group: GroupId;
   readonly count: number;
   /**
-   * Whether the group of shards belongs to another feature, such as a store, instead of the application. That feature
-   * hands the shards over during a leave, and reports the open shards in its own statistics.
+   * Whether the group of shards is used by another feature of the library, such as a store, and not by the application.
+   * That feature then hands the shards over during a leave, and reports the open shards in its own statistics.
    */
   readonly isInternal?: boolean;
   readonly placement?: Placement;
-  /** Replaces {@link ShardHost.confirm}, to control which members must confirm the group's claims. */
+  /**
+   * Overrides {@link ShardHost.confirm}, which waits until other members have received this member's claims on the
+   * group's shards. The override decides which members to wait for.
+   */
   readonly confirm?: (onDone: OnConfirmed, now: number) => () => void;
   /** Whether the group's shards may open although this peer has not joined its cluster. */
   readonly opensAlone?: () => boolean;
   /** Whether the group's shards must stay closed although this peer has joined. */
   readonly staysClosed?: () => boolean;
-  /** Called when the group is registered again under its name. */
+  /**
+   * Called when the application registers another shard set or singleton with the same name, which replaces this
+   * registration.
+   */
   readonly onReplaced?: () => void;
   report(error: GossipError): void;
 }
@@ -143,7 +149,8 @@ export class ShardHost<State = unknown> {
         return () => controller.abort(FETCH_ENDED);
       },
       onStateLost: (shard, cause) => {
-        // An internal group moves its state itself, and reports its own losses.
+        // Report the loss only for the application's own shards. A library feature that uses shards internally, such as
+        // a store, moves its state and reports its losses itself.
         if (hosted.isInternal !== true)
           this.faults.add("STATE_LOST", `the state is lost, because ${cause}`, shard);
       },
@@ -176,7 +183,10 @@ export class ShardHost<State = unknown> {
     return this.#claims.isOpen(shard) && !this.#stopped.signal.aborted;
   }
 
-  /** A problem that needs an operator, with its remedy. */
+  /**
+   * A warning for the operator about this group of shards, including how to fix the problem. Undefined if there is no
+   * problem.
+   */
   get warning(): string | undefined {
     const fault = this.#claims.isOutvoted
       ? this.#countFault
@@ -184,12 +194,17 @@ export class ShardHost<State = unknown> {
     return fault && `${groupText(this.#group)}: ${fault}`;
   }
 
-  /** Whether the shard's work must wait, until the claims are revalidated after a stall or a conflict is resolved. */
+  /**
+   * Whether the shard's handlers must wait. They wait after a stall, until this member has confirmed that it still
+   * holds the shard, and also while a conflict over the shard is being resolved.
+   */
   isPaused(shard: number, now = this.#context.environment.now()): boolean {
     return this.isStalled(now) || this.#claims.isPaused(shard);
   }
 
-  /** Whether this process has stalled, and has not revalidated its claims since. */
+  /**
+   * Whether this process has stalled, and has not yet confirmed with the other members that it still holds its shards.
+   */
   isStalled(now: number): boolean {
     if (now !== this.#checkedAtMs && this.#noteStall(now)) this.wake();
     this.#checkedAtMs = now;
@@ -213,7 +228,10 @@ export class ShardHost<State = unknown> {
     return this.handedOver();
   }
 
-  /** Called when a request is waiting for a shard that is not open anywhere. The request times out after `withinMs`. */
+  /**
+   * Called when a request is waiting for a shard that is not open at any member, to speed up opening the shard. The
+   * request times out after `withinMs`.
+   */
   onNeeded(shard: number, withinMs: number): void {
     const leftMs = Math.max(withinMs / 2, withinMs - OPENING_MS);
     this.shards.hurry(shard);
@@ -307,8 +325,8 @@ export class ShardHost<State = unknown> {
     this.#waits.stop();
     const cause = "the state is lost, because the peer stopped without a hand-over";
     const report = (shard: number): void => this.faults.add("STATE_LOST", cause, shard);
-    // During a leave, report open shards as lost without waiting for `close`, because the process may exit before
-    // `close` shows whether they had state.
+    // If the peer stops during a leave, report the state of its open shards as lost immediately. Only the result of
+    // `close` would show whether they had any state, but the process may exit before `close` finishes.
     const isLeaving = this.#ending !== undefined && this.#hasState;
     for (const { shard, stage, parcel } of this.#claims.stop()) {
       const mayHaveBytes = stage === "closing" ? this.#hasState : stage === "open" && isLeaving;
@@ -329,10 +347,7 @@ export class ShardHost<State = unknown> {
     await this.#until(isEmpty).catch(() => {});
   }
 
-  /**
-   * Waits until `isDone`. Gives up after `timeoutMs` without progress, meaning that no shard was closing and none was
-   * released.
-   */
+  /** Waits until `isDone` returns true. It gives up if no shard has been closing or been released for `timeoutMs`. */
   async #whileProgressing(isDone: () => boolean): Promise<void> {
     const closes = this.#closes;
     while (!isDone()) {
@@ -349,8 +364,8 @@ export class ShardHost<State = unknown> {
   }
 
   /**
-   * Runs a write of this member's shard entries to the registry. If the registry is full, this member stops holding the
-   * group's shards, because a claim that other members cannot see would break the single-holder invariant.
+   * Calls `write`, which records this member's shard claims in the registry. If the registry is full, this member stops
+   * holding the group's shards. Other members could not see its claims, so a shard could end up with two holders.
    */
   #announce(write: () => void): void {
     if (this.#stopped.signal.aborted) return;
@@ -394,9 +409,9 @@ export class ShardHost<State = unknown> {
   }
 
   /**
-   * Returns the creation record for a copy of a shard that opens with empty state. The record decides later conflicts.
-   * `isMajority` is also set if another member still claims the shard: that member was excluded as unresponsive, and
-   * its copy must lose.
+   * Returns a record of when and how this member created a shard's empty copy. If two copies later conflict, their
+   * records decide which one wins. The record's `isMajority` flag is also set if another member still claims the shard,
+   * because that member was excluded as unresponsive and its copy must lose.
    */
   #originOf(shard: number, now: number): Origin {
     const { mesh, failed, directory } = this.#context;
@@ -446,8 +461,9 @@ export class ShardHost<State = unknown> {
   }
 
   /**
-   * Fetches a shard's state, and retries until the fetch succeeds or the holder refuses it. It must not give up after
-   * any other failure, because the holder may already have handed the shard to this claim.
+   * Fetches a shard's state from its previous holder, and retries until the fetch succeeds or that holder refuses.
+   * Other failures must always be retried, because the previous holder may already have handed the shard over to this
+   * member.
    */
   async #fetch(
     from: string,

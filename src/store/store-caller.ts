@@ -32,7 +32,7 @@ const AT_ONCE = { reads: 4_096, ms: 5 };
  */
 export const IMPOSSIBLE_KEY = "";
 
-/** The calls of this peer to one store. */
+/** Sends the application's calls (get, set and so on) to one store, and turns the results into promises. */
 export class StoreCaller {
   readonly figures = new CallFigures();
   readonly updates: StoreUpdates;
@@ -41,8 +41,8 @@ export class StoreCaller {
   /** Counts the reads that were answered locally in the current event-loop iteration. */
   #turn: { readonly next: Promise<void>; readonly startMs: number; reads: number } | undefined;
   /**
-   * A rejected promise that is shared by all calls refused for lack of memory. Separate promises and stack traces would
-   * fill the heap further.
+   * A rejected promise that is returned for every call refused for lack of memory. Creating a promise and a stack trace
+   * for each call would fill the heap further.
    */
   #refusal: Promise<never> | undefined;
   /**
@@ -81,7 +81,10 @@ export class StoreCaller {
     return this.#begin(make, (operation) => this.#startInOrder(operation, read));
   }
 
-  /** Like `call`, but for an update. `make` returns the update's `set` operation without a value. */
+  /**
+   * Like `call`, but for a read-modify-write update of a key. `make` builds the `set` operation that will write the
+   * result, with its value left empty.
+   */
   update<Result>(
     make: () => Operation,
     change: Change,

@@ -133,7 +133,7 @@ export interface PartialMessageEvent {
   headersLost?: true;
 }
 
-/** Creates the event for the message that was just taken from the queue, without its value and headers. */
+/** Creates the event that a subscriber receives for a queued message. The event's value and headers are not set yet. */
 export function openMessage(
   { log, batch, message }: MessagesItem,
   place: Cursor | string,
@@ -145,8 +145,8 @@ export function openMessage(
     typeof place === "string"
       ? { type: "message", topic, from, id, clock, value: undefined, cursor: place }
       : withCursor({ type: "message", topic, from, id, clock, value: undefined }, place);
-  // A publisher gives a message an odd `clock` value if it has headers. So an odd value in a batch whose headers were
-  // stripped means that this message has lost its headers.
+  // A publisher marks a message that has headers by making its `clock` value odd. If a relay stripped the headers from
+  // this batch, an odd value therefore shows that this message has lost its headers.
   if (batch.isStripped && clock % 2 === 1) event.headersLost = true;
   return event;
 }

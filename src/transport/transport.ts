@@ -128,8 +128,8 @@ export interface Link {
    */
   readonly holder?: CertificateHolder | undefined;
   /**
-   * The name under which the remote side counts against the per-client resource limits, derived from its certificate or
-   * its address. It is not set on a simulated network.
+   * The key under which the remote side is counted for per-client resource limits. It is derived from the remote side's
+   * certificate or address, and is not set on a simulated network.
    */
   readonly caller?: string | undefined;
   /** The remote IP address, once a frame has arrived. Set only on a real network. */

@@ -15,8 +15,8 @@ import { runCommand } from "./support/run-command.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 /**
- * The time limit for a member to rejoin. A normal rejoin is far quicker. The backoff for a member that has failed four
- * times is longer, so the test fails if that backoff delays the rejoin.
+ * The time limit for a member to rejoin. It is far longer than a normal rejoin, but shorter than the rejoin backoff for
+ * a member that has failed four times. So the test fails if that backoff is applied.
  */
 const RETURN_BOUND_MS = 30_000;
 const PODS = 40;
@@ -83,8 +83,8 @@ faultTest(
   { hosts: 4 },
   async (cluster) => {
     const [one, other] = [cluster.host(3), cluster.host(4)];
-    // Do not call `sightings.begin` here. The pods cause hundreds of events. Without that call, these events count as
-    // part of the cluster's start, which the printed report omits.
+    // The pods cause hundreds of membership events, which would flood the printed report. So `sightings.begin` is not
+    // called here: the events then count as part of the cluster's start, which the report omits.
     await using pods = run(cluster.host(1), SHORT_LIVED_PODS, cluster.host(1).ip, `${one.ip}:7946`);
     expect(await pods.ended).toMatchObject({ code: 0 });
     for (const seed of cluster.hosts.slice(0, 2)) await cluster.kill(seed);

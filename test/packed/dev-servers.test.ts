@@ -91,7 +91,7 @@ test("Hono finishes a running request at SIGTERM, and hands its keys over to ano
   await checkShutdown(HONO, "server.mjs");
 });
 
-test("the rate limit store fits hono-rate-limiter under exactOptionalPropertyTypes, with no type errors", async () => {
+test("the rate limit store type-checks as a store for hono-rate-limiter, even with exactOptionalPropertyTypes", async () => {
   const flags =
     "--module nodenext --target es2023 --types node --strict --exactOptionalPropertyTypes --skipLibCheck --noEmit";
   const tsc = `${ROOT}node_modules/typescript/bin/tsc`;

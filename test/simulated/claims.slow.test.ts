@@ -37,7 +37,7 @@ function watched({ subject }: Scene, links: readonly ForgedLink[]): ForgedLink[]
 }
 
 alone(
-  "a peer immediately applies a death report about a member that it does not watch, unless the report is implausible or comes from a non-member",
+  "a peer immediately applies a member's plausible report that another member has died, if the peer does not watch the dead member itself",
   (scene) => {
     const { stage, subject, forger } = scene;
     const links = forger.members(subject, MANY);
@@ -109,7 +109,7 @@ alone(
 );
 
 alone(
-  "a peer sends a failed member the record of its failure when that member reconnects, even after the member has restarted",
+  "a peer tells a reconnecting member that it was declared failed, even if that member has restarted since",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
     const [reporter, member] = [nth(links, 0), nth(links, 1)];
@@ -136,7 +136,7 @@ alone(
 );
 
 alone(
-  "a peer raises its info version when it learns that its previous process instance had a higher version",
+  "a restarted peer raises the version of its name and metadata when it learns that its previous process used a higher version",
   ({ stage, subject, forger }) => {
     const reporter = nth(forger.members(subject, 1), 0);
     stage.pass(DELIVERY_MS);
@@ -151,7 +151,7 @@ alone(
 );
 
 alone(
-  "a peer lists at most 8 of 40 unknown members on the word of one sender, and dials further reported members to verify them",
+  "a peer accepts at most 8 unverified members from one sender's report, and dials the remaining members to verify them",
   ({ stage, subject, forger }) => {
     const reporters = forger.members(subject, 3);
     stage.pass(32_000);
@@ -182,7 +182,7 @@ alone(
 );
 
 alone(
-  "a peer immediately dials an unverified member when a rumor raises that member's incarnation",
+  "a peer immediately dials a reported member that it has not verified yet when a rumor raises that member's incarnation",
   (scene) => {
     const { stage, subject } = scene;
     const [reporter] = twoNeighbours(scene, 2);

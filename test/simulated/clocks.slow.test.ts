@@ -30,7 +30,7 @@ scenario(
 );
 
 scenario(
-  "the cluster agrees without warnings while one member's clock jumps 20 hours forward and back",
+  "members agree on the member list and raise no warning when one member's clock jumps 20 hours forward and back",
   { peers: 5 },
   (stage) => {
     const { sim } = stage;
@@ -49,7 +49,7 @@ scenario(
 );
 
 alone(
-  "a restarted peer replaces a wrong time saved in its data directory with another member's correct time",
+  "a restarted peer adopts another member's correct time when the time saved in its data directory is wrong",
   ({ stage, subject, forger }) => {
     const { sim } = stage;
     sim.jumpClock(subject, 20 * HOUR_MS);

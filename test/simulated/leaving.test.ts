@@ -7,7 +7,7 @@ import { eventsOf } from "./support/sim-events.js";
 
 describe("leaving a small cluster", () => {
   test.each([1, 2, 3, 4, 5])(
-    "a member without a link to a leaving peer learns of the leave from other members, and reports no failure (seed %i)",
+    "a member without a link to a leaving peer learns of the leave from other members, and does not report that peer as failed (seed %i)",
     async (seed) => {
       const sim = new Simulator({ seed, peers: 5, start: "converged" });
       sim.runFor(3_000);

@@ -123,7 +123,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "in the legacy protocol, a member's delayed answer to an exchange does not overwrite a newer record of that member",
+  "in the legacy protocol, a member's delayed answer to an anti-entropy exchange does not overwrite a newer record of that member",
   [1, 0],
   ({ stage, subject, members }) => {
     const member = nth(members, 0);
@@ -136,7 +136,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "in the legacy protocol, a member's delayed answer to an exchange does not revive that member after it has left",
+  "in the legacy protocol, a member that has left is not revived by its delayed answer to an anti-entropy exchange",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -154,7 +154,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "in the legacy protocol, a failed ping does not remove a member that has answered an exchange since the ping was sent",
+  "in the legacy protocol, a failed ping does not remove a member that answered an anti-entropy exchange while the ping was pending",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -187,7 +187,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a legacy-protocol peer does not list a reported address that turns out to be an alias of a peer with a different address",
+  "a legacy-protocol peer does not add a reported address to its member list if the peer at that address advertises a different address",
   [1, 1],
   ({ stage, subject, members, others }) => {
     const [member, alias] = [nth(members, 0), nth(others, 0)];
@@ -220,7 +220,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer raises its own record's version in doubling steps for as long as a legacy peer's answers omit that record",
+  "a peer raises its own record's version by doubling increments until a legacy peer includes that record in its answers",
   [0, 1],
   ({ stage, subject, others }) => {
     const original = nth(others, 0);
@@ -241,7 +241,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not send a restarted legacy peer the stale record of that legacy peer's previous run",
+  "a peer does not send a restarted legacy peer its outdated record from before the restart",
   [2, 1],
   ({ stage, subject, members, others }) => {
     const original = nth(others, 0);
@@ -266,7 +266,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer tells a legacy peer about a member's leave at once, but withholds a member's failure from the first exchange after detecting it",
+  "a peer reports a member's leave to a legacy peer immediately, but omits a member's failure from the next anti-entropy exchange",
   [2, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
@@ -300,7 +300,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not gossip a non-legacy member's address as deleted after a legacy peer has taken over that address",
+  "a peer does not gossip a tombstone for a former member's address after a legacy peer has started at that address",
   [1, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
@@ -346,7 +346,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a legacy-protocol peer lists a reported address that answers pings but not anti-entropy exchanges",
+  "a legacy-protocol peer adds a reported member to its list if that member answers pings, even if it ignores anti-entropy exchanges",
   [0, 2],
   (scene) => {
     const { stage, subject, others } = scene;
@@ -361,7 +361,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a legacy-protocol peer records a member as left when the member marks its own record as deleted in an exchange",
+  "a legacy-protocol peer records a member as left when that member sends its own record marked as deleted",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -373,7 +373,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a legacy-protocol peer does not record a member as left because of a leave report that a ping disproved or that has a stale version",
+  "a legacy-protocol peer records a crashed member as failed, not as left, despite earlier disproved or stale reports that it left",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -421,7 +421,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not raise its own record's version in response to a malformed or empty answer from a legacy peer",
+  "a peer does not raise the version of its own member record when a legacy peer's answer is malformed or empty",
   [0, 1],
   (scene) => {
     const { stage, subject, others } = scene;
@@ -467,7 +467,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not report the failure of one legacy peer to another legacy peer",
+  "a peer that detects a legacy peer's failure does not report that failure to other legacy peers",
   [0, 2],
   (scene) => {
     const { stage, subject, others } = scene;
@@ -487,7 +487,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a legacy-protocol peer does not ping a reported address that has just refused the connection for an exchange",
+  "a legacy-protocol peer does not ping a newly reported address that has just refused a connection",
   [0, 1],
   (scene) => {
     const { stage, subject } = scene;
@@ -501,7 +501,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a legacy-protocol peer saves a dead member with its remaining tombstone retention, and lists the member again once it answers a ping",
+  "a legacy-protocol peer persists a dead member with the time left on its tombstone, and lists the member again when it answers a ping",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -618,7 +618,7 @@ scenario(
 );
 
 scenario(
-  "a peer's initial record version is at least 2^24, above any legacy peer's version, even if its clock is three years behind",
+  "a peer's member record starts at version 2^24 or higher, above the legacy peers' range, even if its clock is three years behind",
   { peers: 1, isChecked: false },
   (stage) => {
     const peer = stage.sim.peer(0);
@@ -632,7 +632,7 @@ scenario(
 );
 
 scenario(
-  "a non-member's legacy-protocol record about a native-protocol member does not make a peer dial that member",
+  "a peer does not dial a native-protocol member when a non-member sends it a legacy-protocol record about that member",
   { peers: 3, isChecked: false },
   (stage) => {
     const { sim } = stage;

@@ -35,7 +35,7 @@ test("the pub/sub client delivers a 32 MiB message in order with messages on oth
   expect(sim.peer(2).peer.topicStats(), "what reached a member without a subscriber").toEqual([]);
 });
 
-test("a paused member delays the pub/sub client's `psubscribe` by at most 300 ms, and does not delay a reply on the newly subscribed channel", async () => {
+test("a paused member delays `psubscribe` by at most 300 ms, and other members' messages reach the new subscription without that delay", async () => {
   const { sim, a, b, got, after } = await cluster();
   a.on("message", (_, replyTo) => a.publish(replyTo, "answer"));
   await after(50, a.subscribe("questions"));
@@ -113,7 +113,7 @@ test("`peer.leave()` delivers the pub/sub messages that were published just befo
   expect(got).toEqual(["first", "last"]);
 });
 
-test("a lagging member causes backpressure on the pub/sub client's `publish` only for the channels that this member subscribes to", async () => {
+test("a lagging member slows the pub/sub client's `publish` only on the channels that the member subscribes to", async () => {
   const { sim, a, b, c, got, after } = await cluster();
   await after(50, Promise.all([b.subscribe("quiet"), c.subscribe("busy")]));
   await after(50, a.publish("quiet", "1"));
@@ -171,7 +171,7 @@ test.each([
   [{ pausedMs: 20_000 }, "job:1", 1],
   [{ pausedMs: 20_000 }, "other", 0],
 ])(
-  "a pub/sub subscriber gets a gap only for a matching publish by a member that was paused during the subscribe (setup %j, channel %s, %i gaps)",
+  "a pub/sub subscriber gets a gap only if a member that missed its subscription publishes on a subscribed channel (setup %j, channel %s, %i gaps)",
   async (options, channel, count) => {
     const { sim, a, gaps, got, publisher } = await subscribePastPausedMember(options);
     void a.publish(channel, "lost");
@@ -187,7 +187,7 @@ test("a pub/sub subscriber gets a gap event if a paused member never acknowledge
   expect(gaps).toEqual([publisher.address]);
 });
 
-test("a pub/sub subscriber does not ask a newly started member whether any of its messages were missed", async () => {
+test("a pub/sub subscriber sends no request about missed messages to a member that starts after the subscription", async () => {
   const { sim, b, after } = await cluster();
   await after(1_000, [b.subscribe("news"), sim.peer(2).peer.leave()]);
   const before = sim.peer(1).peer.stats().requestsSent;
@@ -196,7 +196,7 @@ test("a pub/sub subscriber does not ask a newly started member whether any of it
   expect(sim.peer(1).peer.stats().requestsSent).toEqual(before);
 });
 
-test("`peer.leave()` cancels a pub/sub subscriber's pending check for messages missed from a paused member", async () => {
+test("`peer.leave()` cancels a pub/sub subscriber's pending request that asks a paused member which messages the subscriber missed", async () => {
   const { sim, after, gaps } = await subscribePastPausedMember({});
   const { peer } = sim.peer(1);
   await after(10, peer.leave());
@@ -226,7 +226,7 @@ test("a pub/sub channel's messages reach only the subscribing members, and are c
   expect(stats.slice(3).flat()).toEqual([]);
 });
 
-test("a new pub/sub subscriber gets a gap for a paused member with a release 0.5.0 pub/sub client, but not for a paused member without a client", async () => {
+test("a new pub/sub subscriber gets a gap event for a paused member that runs release 0.5.0's client, but none for a member without pub/sub", async () => {
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
   const client = pubSubClient(sim.peer(0).peer);
   const [old, plain] = [sim.peer(1), sim.peer(2)];

@@ -9,7 +9,7 @@ const cluster = "shop";
 const stateOf = (peer: Peer) => peer.seeds()[0]?.source;
 
 test.each(["main", "worker"] as const)(
-  "each result of a seed source replaces its previous seeds, without removing members (detector: %s)",
+  "each new result of a seed source replaces that source's previous seeds, but removes no members (detector: %s)",
   async (detector) => {
     const [a, b] = await Promise.all([startPeer({ cluster }), startPeer({ cluster })]);
     let answer = [a.address];
@@ -24,7 +24,7 @@ test.each(["main", "worker"] as const)(
   },
 );
 
-test("a seed source that throws keeps its last result, and its error is shown in peer.seeds()", async () => {
+test("when a seed source throws, the peer keeps the seeds from the source's last result, and shows the error in peer.seeds()", async () => {
   const other = await startPeer({ cluster });
   let polls = 0;
   const source = () => {
@@ -52,7 +52,7 @@ test.each([
   },
 );
 
-test("the valid items of a seed source's result are used, and a host without a port gets the peer's port", async () => {
+test("a peer uses the valid addresses that a seed source returns, and adds its own port to any address without one", async () => {
   const wait = { timeoutMs: 1, polling: new AbortController() };
   const source = () => [" a\r", "", "b:1", null] as string[];
   expect(await askSource(source, 7000, wait, { setTimer: () => () => {} })).toEqual({
@@ -87,11 +87,11 @@ test("a peer whose seed source finds no other peer becomes the first member", as
   await Promise.all([named.ready(), empty.ready()]);
 });
 
-test("a seed source requires a cluster name, keys or TLS", async () => {
+test("a peer may use a seed source only if it also has a cluster name, keys or TLS configured", async () => {
   await expect(startPeer({ seeds: [() => []] })).rejects.toThrow("requires cluster, keys or tls");
 });
 
-test("dnsSrv resolves an SRV target's host name through its own DNS servers only if the peer's lookup cannot resolve that name", async () => {
+test("dnsSrv first resolves an SRV target with the peer's normal lookup, and falls back to its own DNS servers only if that fails", async () => {
   const records = { "shop.test": ["a.test:1", "b.test:1", "c.test:1"], "none.test": [":0"] };
   const ips = (name, family) => (family === 4 && name !== "c.test" ? ["127.0.0.1"] : []);
   const servers = [await startDnsServer(ips, records)];

@@ -32,8 +32,8 @@ test("a member that was declared failed during a stall closes its shard when it 
   await eventually(() => expect(successor.members().size).toBe(2));
   successor.uncordon();
   expect(await shards.request("key", "add")).toBe(1);
-  // Cordon the successor, so that normal placement would prefer the old holder. The old holder must still close its
-  // shard when it resumes, and the stall is then the only possible cause.
+  // Cordon the new holder (`successor`), so that placement has no reason to take the shard from the old holder. If the
+  // old holder still closes the shard when it resumes, its stall is the only possible cause.
   await successor.cordon();
   holder.kill("SIGCONT");
   await holder.messages.next();
@@ -131,7 +131,7 @@ test("a singleton that ignores its abort signal is reported as failed, and does 
   expect(onError.mock.calls).toEqual([[fault("SHARD_FAILED", "did not end after its signal")]]);
 });
 
-test("a member whose registry is too full to record its shards stops offering to hold them, and another member takes the shards", async () => {
+test("a member gives up its shards to another member when its registry is too full to record that it holds them", async () => {
   const [a, b] = await startCluster(2);
   const { set } = Registry.prototype;
   const spy = vi.spyOn(Registry.prototype, "set").mockImplementation(function (
@@ -156,7 +156,7 @@ test("a member whose registry is too full to record its shards stops offering to
   expect(a.stats().shardsOpen).toBe(0);
 });
 
-test("a running request handler can still send requests to key owners and shards while its peer's leave() waits for it", async () => {
+test("a running request handler can still send requests to key owners and shards while peer.leave() waits for that handler to finish", async () => {
   const [leaver, other] = await startCluster(2);
   for (const peer of [leaver, other]) peer.handle("who", {}, () => peer.address);
   counters(other, { count: 1 });

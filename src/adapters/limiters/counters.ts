@@ -38,14 +38,14 @@ export interface RateLimitOptions extends Omit<StoreAdapterOptions, "ttlMs"> {
   readonly tolerance?: number | undefined;
 }
 
-/** The limiters of one peer that have the same store and prefix. */
+/** The state shared by all rate limiters of one peer that use the same store and the same key prefix. */
 interface Group {
   readonly firstRule: string;
   hasOtherRules: boolean;
   unknownRuleCount: number;
   /**
-   * The key suffix for limiters that have the same settings as the group's first limiter. It is fixed on first use, so
-   * that creating another limiter later does not reset any counter.
+   * The key suffix of the first rate limiter registered with this store and prefix, and of later limiters with the same
+   * settings. It is fixed on first use, so that creating another limiter later does not reset any counter.
    */
   firstSuffix?: string;
 }
@@ -98,9 +98,9 @@ export class Counters {
   }
 
   /**
-   * Registers a limiter, and provides the suffix to append to its key prefix. The suffix is empty unless a limiter with
-   * different settings has the same prefix, so a single limiter uses the same keys as version 0.3.0. Limiters with
-   * unknown settings are numbered in order of registration.
+   * Registers a rate limiter, and provides the suffix to append to its key prefix. The suffix keeps limiters apart that
+   * have the same prefix but different settings. Without such a collision it is empty, so a single limiter uses the
+   * same keys as in version 0.3.0. Limiters with unknown settings are told apart by their order of registration.
    */
   register(prefix: string, settings: readonly unknown[] | "unknown"): WithValue<string> {
     const name = `${this.store.name} ${prefix}`;
@@ -147,8 +147,8 @@ export class Counters {
   hit(key: string, windowMs: number, limit = 0, isBlocking = false): Promise<Hits> {
     if (this.#local === undefined || !(windowMs > 0)) return this.add(key, windowMs);
     const { peer, host, counts } = this.#local;
-    // Send every hit to the store before the peer has joined, when the number of members is unknown. Do the same during
-    // shutdown, when locally counted hits would be lost.
+    // Count no hits locally (allowance 0) until the peer has joined, because the number of members is still unknown.
+    // Count none locally during shutdown either, because those hits would be lost. Every hit then goes to the store.
     const isSteady = host.hasJoined && !host.isClosing;
     const allowance = isSteady ? allowanceOf(limit, this.#tolerance, peer.members().size) : 0;
     const rule = { limit, windowMs: lifetimeOf(windowMs), allowance, isBlocking };

@@ -7,8 +7,8 @@ import { type HitRule, type Hits, HitTally } from "./core/hit-tally.js";
 
 const MAX_TALLIES = 50_000;
 /**
- * The number of existing per-client counts that are checked for expiry whenever a client is added, so that cleanup
- * needs no timer.
+ * Each time a client is added, this many existing clients' hit counts are checked for expiry. Expired counts are thus
+ * removed without a timer.
  */
 const SWEEP_STEPS = 2;
 
@@ -86,8 +86,9 @@ export class LocalCounts {
   }
 
   /**
-   * Adds the hits in `batch`, and the client's locally admitted hits, to the store's counter in one call. Hits that
-   * arrive during the call and cannot be counted locally form the next batch.
+   * Adds one client's hits to its counter in the store, in a single call. That includes the hits in `batch` and the
+   * hits that this process has already admitted locally. Hits that arrive during the call and cannot be counted locally
+   * are sent in the next call.
    */
   async #send(store: Store, key: string, tally: HitTally, batch: WaitingHit[]): Promise<void> {
     const [first] = batch;
@@ -95,9 +96,9 @@ export class LocalCounts {
     const waiting: WaitingHit[] = [];
     this.#waiting.set(tally, waiting);
     try {
-      // Use the full window length as the lifetime of a new counter, so that the rate-limit window starts now. If the
-      // window were backdated to the first locally counted hit, it could overlap the previous window and grant the
-      // limit twice.
+      // Give a new counter the full window length as its lifetime, so that the rate-limit window starts now. Backdating
+      // the window to the first locally counted hit could make it overlap the previous window, and a client could then
+      // use its limit twice.
       const ttlMs = first.rule.windowMs;
       const by = tally.startCall(this.#clock.now()) + batch.length;
       const { value, expiresAt } = await store.increment(key, by, { ttlMs });
@@ -113,7 +114,10 @@ export class LocalCounts {
     void this.#send(store, key, tally, this.#countWaiting(tally, waiting));
   }
 
-  /** Counts the waiting hits locally as far as possible, and returns the rest, which must go to the store. */
+  /**
+   * Counts as many of a client's queued rate-limit hits in this process as is allowed. Returns the remaining hits,
+   * which must be counted in the store.
+   */
   #countWaiting(tally: HitTally, waiting: WaitingHit[]): WaitingHit[] {
     const now = this.#clock.now();
     for (const [index, hit] of waiting.entries()) {

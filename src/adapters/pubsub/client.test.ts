@@ -207,7 +207,7 @@ test.each([
   },
 );
 
-test("the pub/sub client emits a declared-failed gap after its peer was wrongly declared failed, but only if the client has subscriptions", async () => {
+test("the pub/sub client emits a gap event with the reason declared-failed after its peer was wrongly declared failed, but only if it has subscriptions", async () => {
   const { peer, client, after } = rig();
   const onGap = vi.fn();
   client.on("gap", onGap);

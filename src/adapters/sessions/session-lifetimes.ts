@@ -55,9 +55,9 @@ export function extendedTtlOf(
 }
 
 /**
- * Returns the session in a store entry. If the entry expires later than the session's cookie, the cookie gets the
- * entry's expiry. A touch extends only the entry, so a later `session.save()` with the cookie's old expiry would end
- * the session early.
+ * Returns the session in a store entry. If the entry expires later than the session's cookie, the cookie's expiry is
+ * extended to match. This is needed because `touch` extends only the entry: a later `session.save()` would otherwise
+ * use the cookie's old expiry and end the session early.
  */
 export function sessionOf(entry: StoreEntry<HostObject> | undefined): HostObject {
   const { value: session = null, expiresAt = 0 } = entry ?? {};

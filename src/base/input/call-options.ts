@@ -19,7 +19,8 @@ const REDIS_OPTIONS = new Map([
 
 const FLAG_ADVICE = 'give true or false, because even "false" counts as true';
 /**
- * Options that callers may pass as a string by mistake, for example from `process.env`, each with the advice to log.
+ * The options that callers may pass as a string by mistake, for example from `process.env`. Maps each option's name to
+ * the advice that is logged in that case.
  */
 const STRING_ADVICE = new Map([
   ["timeoutMs", "give a number"],

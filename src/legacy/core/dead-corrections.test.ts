@@ -11,7 +11,7 @@ test.each([
   [MAX_VERSION_ON_WIRE - 1, [MAX_VERSION_ON_WIRE]],
   [MAX_VERSION_ON_WIRE, []],
 ])(
-  "a tombstone for a dead peer listed at version %i is sent to a legacy peer only if the next version fits in an int32",
+  "a peer sends a legacy peer a tombstone only if the dead member's version (%i) plus one fits in an int32",
   (version, sent) => {
     const record = { address: "10.0.0.2:7946", version, deleted: false, name: "" };
     const members = new LegacyTable({ own: "", limits: DEFAULT_LIMITS, onEvent: () => {} });

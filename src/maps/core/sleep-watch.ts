@@ -37,8 +37,8 @@ export class SleepWatch {
    */
   readonly #clocks = new Map<number, { leadMs: number; readonly heardAtMs: number }>();
   /**
-   * The latest wall-clock jump or detected sleep. `jumpMs` is the size of the jump, and is reset to 0 when the clock
-   * reading of a known remote process has shown whether this machine slept.
+   * The latest wall-clock jump or detected sleep. `jumpMs` is the size of the jump. It is reset to 0 as soon as a known
+   * remote process's clock reading shows whether this machine slept.
    */
   #event: { readonly atMs: number; readonly untilMs: number; jumpMs: number } | undefined;
 
@@ -54,16 +54,16 @@ export class SleepWatch {
   onJump(byMs: number, now: number): void {
     const { atMs = now, jumpMs = 0 } = this.#event ?? {};
     this.#event = { atMs, untilMs: now + DOUBT_MS, jumpMs: jumpMs + byMs };
-    // Report a possible sleep only if we know a remote process whose clock can confirm or rule out the sleep. After
-    // such a report, entries are sent without their ages. If nothing could resolve the doubt, a new member would drop
-    // keys that this peer keeps.
+    // Report a possible sleep only if we know a remote process whose clock can confirm it or rule it out. After the
+    // report, this peer sends map entries without their ages until that question is settled. If it were never settled,
+    // a new member would drop keys that this peer keeps.
     if (byMs > 0 && this.#clocks.size > 0) this.#listener.onDoubt(atMs);
   }
 
   /**
-   * Records a remote process's monotonic clock reading, and returns by how many milliseconds the frame that carried it
-   * seems delayed. On a new link the stored offset between the two clocks is reset, because the remote machine may have
-   * slept.
+   * Records a reading of a remote process's monotonic clock. Returns the estimated delay of the frame that carried the
+   * reading, in milliseconds, relative to that process's fastest frame. On a new link, the stored offset between the
+   * two clocks is reset, because the remote machine may have slept.
    */
   onClock(process: number, clockMs: number, isNewLink: boolean, now: number): number {
     const known = this.#clocks.get(process);
@@ -85,8 +85,9 @@ export class SleepWatch {
     if (this.#event === undefined || now < this.#event.untilMs) return;
     const { atMs, jumpMs } = this.#event;
     this.#event = undefined;
-    // A peer that has never heard from another process could not recover wrongly expired keys. So it treats a jump as a
-    // sleep only if the jump is too large to be a clock error.
+    // No remote clock has confirmed whether the wall-clock jump was a sleep, so assume that it was. A peer that has
+    // never heard from another process assumes this only if the jump is too large to be a clock error, because no other
+    // peer could restore keys that it expires by mistake.
     const isAlone = this.#clocks.size === 0;
     if (jumpMs > (isAlone ? MAX_CLOCK_ERROR_MS : 0)) this.#onSlept(jumpMs, atMs);
   }

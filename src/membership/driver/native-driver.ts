@@ -18,8 +18,8 @@ import { MESSAGE_FRAMES_FACTOR, type MessageLinks } from "./message-links.js";
 import { type OpenLink, OpenLinks } from "./open-links.js";
 
 /**
- * For the request rate limit, scanning `RECORDS_PASSED` records or sending `RECORDS_SENT` records counts as much as
- * answering one probe.
+ * The cost of a request, for rate limiting, where answering one probe costs 1. Scanning `RECORDS_PASSED` member records
+ * also costs 1, and so does sending `RECORDS_SENT` records.
  */
 const RECORDS_PASSED = 100;
 const RECORDS_SENT = 10;
@@ -59,8 +59,8 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   readonly #options: NativeDriverOptions;
   #lastInboundId = 0;
   /**
-   * True if the core has pending effects that must be executed later, for example because the message layer called the
-   * core in the middle of its own processing.
+   * True if the protocol core has queued effects (such as frames to send) that the driver must execute later. That
+   * happens, for example, when the message layer calls the core while it is itself processing a frame.
    */
   #isDrainDue = false;
 
@@ -265,7 +265,10 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     return false;
   }
 
-  /** Checks whether the remote peer may claim this address. If not, closes the link and returns true. */
+  /**
+   * Checks whether the remote peer on a link is allowed to identify itself as `address`. If it is not allowed, closes
+   * the link and returns true.
+   */
   #isRefused(linkId: number, address: string): boolean {
     const link = this.links.get(linkId)?.link;
     if (link === undefined) return false;

@@ -15,8 +15,8 @@ import { routesToTry, WAYS_TRIED_AT_ONCE } from "./ways.js";
  */
 const SEARCH_AFTER_MS = 1_000;
 /**
- * The maximum bytes of tunnel traffic that a relaying peer queues on a link whose send queue is already full. Beyond
- * that it closes the tunnels, so that their traffic cannot get the link itself closed.
+ * The maximum bytes of tunnel traffic that a relaying peer adds to a link's send queue after that queue is full. Beyond
+ * this limit the peer closes the tunnels, so that their traffic cannot cause the link itself to be closed.
  */
 const MAX_RELAYED_BACKLOG_BYTES = 1_048_576;
 /** The approximate memory of a frame, excluding its data. */
@@ -43,7 +43,10 @@ export class Paths implements Service<TunnelFrame> {
   /** The open tunnels, by link id. */
   readonly #tunnels = new Map<number, Tunnel>();
   readonly #searches = new Map<string, Search>();
-  /** The bytes forwarded to each link since it became full. */
+  /**
+   * For each link whose send queue is full, the bytes of tunnel traffic that this peer has relayed onto it since the
+   * queue filled up.
+   */
   readonly #backlogs = new Map<number, number>();
   #nextLinkId = FIRST_TUNNEL_ID;
 
@@ -55,8 +58,8 @@ export class Paths implements Service<TunnelFrame> {
       this.#open(link, frame, from);
     }),
     "tunnel-open": this.#handler((link, frame, from) => {
-      // Keep the newest existing tunnel, because both ends may open a tunnel at the same moment. Any older tunnel is
-      // stale.
+      // Close all existing tunnels to this member except the newest, because they are stale. The newest may still be
+      // valid, because both ends may open a tunnel at the same moment.
       for (const stale of this.#to(from).slice(0, -1)) this.close(stale);
       this.#open(link, frame, from);
     }),
@@ -152,8 +155,8 @@ export class Paths implements Service<TunnelFrame> {
     search.dueAtMs = now + SEARCH_AFTER_MS;
     report({ type: "member-unreached", address }, now);
     if ((membership.capabilitiesOf(address) & CAPABILITIES.tunnels) === 0) return;
-    // Keep the ids of the tunnel offers from the previous attempt, because their acceptance may still arrive over a
-    // slow connection.
+    // Each attempt to open a tunnel sends offers to the member over several routes. Keep the previous attempt's offer
+    // IDs, because the member's acceptance may still arrive over a slow connection.
     search.offers = search.offers.slice(-WAYS_TRIED_AT_ONCE);
     for (const [link, way] of routesToTry(this.#context, address, CAPABILITIES.tunnels)) {
       const id = Math.floor(random() * 2 ** 52);
@@ -171,7 +174,8 @@ export class Paths implements Service<TunnelFrame> {
       const { membership } = this.#context;
       const { route } = frame;
       const index = route.indexOf(membership.address);
-      // Accept a frame only from its previous hop, over a direct link. This prevents routing loops and nested tunnels.
+      // Accept a frame only from the member that precedes us in the frame's route, and only over a direct link. This
+      // prevents routing loops and nested tunnels.
       if (route[index - 1] !== link.address || link.linkId >= FIRST_TUNNEL_ID) return;
       const [from = "", next] = [route[0], route[index + 1]];
       if (next !== undefined) this.#forward(link, frame, next);

@@ -3,7 +3,7 @@ import { LoneSeed } from "./lone-seed.js";
 
 const found = (findings: object) => new Map(Object.entries(findings));
 
-test("a peer concludes that a seed leads only to itself after all the seed's other addresses have refused connections for 10 s, even across separate attempts", () => {
+test("a peer concludes that it is the only peer behind a seed name after the name's other addresses have refused connections for 10 s", () => {
   const seed = new LoneSeed(false);
   const listed = ["a:1", "b:1", "c:1"];
   const isLoneAt = (now: number, findings: object) => {
@@ -16,7 +16,7 @@ test("a peer concludes that a seed leads only to itself after all the seed's oth
   expect(isLoneAt(31_000, { "c:1": "other" })).toBe(false);
 });
 
-test("a peer with saved members concludes that the seed localhost leads only to itself, although the other loopback address refuses connections", () => {
+test("a peer with saved members concludes that it is the only peer behind the seed localhost when the other loopback address refuses connections", () => {
   const seed = new LoneSeed(true);
   for (const now of [0, 3_000])
     seed.onAttempt(found({ "127.0.0.1:1": "self", "[::1]:1": "closed" }), [], now);

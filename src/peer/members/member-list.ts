@@ -32,8 +32,9 @@ export class MemberList {
   }
 
   /**
-   * `present` if another member is live, and `none` if this peer has never known another member. Otherwise, whether the
-   * last other member `failed` or `left`. Failed members that have been forgotten count as left.
+   * The state of the other members. It is `present` if another member is live, and `none` if this peer has never known
+   * another member. Otherwise it is `failed` or `left`, depending on how the last other member went away. A failed
+   * member that has been forgotten counts as `left`.
    */
   get others(): "none" | "present" | "failed" | "left" {
     if (this.#engine.listSize > 1) return "present";

@@ -3,7 +3,7 @@
 import { type Logger, SILENT_LOGGER } from "../../base/logger.js";
 import { printable } from "../../base/printable-text.js";
 
-/** The seed source that lists the other processes of the project. */
+/** The name of the seed source that, in development mode, finds the other local processes of the same project. */
 export const PROJECT_SOURCE = "dev://project";
 
 function print(fields: object, message: string): void {

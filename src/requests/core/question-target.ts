@@ -23,7 +23,7 @@ export interface Question {
   readonly awaitsMembers?: boolean | undefined;
 }
 
-/** The result of a question at one member. */
+/** One recipient's reply to a request: an answer or a failure. */
 export type Reply =
   | { readonly type: "answered"; readonly from: string; readonly payload: Payload }
   | {
@@ -35,7 +35,7 @@ export type Reply =
       readonly message: string;
     };
 
-/** The state of a pending question. */
+/** The sender's state for a request that is still waiting for replies. */
 export interface Asked {
   readonly id: number;
   readonly question: Question;
@@ -43,18 +43,18 @@ export interface Asked {
   /** The recipients that have not replied. */
   readonly targets: Map<string, Target>;
   /**
-   * Set after the process was suspended for a long time. Recipients may have forgotten the question and would run it
-   * again, so it must not be retried.
+   * Set if this process was suspended for a long time while the request was pending. The request must then not be
+   * retried, because the recipients may have dropped their deduplication record and would run it again.
    */
   isForgotten: boolean;
   /**
-   * Whether the question was retried, so that a recipient may receive it twice. The recipient must then remember it for
-   * deduplication even after we have its answer.
+   * Whether the request was retried, so that a recipient may receive it twice. The recipient must then remember the
+   * request for deduplication, even after we have received its answer.
    */
   isRepeated: boolean;
-  /** The directly linked members to which this peer sent the request for relaying to other recipients. */
+  /** The directly linked members that this peer has asked to relay the request to other recipients. */
   firstHops: readonly string[];
-  /** Members that failed to forward the question or its answers. */
+  /** The members that failed to relay this request or its answers. */
   avoided: readonly string[];
 }
 
@@ -62,7 +62,7 @@ export interface Asked {
 export interface Target {
   readonly asked: Asked;
   readonly address: string;
-  /** The link on which the question was last sent to this target. Undefined if it is waiting for a link. */
+  /** The link on which the request was last sent to this recipient. Undefined while the request waits for a link. */
   linkId: number | undefined;
   /**
    * The relays on the path to this recipient, starting with the member at the other end of the link `linkId`. Empty if
@@ -70,22 +70,22 @@ export interface Target {
    */
   way: readonly string[];
   /**
-   * The directly linked relays through which any attempt of the request was sent to this recipient. The recipient's
-   * answer is accepted from any of these relays.
+   * The directly linked members that were asked to relay any attempt of the request to this recipient. The recipient's
+   * answer is accepted from any of them.
    */
   relayingFirstHops: readonly string[];
-  /** The member's generation when the question was first sent to it. Undefined until then. */
+  /** The recipient's generation when the request was first sent to it. Undefined until then. */
   generation: number | undefined;
   /**
-   * The request's place in the flow-control window that limits the unanswered requests to this recipient. Undefined
-   * while the request is routed through a tree of relays, which bypasses that window.
+   * The request's slot in the flow-control window that limits how many unanswered requests this recipient may have.
+   * Undefined while the request travels through a tree of relays, because such requests bypass the window.
    */
   slot: Slot<Target> | undefined;
 }
 
 export const NOBODY: readonly string[] = [];
 
-/** Creates the initial state of a question. */
+/** Creates the state that the sender keeps for a new request while it waits for replies. */
 export function newAsked(id: number, question: Question, now: number): Asked {
   const asked: Asked = {
     id,
@@ -112,7 +112,7 @@ export function newAsked(id: number, question: Question, now: number): Asked {
 }
 
 /**
- * Returns the entry for a recipient in a request's route. It includes the generation that the recipient had when the
+ * Returns a recipient's entry in a request's route. The entry includes the generation that the recipient had when the
  * request was first sent to it.
  */
 export function hopTo({ address, generation = 0 }: Target): Hop {
@@ -125,8 +125,8 @@ export function bytesOf({ payload, headers }: Pick<Question, "payload" | "header
 }
 
 /**
- * Whether a question must not be sent any more. The deadline is checked here too, because after a stall its timer may
- * not have fired yet.
+ * Whether a pending request must not be sent or retried any more. The deadline is checked here as well as by a timer,
+ * because after a stall that timer may not have fired yet.
  */
 export function isOver({ deadlineMs, isForgotten }: Asked, now: number): boolean {
   return isForgotten || now >= deadlineMs;
@@ -140,7 +140,7 @@ export function replyOf(from: string, outcome: Exclude<Outcome, { type: "lost" }
   return { type: "failed", from, reason, code, message };
 }
 
-/** The message that carries a question along a route. */
+/** Builds the wire message that carries a request to its recipients along `route`. */
 export function requestOf(
   process: number,
   { id, question, deadlineMs }: Asked,
@@ -165,7 +165,7 @@ export function requestOf(
   };
 }
 
-/** Records that the question is being sent to a target. From this point on, the target may have run it. */
+/** Records that the request is being sent to a recipient. From this point on, the recipient may have run it. */
 export function markSent(
   target: Target,
   link: ReadyLink,

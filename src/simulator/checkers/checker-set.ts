@@ -172,12 +172,12 @@ export class CheckerSet implements StepObserver {
   }
 
   /**
-   * Checks that every peer lists each member's latest info, and then advances time to check that the idle traffic stays
-   * low. Call it when all faults have ended and the peers agree.
+   * Checks that every peer lists each member's latest name and metadata. Then advances time, to check that the idle
+   * cluster's traffic stays low. Call it when all faults have ended and the peers agree on the member list.
    */
   checkAtRest(): void {
-    // Stop excusing violations as the work of a hostile member, because none of its false failure reports is pending by
-    // this point.
+    // While a hostile member's false failure reports may be circulating, some violations are tolerated. No such report
+    // is pending at this point, so stop tolerating them.
     this.#isDeceived = false;
     this.#words.checkAll(this.groups);
     const rest = this.watchRest();

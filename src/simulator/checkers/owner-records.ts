@@ -8,7 +8,10 @@ import { infoText } from "./info-text.js";
 interface Words {
   incarnation: number;
   version: number;
-  /** The serialised infos written at each version. */
+  /**
+   * For each version of the peer's record, the names and metadata that the peer wrote at that version, serialised as
+   * text.
+   */
   readonly infos: Map<number, Set<string>>;
   /**
    * Each name that the peer has had, with the version at which it was written. For a dead member, other peers keep only
@@ -43,8 +46,8 @@ export class OwnerRecords {
   }
 
   /**
-   * Describes a part of a member's record that the member itself never wrote. Returns undefined if the member wrote all
-   * of it.
+   * Checks a member record against what that member wrote about itself. Returns a description of the first value that
+   * the member never wrote, or undefined if there is none.
    */
   faultOf(record: MemberRecord): string | undefined {
     const { address, generation, incarnation, version, status } = record;
@@ -86,8 +89,8 @@ export function fallenBetween(before: MemberRecord, after: MemberRecord): string
 }
 
 /**
- * Serialises the info of a peer's own record, including the metadata. The peer keeps its metadata even while its
- * record's status is not live.
+ * Serialises the name and metadata in a peer's own record. The metadata is included even if the record's status is not
+ * live, because the peer itself keeps its metadata in that case.
  */
 export function ownInfoText(record: MemberRecord): string {
   return infoText(record.status === "live" ? record : { ...record, status: "live" });

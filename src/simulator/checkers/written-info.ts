@@ -8,11 +8,14 @@ import type { SimPeer } from "../world/sim-peer.js";
 import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
-/** Remembers the latest info that each application wrote, and compares the peers' lists with it. */
+/**
+ * Remembers the name and metadata that each peer's application wrote last, and checks that the peers' member lists show
+ * them.
+ */
 export class WrittenInfoChecker implements StepObserver {
   readonly #violate: Violate;
   readonly #words = new Map<SimPeer, PeerInfo>();
-  /** Peers whose latest write has not been checked yet. */
+  /** The peers whose application has written a new name or metadata that has not been checked yet. */
   readonly #fresh = new Set<SimPeer>();
 
   constructor(sim: Simulator, violate: Violate) {
@@ -20,7 +23,7 @@ export class WrittenInfoChecker implements StepObserver {
     for (const peer of sim.running) this.onStart(peer);
   }
 
-  /** The info that the peer's application wrote last. */
+  /** Returns the name and metadata that the peer's application wrote last. */
   of(peer: SimPeer): PeerInfo | undefined {
     return this.#words.get(peer);
   }
@@ -31,8 +34,8 @@ export class WrittenInfoChecker implements StepObserver {
   }
 
   /**
-   * Records a write. For a peer that uses the legacy protocol, only the name is expected, because that protocol carries
-   * no metadata.
+   * Records the name and metadata that a peer's application wrote. For a peer that uses the legacy protocol, only the
+   * name is recorded, because that protocol carries no metadata.
    */
   onInfoWritten(peer: SimPeer, info: PeerInfo): void {
     this.#words.set(peer, peer.core === undefined ? info : { name: info.name });
@@ -45,7 +48,10 @@ export class WrittenInfoChecker implements StepObserver {
     this.#fresh.clear();
   }
 
-  /** Checks that every peer lists the latest info of every other peer. Call it when all peers agree. */
+  /**
+   * Checks that every peer lists the latest name and metadata of every other peer. Call it when all peers agree on the
+   * member list.
+   */
   checkAll(groups: readonly (readonly SimPeer[])[]): void {
     for (const group of groups) {
       for (const observer of group) {
@@ -72,7 +78,8 @@ export class WrittenInfoChecker implements StepObserver {
       observer: peer.address,
       subject: peer.address,
     });
-    // Adopt the peer's actual info as the expected value, so that this mismatch is reported only once.
+    // Take the peer's actual name and metadata as the expected value from here on, so that this mismatch is reported
+    // only once.
     this.#words.set(peer, peer.peer.info);
   }
 }

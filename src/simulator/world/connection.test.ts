@@ -162,14 +162,15 @@ describe("a message on a simulated connection", () => {
     const { world, notes, from, to, connection } = connected();
     world.network.cut([from], [to]);
     connection.forward.send(100, notes.noting("arrived"));
-    // The attempts at 0 s, 0.2 s and 0.6 s after this point are lost.
+    // Keep the network cut for 700 ms, so that the first transmission and the retransmissions at 0.2 s and 0.6 s are
+    // lost.
     world.advance(700);
     world.network.heal();
     world.advance(10_000);
     expect(notes.all).toEqual([[100 + 1_400 + 10, "arrived"]]);
   });
 
-  test("a simulated connection holds a message behind an earlier lost one, and fast-retransmits the lost one when the later message arrives", () => {
+  test("a simulated connection delays a message until an earlier lost message arrives, and fast-retransmits the lost message", () => {
     const { world, notes, from, to, connection } = connected();
     world.network.cut([from], [to]);
     connection.forward.send(100, notes.noting("first"));

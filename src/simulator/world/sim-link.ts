@@ -8,7 +8,9 @@ import { Connection, type OneWay } from "./connection.js";
 import type { ConnectionEnd, Host } from "./host.js";
 import type { SimWorld } from "./sim-world.js";
 
-/** The receive window: how many bytes of a link a machine buffers until its process reads them. */
+/**
+ * The simulated TCP receive window: how many bytes a machine buffers for a link while its process has not read them.
+ */
 const WINDOW_BYTES = 256 * 1_024;
 
 /** One side of a link. */
@@ -39,7 +41,10 @@ class LinkSide implements Link {
     return !this.#hasEnded && this.#host.life === this.#life;
   }
 
-  /** Binds this side to the host's current process, which may have started after the dial began. */
+  /**
+   * Attaches this side of the link to the host's current process, and sets its listener. That process may have started
+   * after the dial began.
+   */
   take(listener: (side: Link) => LinkListener): void {
     this.#life = this.#host.life;
     this.listener = listener(this);
@@ -103,8 +108,9 @@ class LinkSide implements Link {
   }
 
   /**
-   * Handles a frame that has arrived at this side's machine. If the process is not reading and the receive window is
-   * full, `onTaken` is deferred until the process reads the frame. Until then, the sender counts the frame as unsent.
+   * Handles a frame that has arrived at this side's machine, and calls `onTaken` when the machine has accepted it. If
+   * the process is not reading and the receive window is full, that happens only when the process reads the frame.
+   * Until then, the sender counts the frame as unsent.
    */
   onArrival(frame: Uint8Array, bytes: number, onTaken: () => void): void {
     const { costs } = this.#world;

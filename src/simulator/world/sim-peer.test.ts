@@ -109,7 +109,7 @@ describe("the disk of a process that restarts without seeds", () => {
     expect(sim.peers.map((peer) => peer.native?.sizes.candidates)).toEqual([0, 0, 0]);
   });
 
-  test("a simulated peer that restarts with disk: 'old' reads the generation saved two processes ago, not the latest one", () => {
+  test("a simulated peer that restarts with disk: 'old' reads an outdated generation, saved by the run before its previous run", () => {
     /**
      * Starts the peer three times, the second time with a clock that is far ahead. Compares the third generation with
      * the first two.
@@ -126,7 +126,8 @@ describe("the disk of a process that restarts without seeds", () => {
       const third = generationOf(peer);
       return { aheadOfFirstMs: third - first, aheadOfSecondMs: third - second };
     }
-    // The generation that the second run persisted is ahead of the third run's clock.
+    // With its disk intact, the third run gets a higher generation than the second, although its clock is far behind
+    // the generation that the second run saved.
     expect(thirdBoot({}).aheadOfSecondMs).toBeGreaterThan(0);
     expect(thirdBoot({ disk: "old" }).aheadOfFirstMs).toBe(1);
     expect(thirdBoot({ disk: "lost" }).aheadOfFirstMs).toBe(0);

@@ -1,5 +1,5 @@
-// Checks that in a settled cluster all peers hold the same messages of each topic log. These checks are the simulator's
-// invariants 3, 4 and 5, applied to topics.
+// Checks that in a settled cluster all peers hold the same messages of each topic log. The simulator reports violations
+// under its invariants 3 (equal messages), 4 (trustworthy hashes) and 5 (no lagging copies).
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { BatchReader } from "../../topics/core/model/message-batch.js";

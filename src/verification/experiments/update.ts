@@ -28,9 +28,11 @@ interface Result extends Case {
   /** The time that each peer took to receive each update. Only updates that reached all peers are included. */
   readonly timesMs: readonly number[];
   readonly updates: number;
-  /** If an update did not reach all peers in time, a description of how far it got. */
+  /** A description of how far an update spread, if it did not reach all peers in time. */
   readonly came: string | undefined;
-  /** If an update did not reach all peers in time, how long it was observed. */
+  /**
+   * How long the experiment waited for an update that did not reach all peers in time. Undefined if every update did.
+   */
   readonly cameMs: number | undefined;
   readonly numbers: RunNumbers;
   /**

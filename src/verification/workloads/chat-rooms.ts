@@ -1,5 +1,6 @@
-// A chat server in each process of a random run, with rooms on topics without retention and a retained history. It
-// reports a violation if a subscriber does not receive what topics guarantee.
+// A workload for randomized simulations: a chat server in each process. Chat rooms use topics without retention, and
+// the chat history uses a retained topic. The workload reports a violation if a subscriber does not receive what topics
+// guarantee.
 
 import { randomIndex } from "../../base/core/random.js";
 import type { StandardSchema } from "../../base/values/standard-schema.js";
@@ -24,13 +25,16 @@ const LOOK_MS = 500;
 /** Shorter than any network delay, so that messages are still in flight after this time. */
 const IN_FLIGHT_MS = 0.4;
 
-/** The messages that one process has received. */
+/** The state of one process's simulated chat server, which records the messages that it has received. */
 interface Server {
-  /** For each room, the checker of a subscriber that may read slowly. */
+  /**
+   * For each chat room, a checker of the events that this process's subscriber receives. That subscriber may read
+   * slowly.
+   */
   readonly accounts: ReadonlyMap<string, SubscriberAccount>;
   /**
-   * The topics and IDs of the messages that this process's second subscriber has received. Unlike the first subscriber,
-   * the second always reads without delay. Undefined if its queue has nevertheless overflowed.
+   * The topics and IDs of the chat messages that this process has received. They are recorded by a second subscriber,
+   * which always reads without delay. Undefined if that subscriber's queue has nevertheless overflowed.
    */
   ids: Set<string> | undefined;
 }

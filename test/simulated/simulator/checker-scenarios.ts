@@ -161,8 +161,8 @@ const NATIVE = {
         sim.runFor(5_000);
       }
     },
-    // Begin at time 0, before the checkers enforce their time bounds. The peers reject updates that exceed the metadata
-    // limit, and the checkers would otherwise report those updates as late.
+    // Start the scenario at time 0, while the checkers do not yet enforce deadlines for updates to spread. The peers
+    // reject updates that exceed the metadata limit, and the checkers would report those updates as late.
     { startMs: 0, options: { limits: { maxMetadataOfAllBytes: 20_000 } } },
   ),
   clockAhead: scenario((sim) => {
@@ -188,8 +188,8 @@ const NATIVE = {
     }
   }),
   /**
-   * Runs the closing sequence of faults of a randomized simulation (`playEpilogue`). With the constant random value
-   * 0.1, that sequence ends by pausing the first peer a second time.
+   * Runs the fixed sequence of faults with which every randomized simulation ends (`playEpilogue`). The random value is
+   * fixed at 0.1, which makes the sequence end by pausing the first peer a second time.
    */
   secondPause: scenario((sim) => {
     playEpilogue({ sim, pingPeriodMs: PING_PERIOD_MS }, () => 0.1);

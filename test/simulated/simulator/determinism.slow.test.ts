@@ -152,7 +152,7 @@ describe.each(PROTOCOLS)(
       expect(run(protocol).traceHash).toBe(run(protocol).traceHash);
     });
 
-    test("a repeated simulation ends with the same member lists, counters and clocks, even if another simulation runs in between", async () => {
+    test("repeating a simulation gives the same member lists, counters and clocks, even if another simulation runs in between", async () => {
       const stateOf = (sim: Simulator): unknown =>
         sim.peers.map(({ peer, host, isRunning }) => [
           isRunning,

@@ -14,13 +14,13 @@ import { StoreReference } from "../../support/store/reference.js";
 const RUNS = Number(process.env.STORE_MODEL_RUNS ?? 150);
 const KEYS = ["a1", "a2", "a3", "b1", "b2"];
 /**
- * The time by which an `age` step advances the clock, which is longer than a tombstone is kept. TTLs expire in the
- * middle of such a step, so that no call races with an expiry.
+ * How far the test's `age` step advances the clock. It is longer than the lifetime of a tombstone. TTLs are chosen to
+ * expire in the middle of such a step, so that no call races with an expiry.
  */
 const AGE_MS = 3_600_000;
 /**
- * Padding that makes one value fill a whole frame (a page) of a shard transfer. Five padded values fill the transfer's
- * flow-control window.
+ * Padding that makes one value fill a whole frame when a shard is transferred to another member. Five padded values
+ * fill the transfer's flow-control window.
  */
 const PADDING = "x".repeat(120_000);
 
@@ -33,7 +33,10 @@ const pick = (items, index) => items[index % items.length];
 class History {
   calls = [];
   files = [[]];
-  /** False after a crash or split. The store survives another crash only after its backups are complete again. */
+  /**
+   * Whether the test may crash another holder. It is false after a crash or split, because the store survives a further
+   * crash only when its backups are complete again.
+   */
   mayCrash = true;
 
   constructor(rules, seed) {
@@ -41,8 +44,8 @@ class History {
     this.callers = [this.net.caller, this.net.start({ hold: false })];
     this.references = [new StoreReference(KEYS, rules.whenFull === "evict")];
     this.isTight = rules.maxBytes !== undefined;
-    // These large values fill the first frames of a shard transfer. The frames with the tested keys are therefore built
-    // only after the first acknowledgements arrive.
+    // Fill the first frames of a shard transfer with large values. The sender then builds the frames with the tested
+    // keys only after the first acknowledgements arrive.
     for (let count = 0; count < 4 && !this.isTight && seed % 2 === 0; count += 1)
       this.net.caller.run("set", `z${count}`, { value: PADDING });
   }
@@ -57,7 +60,8 @@ class History {
 
   call(index, { name, key, ages, isLarge, condition }) {
     const isScan = name === "clear" || name === "keys";
-    // A full store keeps no tombstones of expired or evicted keys, so only one side of a split may write each key.
+    // Choose the side of the split that makes the call. If the store has a size limit, each key is used by only one
+    // side, because a full store keeps no tombstones for expired or evicted keys.
     const side = (this.isTight ? KEYS.indexOf(key) : index) % this.references.length;
     if (isScan || this.calls[0]?.side !== side) this.answer();
     const latest = [0, ...this.references[0].versions.keys()].at(-1);
@@ -76,8 +80,8 @@ class History {
   }
 
   /**
-   * Makes the second caller read a key until it is in that caller's near cache. The reference model also checks that
-   * caller's later reads.
+   * Makes the second store client read a key twice, so that the key enters that client's near cache. That client's
+   * reads are checked against the reference model too.
    */
   cache(index) {
     if (this.isSplit) return;
@@ -256,7 +260,7 @@ test.each([
   16_000 * RUNS,
 );
 
-test("a store keeps its invariants when a stalled member merges its shard copy late, after another holder has taken over, and then becomes the shard's backup", () => {
+test("a store keeps its invariants when a stalled member merges its shard copy only after another holder has taken over the shard", () => {
   const history = new History({ maxBytes: 240_500, whenFull: "evict" }, 821);
   const steps = [
     ["move", 70],

@@ -53,7 +53,7 @@ test.each([20, 100])(
   },
 );
 
-test("a member keeps its near cache after a single 100 ms pause, even if many writes waited for it during the pause", async () => {
+test("a member keeps its near cache after a single 100 ms pause, even if that pause delayed many writes by other members", async () => {
   const { sim, run, writeInTurn, usesCache } = await withReader();
   sim.pause(sim.peer(2));
   sim.after(100, () => sim.resume(sim.peer(2)));
@@ -62,7 +62,7 @@ test("a member keeps its near cache after a single 100 ms pause, even if many wr
   expect(await usesCache()).toBe(true);
 });
 
-test("a store holder that was declared failed does not serve a deleted value, even though it can still reach one member", async () => {
+test("a store holder that was declared failed does not serve a value that has since been deleted, even if it can still reach one member", async () => {
   const shards = 5;
   const sim = new Simulator({ seed: 2, peers: 5, start: "converged" });
   const stores = sim.peers.map(({ peer }) => peer.runtime.features.stores.open("s", {}, shards));

@@ -56,7 +56,10 @@ export class ForgedLink {
   /** The frames received on this link, in order. */
   readonly received: Frame[] = [];
   isOpen = true;
-  /** Whether probes are answered automatically. The answer reports that both member lists are equal. */
+  /**
+   * Whether this scripted member answers probes automatically. Its answer claims that its member list equals the
+   * prober's.
+   */
   answers = true;
   /**
    * The result that this scripted member reports when it is asked for an indirect probe. If undefined, it does not
@@ -64,8 +67,8 @@ export class ForgedLink {
    */
   finds: ProbeResult | undefined;
   /**
-   * The number of late probes that this scripted member reports in its answer to an indirect probe. The peer that
-   * requested the indirect probe judges the probed member's network quality by this number.
+   * The count of late probes that this scripted member reports when it answers a request for an indirect probe. The
+   * requesting peer uses the count to judge the quality of the probed member's network.
    */
   late = 0;
   readonly #send: (frame: Frame) => void;
@@ -97,7 +100,7 @@ export class ForgedLink {
     this.#send({ type: "records", seq: 0, records, last: true });
   }
 
-  /** Answers a probe, reporting that both member lists are equal. */
+  /** Answers a probe, claiming that this scripted member's member list equals the prober's. */
   agrees(seq: number): void {
     this.#send({ type: "probe-answer", seq, comparison: { type: "same" } });
   }
@@ -116,7 +119,10 @@ export class ForgedLink {
   }
 }
 
-/** A simulated process whose frames are scripted by the test. On its own it only answers hellos and probes. */
+/**
+ * A simulated process that sends only the frames that the test tells it to. It answers handshakes (hellos) and probes
+ * automatically.
+ */
 export class Forger {
   readonly peer: SimPeer;
   readonly #core: Node;
@@ -157,8 +163,8 @@ export class Forger {
   }
 
   /**
-   * Makes the peer's I/O driver send the frames that the test has queued. The driver collects queued effects after any
-   * call to `updateInfo`.
+   * Makes the peer's I/O driver send the frames that the test has queued. It does so by calling `updateInfo`, because
+   * the driver flushes its queue after every such call.
    */
   #flushEffects(): void {
     this.peer.peer.updateInfo({ name: "forger" });

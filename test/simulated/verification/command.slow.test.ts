@@ -130,7 +130,7 @@ describe("gossip simulate: many random runs", () => {
     expect(asText.stdout).toMatch(new RegExp(`^  crash +${summary.fired["crash"]}$`, "m"));
   });
 
-  test("gossip simulate --runs reports the sum of all runs' doubtfulRemovals counts, as JSON and as text", async () => {
+  test("gossip simulate --runs totals how often a partly reachable member was removed (doubtfulRemovals), in both JSON and text output", async () => {
     const simulateDoubtful = (...flags: string[]): Promise<Ended> =>
       simulateWith(
         `import { CheckerSet } from ${built("simulator/index.js")};

@@ -67,7 +67,7 @@ test.each([
   },
 );
 
-test("a store write through the admin service uses the holders' default TTL, honours ifVersion, and does not keep the agent from opening the store afterwards", async () => {
+test("a store write through the admin service uses the store's default TTL, honours ifVersion, and still lets the agent open the store later", async () => {
   const options = { ttlMs: 3_600_000, whenFull: "evict" } as const;
   const { agent, store, client } = await startHolders(1, options);
   await client.setStoreEntry({ ...KEY, value: bytesValue(2 ** 20) });
@@ -193,7 +193,7 @@ test("the admin service does not log an error when a client aborts a store expor
   expect(logger.error).not.toHaveBeenCalled();
 });
 
-test("an admin read of a store key waits until the agent has joined, and then distinguishes an unknown store from an absent key", async () => {
+test("reading a store key through the admin service waits until the agent has joined, and then distinguishes an unknown store from an absent key", async () => {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const agent = await startPeer({ seeds: [address] });
   const client = clientOf(await serve(agent, { hasStoreAccess: true }));

@@ -57,7 +57,7 @@ export function statusOf(member: MemberDetail): WireStatus {
   return STATUSES[member.status];
 }
 
-/** Converts a seed and the outcome of the latest attempt to contact it. */
+/** Converts a seed, with the outcome of the latest attempt to contact it, to a protobuf message. */
 export function seedMessage({ seed, ended }: SeedAttempt): WireSeedAttempt {
   return create(SeedAttemptSchema, {
     seed,

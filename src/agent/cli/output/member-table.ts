@@ -89,7 +89,10 @@ function nameText(name: string): string {
   return shortened(name, NAME_WIDTH - NAME_END) + characters.slice(-NAME_END).join("");
 }
 
-/** The reasons why a live member takes no work. */
+/**
+ * Returns the member's phase unless it is `ready`, and its health unless it is `serving`. These words, such as
+ * `cordoned`, explain why a live member is not given work.
+ */
 function unavailable({ status, phase, health }: Member): string[] {
   if (status !== MemberStatus.LIVE && status !== MemberStatus.SUSPECTED) return [];
   return [phase, health].filter((word) => !["", "ready", "serving"].includes(word));

@@ -8,7 +8,8 @@ const HEAD = ["measured", "anchor", "ours", "ratio", "goal", "met", "note"];
 const WIDTHS = [44, 14, null, null, null, null, 52];
 
 /**
- * Formats an experiment's results as a table, each next to its anchor: the reference value that it is compared with.
+ * Formats an experiment's results as a table. Each result is shown next to the reference value (anchor) that it is
+ * compared with.
  */
 export function rowTable(rows: readonly Row[]): string {
   const table = new Table({

@@ -21,7 +21,7 @@ test("one remote caller may hold all of a shared resource while no other caller 
   expect(shares.total).toBe(10);
 });
 
-test("the caller that uses the most of a shared resource loses its largest allocation when the resource's limit is exceeded", () => {
+test("when a shared resource exceeds its limit, it evicts the largest allocation of its heaviest user", () => {
   const { shares, holder, released, heldBack } = sharesOf(10);
   shares.hold(holder("small"), "greedy", 3);
   shares.hold(holder("large"), "greedy", 4);
@@ -54,7 +54,7 @@ test("an exhausted shared resource admits a new caller by evicting an idle alloc
   expect(released).toEqual(["first"]);
 });
 
-test("an exhausted shared resource evicts the heaviest user's newest busy allocation only for a caller that holds at least two fewer allocations", () => {
+test("a caller can evict a busy allocation from a full shared resource only if its owner holds at least two more allocations than the caller", () => {
   const { shares, holder, released, heldBack } = sharesOf(3);
   for (const name of ["first", "second", "third"]) shares.hold(holder(name), "many", 1);
   expect(shares.makeRoomFor("many")).toBe("none");

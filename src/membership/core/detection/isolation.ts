@@ -10,8 +10,8 @@ import type { MembershipTable } from "../table/membership-table.js";
 import type { LocalHealth } from "./local-health.js";
 
 /**
- * The largest number of other members for which a peer skips the long isolation timeout. In so small a cluster, it is
- * plausible that all other members have really failed.
+ * A peer that gets no acks normally waits for a long timeout, because it may itself be isolated. It skips that wait if
+ * there are at most this many other members, since all of them may really have failed.
  */
 const FEW_OTHERS = 2;
 /** The number of members that a peer probes at once to test whether it is isolated. */
@@ -99,8 +99,8 @@ export class Isolation {
   }
 
   /**
-   * Whether this peer has gone without acks for so long (`unansweredMs`) that it must be isolated. The failure detector
-   * then marks the other members as unreachable.
+   * Whether this peer should conclude that it is itself cut off from the network, after `unansweredMs` without any ack.
+   * The failure detector then marks the other members as unreachable.
    */
   isCutOff(unansweredMs: number, now: number): boolean {
     const { table, timing } = this.#context;

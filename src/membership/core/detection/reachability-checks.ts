@@ -6,8 +6,8 @@ import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../../../base/core/timing/na
 import type { ProbeResult } from "../table/history.js";
 
 /**
- * The maximum number of watchers that can wait for the result of one check of a member. In practice no member has this
- * many watchers.
+ * The maximum number of watchers that can wait for the result when this peer probes a member on their behalf. In
+ * practice no member has this many watchers.
  */
 export const MAX_ASKERS = 32;
 
@@ -17,7 +17,10 @@ export const MAX_ASKERS = 32;
  */
 const MAX_RELINKS = 2;
 
-/** A watcher that requested a check with an indirect probe, and waits for the result. */
+/**
+ * A watcher that has asked this peer to probe a member on its behalf (an indirect probe), and is waiting for the
+ * result.
+ */
 export interface Asker {
   readonly linkId: number;
   readonly seq: number;
@@ -45,8 +48,8 @@ export interface CheckContext {
   probe(address: string, now: number): boolean;
   probePort(address: string, now: number): void;
   /**
-   * The extended probe timeout for a slow member during congestion. A check must last at least this long, or it would
-   * report every slow member as silent.
+   * Returns the longer probe timeout that applies to a slow member during congestion. A reachability check must last at
+   * least this long, or it would report every slow member as silent.
    */
   patienceMs(address: string): number;
   onResult(

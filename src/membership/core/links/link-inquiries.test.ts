@@ -41,7 +41,7 @@ function answersTo(peer: ForgedPeer | undefined) {
 }
 
 describe("a peer that is asked for a list of its links", () => {
-  test("a peer answers links-request frames at most once per LINKS_ANSWER_INTERVAL_MS on each link", () => {
+  test("a peer answers requests for its list of open links at most once per LINKS_ANSWER_INTERVAL_MS on each link", () => {
     const { lone, peers } = linkedTo(2);
     const [one, other] = peers;
     one?.sends({ type: "links-request", seq: 7 });
@@ -73,7 +73,7 @@ describe("a peer that is asked for a list of its links", () => {
 });
 
 describe("a peer that asks other peers for a list of their links", () => {
-  test("concurrent askLinks calls for the same peer share one request and its answer", () => {
+  test("concurrent askLinks calls, which ask a peer for its open links, share one request and one answer", () => {
     const { lone, peers } = linkedTo(2);
     const [one, other] = peers;
     ask(lone, 1, one?.address ?? "");
@@ -92,7 +92,7 @@ describe("a peer that asks other peers for a list of their links", () => {
     ]);
   });
 
-  test("a second askLinks request to the same peer is delayed, to stay within that peer's rate limit", () => {
+  test("a peer delays its second request for a member's open links, to stay within that member's rate limit", () => {
     const { lone, peers } = linkedTo(1);
     const [one] = peers;
     ask(lone, 1, one?.address ?? "");
@@ -104,7 +104,7 @@ describe("a peer that asks other peers for a list of their links", () => {
     expect(questionsTo(one)).toHaveLength(2);
   });
 
-  test("askLinks calls that share one request each time out at their own deadline", () => {
+  test("each caller that asks a peer for its open links times out at its own deadline, even if the callers share one request", () => {
     const { lone, peers } = linkedTo(1);
     const address = peers[0]?.address ?? "";
     ask(lone, 1, address, 1_000);
@@ -117,7 +117,7 @@ describe("a peer that asks other peers for a list of their links", () => {
     expect(lone.inquiries.map(({ id }) => id)).toEqual([1, 2]);
   });
 
-  test("askLinks sends at most MAX_LINK_INQUIRIES requests at a time, and sends queued requests as answers arrive", () => {
+  test("a peer asks at most MAX_LINK_INQUIRIES members for their open links at a time, and sends queued requests as answers arrive", () => {
     const { lone, peers } = linkedTo(MAX_LINK_INQUIRIES + 3);
     for (const [index, { address }] of peers.entries()) ask(lone, index, address);
     const asked = () => peers.filter((peer) => questionsTo(peer).length > 0);
@@ -131,7 +131,7 @@ describe("a peer that asks other peers for a list of their links", () => {
     expect(lone.inquiries.filter(({ type }) => type === "links-told")).toHaveLength(2);
   });
 
-  test("askLinks fails at once when the link that carries its request closes", () => {
+  test("askLinks, which asks a member for its open links, fails immediately if the link that carries the request closes", () => {
     const { lone, peers } = linkedTo(3);
     const [one] = peers;
     ask(lone, 1, one?.address ?? "");

@@ -26,21 +26,21 @@ export interface LinkInquiriesContext extends ModuleContext<"table" | "links" | 
 /** A pending request to one peer for a list of its links. All callers that want that peer's links share the request. */
 interface Inquiry {
   readonly address: string;
-  /** Each caller's deadline, by id. */
+  /** The deadline of each caller that waits for this list of links, keyed by the caller's ID. */
   readonly deadlines: Map<number, number>;
-  /** The request that was sent, or undefined while the inquiry is still queued. */
+  /** The request for the member's links that is in flight. Undefined while it is still queued. */
   sent: SentInquiry | undefined;
 }
 
 interface SentInquiry {
   readonly seq: number;
   readonly link: LinkState;
-  /** Whether the link was opened for this inquiry. */
+  /** Whether the link was opened just to ask the member for a list of its links. */
   readonly isTemporary: boolean;
   readonly atMs: number;
 }
 
-/** Asks other peers for their links, and answers their inquiries about our links. */
+/** Asks other peers for a list of their open links, and answers the same request from them. */
 export class LinkInquiries implements Module {
   readonly #context: LinkInquiriesContext;
   readonly #rate: RateLimit;
@@ -63,7 +63,7 @@ export class LinkInquiries implements Module {
     this.#rate = new RateLimit(INQUIRY_LINKS_PER_SECOND, now);
   }
 
-  /** Asks a member for its links. The outcome is reported under `id`. */
+  /** Asks a member for the list of its open links. The result is reported later, tagged with `id`. */
   ask(id: number, address: string, timeoutMs: number, now: number): void {
     const inquiry = this.#inquiries.get(address) ?? {
       address,
@@ -98,7 +98,7 @@ export class LinkInquiries implements Module {
     this.#sendQueued(now);
   }
 
-  /** Fails the inquiries on a link that has ended. */
+  /** Fails the pending requests for members' link lists that were sent on a link that has ended. */
   #onLinkEnded({ id: linkId }: LinkState, reason: string, now: number): void {
     for (const inquiry of this.#inquiries.values()) {
       if (inquiry.sent?.link.id !== linkId) continue;
@@ -129,7 +129,7 @@ export class LinkInquiries implements Module {
     return nextAtMs;
   }
 
-  /** Sends as many queued inquiries as the concurrency and rate limits allow. */
+  /** Sends as many queued requests for members' link lists as the concurrency and rate limits allow. */
   #sendQueued(now: number): void {
     this.#nextSendAtMs = Number.POSITIVE_INFINITY;
     let asked = 0;

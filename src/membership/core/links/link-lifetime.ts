@@ -41,8 +41,9 @@ export function lifetimeOf(
     STALE_LINK_PERIODS * pingPeriodMs,
   );
   const silentMs = now - link.heardAtMs;
-  // A duplicate link is normally closed by the peer that opened it. Close a silent duplicate ourselves in case we
-  // missed that close. Otherwise the member would still seem linked when its working link breaks.
+  // Close a duplicate link to a member if that link is hung or silent. The peer that opened the duplicate normally
+  // closes it, but we may have missed that close. The leftover link would then make the member seem connected after its
+  // working link breaks.
   const isReplaced = (isHung(link) || silentMs > IDLE_LINK_MS) && links.isSuperfluous(link);
   if (isReplaced || silentMs > staleMs) {
     return { type: "close", reason: "nothing comes over it" };

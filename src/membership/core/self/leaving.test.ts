@@ -29,7 +29,7 @@ function newLeave(listed: readonly string[] = []) {
 }
 
 describe("a leave", () => {
-  test("a leave completes when every notified member has answered a probe that was sent after the announcement", () => {
+  test("a leave completes when every notified member has acknowledged it by answering a probe sent after the leave announcement", () => {
     const { leaving, ends } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onAnswered(ONE, 8);
@@ -41,7 +41,7 @@ describe("a leave", () => {
     expect(ends).toEqual([{ told: 2, untold: 0 }]);
   });
 
-  test("a leaving peer does not count the answer to a probe sent before the announcement as an acknowledgement of its leave", () => {
+  test("a leaving peer does not treat a probe's answer as acknowledging its leave if the probe was sent before the leave announcement", () => {
     const { leaving, ends } = newLeave();
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 7);
@@ -63,7 +63,7 @@ describe("a leave", () => {
     expect(ends).toHaveLength(1);
   });
 
-  test("a leaving peer resends its leave to a member once after losing the link, and stops waiting for that member after a second loss", () => {
+  test("a leaving peer resends its leave announcement when a member's link breaks, and stops waiting for that member if the link breaks again", () => {
     const { leaving, ends, toldLate } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onLost(ONE);
@@ -131,7 +131,7 @@ test("leftLately returns at most MOST_LEFT_LATELY members that left in the last 
   expect(leftLately(records, changedAtMs, 60_000)).toEqual([]);
 });
 
-test("a leaving peer also sends its leave and a probe to a linked member that was declared failed", () => {
+test("a leaving peer also announces its leave to a member that was declared failed but is still linked, and probes that member", () => {
   const lone = new LoneNode();
   const peer = lone.meets("10.0.0.2:7946");
   peer.tells(forged(peer.address));

@@ -1,5 +1,5 @@
-// Tests a peer's own record and its deltas. A receiver that has the base version reconstructs the owner's record, and a
-// receiver that lacks it detects that.
+// Tests how a peer updates its own member record and sends the changes as deltas. A receiver that has a delta's base
+// version reconstructs the full record. A receiver without that version detects that it cannot apply the delta.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -32,8 +32,8 @@ const infos: fc.Arbitrary<PeerInfo> = fc.record({
 });
 
 /**
- * Builds a peer's first record from the first info, and writes each remaining info in turn. Returns the first record
- * and the results of the writes.
+ * Creates a peer's member record from the first name and metadata in the list, and then applies each further item as an
+ * update. Returns the initial record and the result of each update.
  */
 function written([first, ...others]: readonly PeerInfo[]): [MemberRecord, OwnWrite[]] {
   const begin = firstRecord(ADDRESS, first ?? { name: "" }, 1_000, FIRST_VERSION);
@@ -117,7 +117,7 @@ describe("the delta or complete record that is sent when a peer writes its own i
     for (const held of [undefined, own]) expect(completedRecord(sent, held)).toMatchObject(record);
   });
 
-  test("a metadata delta cannot be applied to a record older than its base version, to another generation's record, or without a record", () => {
+  test("a metadata delta cannot be applied if the stored record is missing, is older than the delta's base version, or has another generation", () => {
     const [first, writes] = written([{ name: "a" }, { name: "b" }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
@@ -130,7 +130,7 @@ describe("the delta or complete record that is sent when a peer writes its own i
     expect(completedRecord(third.sent, second.record)).toEqual(third.record);
   });
 
-  test("a stale metadata delta with a later incarnation raises the stored record's incarnation, but leaves its newer version and info unchanged", () => {
+  test("an outdated metadata delta with a higher incarnation raises the stored record's incarnation, but does not change its version or name", () => {
     const [, writes] = written([{ name: "a" }, { name: "b", metadata: { k: "1" } }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
@@ -157,7 +157,7 @@ describe("the delta or complete record that is sent when a peer writes its own i
     expect([...record.metadata.keys()]).toEqual(["k"]);
   });
 
-  test("a complete member record can be applied without a base record, and regardless of any stored record", () => {
+  test("a complete member record, unlike a delta, can be applied whether or not a record of that member is already stored", () => {
     const record = nativeRecord(ADDRESS, { version: 3, metadata: { k: "1" } });
     const whole = wholeRecord(record);
     expect(wholeRecord(record)).toBe(whole);
@@ -182,7 +182,7 @@ describe("refuting a claim about ourselves", () => {
       "a record of an earlier process at its address",
       { generation: 999, incarnation: 9, version: 9 },
     ],
-  ])("a peer does not need to refute %s", (_, claim) => {
+  ])("a peer sends no refutation when it receives %s", (_, claim) => {
     expect(superseding(own, { ...own, ...claim })).toBeUndefined();
   });
 
@@ -201,7 +201,8 @@ describe("refuting a claim about ourselves", () => {
       { generation: 2_000, incarnation: 9 },
       { generation: 2_001, incarnation: 0 },
     ],
-    // A claim at the maximum counter value is refuted by starting a new generation.
+    // No counter can exceed the maximum value, so the peer refutes a record with that value by starting a new
+    // generation.
     ["the maximum version", { version: MAX_COUNTER }, { generation: 1_001, incarnation: 0 }],
     [
       "the maximum incarnation",
@@ -209,15 +210,18 @@ describe("refuting a claim about ourselves", () => {
       { generation: 1_001, incarnation: 0 },
     ],
     ["the version just below the maximum", { version: MAX_COUNTER - 1 }, { version: MAX_COUNTER }],
-  ])("a peer's refutation supersedes a claim about the peer that has %s", (_, claim, expected) => {
-    const said = { ...own, ...claim };
-    const risen = superseding(own, said);
-    expect(risen).toEqual({ ...own, ...expected });
-    // A peer that receives both the claim and our refutation keeps our refutation.
-    expect(mergeRecords(said, risen ?? own)).toEqual(risen);
-  });
+  ])(
+    "a peer refutes a gossiped record about itself that has %s, and the refutation wins the merge",
+    (_, claim, expected) => {
+      const said = { ...own, ...claim };
+      const risen = superseding(own, said);
+      expect(risen).toEqual({ ...own, ...expected });
+      // A peer that receives both the claim and our refutation keeps our refutation.
+      expect(mergeRecords(said, risen ?? own)).toEqual(risen);
+    },
+  );
 
-  test("a peer's refutation wins the merge against any record that another peer holds of it", () => {
+  test("a peer's refutation wins when it is merged with any gossiped record about that peer", () => {
     const claims = fc.record({
       generation: fc.constantFrom(999, 1_000, 1_001),
       incarnation: fc.constantFrom(1, 2, 3, MAX_COUNTER),

@@ -125,8 +125,9 @@ test("subtracting an element from a set-reconciliation sketch undoes adding it, 
   );
 });
 
-// Measured over hundreds to thousands of set differences of each size below: 99% need at most 1, 10, 32, 70, 171 and
-// 471 coded symbols respectively. A changed record counts as two elements, the old version and the new version.
+// The limits below come from measuring hundreds to thousands of set differences of each size. For the six sizes, 99% of
+// the differences needed at most 1, 10, 32, 70, 171 and 471 coded symbols. A changed record counts as two elements: its
+// old and its new version.
 test.each([
   [1, 1, 1],
   [2, 3, 20],
@@ -151,7 +152,8 @@ test.each([
 describe("a forged sketch", () => {
   const forged: fc.Arbitrary<CodedSymbol> = fc.oneof(
     fc.record({ high: words, low: words, check: words, count: words }),
-    // A symbol that seems to hold one element, so that the decoder acts on it.
+    // Generate a forged coded symbol that appears to contain exactly one element, so that the decoder tries to extract
+    // that element.
     fc.tuple(items, fc.constantFrom(1, -1)).map(([item, count]) => ({ ...item, count })),
   );
 

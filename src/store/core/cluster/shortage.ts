@@ -1,6 +1,6 @@
-// Announces to other members how much memory one store may use at this member, as set by the process's memory guard.
-// Only holders evict values and refuse writes, so a backup that is low on memory depends on its holders to shrink its
-// copies.
+// Announces to other members how much memory one store may use at this member. The process's memory guard sets that
+// limit. A backup that is low on memory cannot shrink its copies itself, because only a shard's holder evicts values
+// and refuses writes. So it relies on the holders to act on this announcement.
 
 import type { Usage } from "../copy/copy.js";
 import type { Allowance, GuardedStore } from "../memory/memory-guard.js";
@@ -12,20 +12,23 @@ import { encodeShortage, NO_SHORTAGE, SHORTAGES_TABLE } from "./store-directory.
 /** A change in the memory limit for each copy is announced only if it exceeds this fraction. */
 const NOTABLE_CHANGE = 0.03;
 /**
- * The minimum time between the previous announcement and an announcement that the memory shortage has eased. It keeps a
- * member at its memory limit from flooding the registry.
+ * A member announces that its memory shortage has eased no sooner than this after its previous announcement. This keeps
+ * a member that hovers at its memory limit from flooding the registry with updates.
  */
 const RELIEF_MS = 500;
 /**
- * A member that was short of memory keeps refusing new copies for at least this long, because shards move each time it
- * starts or stops refusing.
+ * After a memory shortage, a member keeps refusing new shard copies for at least this long. The delay prevents
+ * flapping, because shards move each time the member starts or stops refusing.
  */
 const NO_COPIES_MS = 15_000;
 const REPORT_EVERY_MS = 600_000;
 
 type Context = Pick<StoreContext, "registry" | "directory" | "guard" | "report">;
 
-/** Connects one store to the memory guard, and announces the store's memory shortage. */
+/**
+ * Receives one store's memory allowance from the process's memory guard, and announces to the other members when the
+ * store is short of memory.
+ */
 export class OwnShortage implements GuardedStore {
   allowance = FULL_ALLOWANCE;
   /**
@@ -60,8 +63,8 @@ export class OwnShortage implements GuardedStore {
   }
 
   /**
-   * True if the memory guard has changed this store's memory allowance since the last update, possibly because another
-   * store has grown.
+   * True if the process's memory guard has changed how much memory this store may use since the last update. The cause
+   * may be that another store has grown.
    */
   get hasNewAllowance(): boolean {
     return this.allowance !== this.#seen;

@@ -18,17 +18,17 @@ import { VersionVector } from "./version-vector.js";
 /** The memory usage of one store at this member. */
 export interface Usage extends RecordMemory {
   readonly guard: MemoryGuard;
-  /** The size of the records of all copies. */
+  /** The total bytes of the records in all of this store's shard copies at this member. */
   recordBytes: number;
-  /** The size of the records of the shards that are open here. */
+  /** The total bytes of the records in the shards that this member currently holds. */
   heldBytes: number;
   receiptBytes: number;
 }
 
 type CopyState =
-  /** This member keeps the copy for another holder, or for no holder at all. */
+  /** This member stores the copy but does not hold the shard. The shard has another holder, or none at present. */
   | "kept"
-  /** The shard is open here, so only this member changes the copy. */
+  /** This member holds the shard and has it open, so only this member changes the copy. */
   | "held"
   /** The copy has released its memory, and must not be used. */
   | "discarded";
@@ -43,13 +43,13 @@ export class Copy {
   versions = new VersionVector();
   highestStamp = 0;
   /**
-   * True if the copy's expiry times are unreliable, for example because the machine may have slept. The copy then
-   * reports no digest, so it never counts as equal to another copy.
+   * True if this shard copy's expiry times are unreliable, for example because the machine may have slept. The copy
+   * then reports no hash of its contents, so it never compares equal to another copy.
    */
   isDoubtful = false;
   /**
-   * True if the copy was loaded from disk and has not served since, so other disks may have later writes. Independent
-   * of `isDoubtful`.
+   * True if the shard copy was loaded from disk and has not served calls since. Other members' disks may then have
+   * later writes. This flag is independent of `isDoubtful`, which marks unreliable expiry times.
    */
   isRecovered = false;
   log: ChangeLog | undefined;
@@ -104,8 +104,8 @@ export class Copy {
   }
 
   /**
-   * Whether the version vector covers every record in the copy. A record also counts as covered if its vector entry may
-   * have been pruned. This scans all records.
+   * Whether the version vector includes the version of every record in this shard copy. A version also counts as
+   * included if its entry may have been pruned from the vector. This scans all records.
    */
   isAllSeen(): boolean {
     const { records, versions } = this;
@@ -121,8 +121,9 @@ export class Copy {
   }
 
   /**
-   * Returns the time against which this copy's expiry times are checked. For a copy loaded from disk it is 0, so that
-   * no value expires before the merge: the clock that was used to load the copy may be wrong.
+   * Returns the time against which this copy's expiry times are checked. For a copy loaded from disk it returns 0, so
+   * that no value expires until the copy has been merged with the other copies. The clock may have been wrong when the
+   * copy was loaded.
    */
   expiryClock(clockMs: number): number {
     return this.isRecovered ? 0 : clockMs;
@@ -152,8 +153,9 @@ export class Copy {
   }
 
   /**
-   * Stores those values in `packed` (raw bytes from a resync) whose keys are certainly new to this copy. Returns the
-   * other values as records, without storing them. No value's timestamp may exceed `highestStamp`.
+   * Stores values that arrived as raw bytes (`packed`) while this copy was being resynchronized. Only values whose keys
+   * are certainly new to this copy are stored; the others are returned as records. No value's timestamp may exceed
+   * `highestStamp`.
    */
   addPacked(packed: PackedValues, highestStamp: number): StoreRecord[] {
     assert(this.state !== "discarded", "a discarded copy takes no record");
@@ -163,8 +165,9 @@ export class Copy {
   }
 
   /**
-   * Stores a holder's next change, and advances the version vector to it. The copy must already have seen all earlier
-   * changes with the same `term`, which identifies that holder's run of writes.
+   * Stores the next change from the shard's holder, and advances the version vector to include it. The change's `term`
+   * identifies one period in which that member held the shard. The copy must already have all earlier changes of that
+   * period.
    */
   commit(record: StoreRecord): void {
     this.#store(record);
@@ -196,8 +199,8 @@ export class Copy {
   }
 
   /**
-   * Merges another copy's version vector and flags into this copy. Call it only after all of that copy's records and
-   * stored write results have been merged.
+   * Merges another shard copy's version vector and flags into this copy. Call it only after merging all of that copy's
+   * records, and the write results that it stores to deduplicate retries.
    */
   absorb(summary: Summary): void {
     const isOnlySource = !this.versions.isComplete;

@@ -1,7 +1,9 @@
-// Bounds the memory of the calls that a holder has accepted but not yet answered.
+// Bounds the memory of the store calls that a holder has accepted but not yet answered.
 //
-// Invariant: a call from a member that respects its flow-control window is never refused. Waiting calls time out, but
-// an executed write stays until its backup acknowledges it, so the total size of executed writes is bounded too.
+// Invariant: a call is never refused if its sender respects the flow-control window.
+//
+// A call that is waiting to run is dropped when it times out. A write that has run stays in memory until the backup
+// acknowledges it, so the total size of such writes has its own limit.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -12,8 +14,8 @@ import type { Job } from "./job-queue.js";
 
 const MAX_BYTES = 128 * 1_024 * 1_024;
 /**
- * Even when all calls together exceed `MAX_BYTES`, each link may have this many bytes of calls waiting. Well-behaved
- * callers use a much smaller flow-control window.
+ * The bytes of waiting store calls that each link is always allowed, even when the total of all links exceeds
+ * `MAX_BYTES`. Well-behaved callers stay far below this, because their flow-control window is much smaller.
  */
 const LINK_BYTES = 32 * 1_024 * 1_024;
 /**
@@ -22,13 +24,13 @@ const LINK_BYTES = 32 * 1_024 * 1_024;
  */
 const SCANNED_RECORDS = 5_000;
 
-/** Tracks the total size of the calls at one holder. */
+/** Limits the memory used by the store calls that one holder has accepted but not yet answered. */
 export class CallBudget {
   #waitingBytes = 0;
   readonly #guard: MemoryGuard;
-  /** The size of the calls that are waiting to run, for each link. */
+  /** For each link, the total bytes of the store calls that arrived on it and are waiting to run. */
   readonly #byLink = new WeakMap<Channel, { bytes: number }>();
-  /** The size of the calls that have run and are waiting for a backup's acknowledgement. */
+  /** The total bytes of the store calls that have run and are waiting for a backup's acknowledgement. */
   #pendingBytes = 0;
   #hasWaitingWrite = false;
   #scannedRecords = 0;

@@ -17,27 +17,27 @@ function outgoingAmong(letters) {
 
 test.each([
   [
-    "no holder counts as about to be killed by a deploy while there are fewer new holders than old holders",
+    "shard placement does not expect a deploy to kill any holder while long-running holders outnumber recently started ones",
     "eeepp",
     "",
   ],
   [
-    "the old holders count as about to be killed by a deploy when there are as many new holders",
+    "shard placement expects a deploy to kill the old holders as soon as an equal number of new holders has started",
     "eeeppp",
     "012",
   ],
   [
-    "a recently restarted holder counts as about to be killed by a deploy if it is in the older half of the holders",
+    "shard placement expects a deploy to kill the older half of the holders, even if one of them has recently restarted",
     "eerppp",
     "012",
   ],
   [
-    "the holders started by a recent deploy count as about to be killed by the next deploy",
+    "when two deploys follow each other closely, shard placement expects the second deploy to kill the holders that the first one started",
     "errppp",
     "012",
   ],
   [
-    "in a rolling deploy, only the long-running holders count as about to be killed",
+    "during a rolling deploy, shard placement expects only the long-running holders to be killed, not the recently started ones",
     "eerrrp",
     "01",
   ],

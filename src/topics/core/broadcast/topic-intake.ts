@@ -1,5 +1,6 @@
-// Processes what neighbours send for topics with retention: ranges of consecutive messages (runs), and announcements of
-// each log's highest sequence number (heads). Also asks a neighbour to stop pushing if it delivers only duplicates.
+// Processes what neighbours send for topics with retention: ranges of consecutive messages, and announcements of the
+// highest sequence number in each publisher's log. It also asks a neighbour to stop pushing messages if that neighbour
+// delivers only duplicates.
 
 import { type Batch, batchOf, compacted } from "../model/message-batch.js";
 import type { LogBase, LogId, Retention, TopicHead, TopicRun } from "../model/topic-frames.js";
@@ -24,8 +25,8 @@ export interface IntakeContext extends PartsContext {
   /** Delivers a log's new messages to this peer's subscribers, or tells them which messages were lost. */
   deliver(id: LogId, updates: readonly LogUpdate[], now: number): void;
   /**
-   * Called when a neighbour has a log whose publisher address is our own address. `last` is the highest sequence number
-   * that the neighbour has of that log.
+   * Called when a neighbour has a topic log that was published under this peer's own address. `last` is the highest
+   * sequence number that the neighbour has of that log.
    */
   onOwnLogSeen(id: LogId, last: number): void;
 }
@@ -65,8 +66,8 @@ export class TopicIntake {
       publisher.burstAtMs = Number.NEGATIVE_INFINITY;
       const { latest } = publisher;
       if (latest === undefined || now - latest.activeAtMs >= BUSY_MS) continue;
-      // The closed link delivered this publisher's messages, so ask another neighbour to push them. That is unnecessary
-      // if the messages are being sent redundantly over all links anyway.
+      // The closed link was our source for this publisher's messages, so ask another neighbour to push them. Skip that
+      // if the messages are already being sent redundantly over all links.
       if (latest.spareHead < latest.log.head) this.repair.graft(latest);
     }
   }
@@ -74,8 +75,8 @@ export class TopicIntake {
   onHead(link: TopicLink, head: TopicHead, isUrgent: boolean, now: number): void {
     const { table, isRead, deliver } = this.#context;
     const isEmpty = head.base > head.head;
-    // Do not recreate a log that has expired here. A peer of release 070bc21 never forgets the last sequence number of
-    // a live publisher's log, and announces it again on each new link.
+    // Do not recreate a topic log that has already expired at this peer. Peers of the older release 070bc21 keep
+    // announcing such a log on each new link, because they never forget a live publisher's last sequence number.
     const isExpired = isEmpty && head.lostAgeMs > HEAD_KEPT_MS && !isRead(head.topic);
     if (!this.#isCredible(link, head, head.head, now)) return;
     const held = isExpired ? table.find(head) : table.take(head, now);
@@ -115,15 +116,15 @@ export class TopicIntake {
     const last = lastIn(run);
     if (!this.#isCredible(link, run, last, now)) return false;
     const held = table.take(run, now);
-    // Even if the table has no space for the log, deliver its messages to local subscribers.
+    // If the table of topic logs has no space to store these messages, still deliver them to local subscribers.
     if (held === undefined) deliver(idOf(run), this.#batchesAfter(0, run, now), now);
     if (held === undefined || held.isOwn) return false;
     const { log, publisher } = held;
     held.copies += last - run.first + 1;
     const askedAtMs = this.repair.askedAtMs(held, link);
-    // Estimate when the log was created from the age that the neighbour reports. If these messages answer our request,
-    // count back from the time of the request instead of from now, so that the answer's network delay cannot make the
-    // log look younger than it is.
+    // Estimate when the publisher's log was created, by subtracting the age that the neighbour reports. If the
+    // neighbour is answering our request, subtract from the time of that request instead of from now. Otherwise the
+    // network delay would make the log look younger than it is.
     if (run.base > 1) log.bornAtMs ??= (askedAtMs ?? now) - run.bornAgeMs;
     log.retention = this.#retentionOf(held, link, run.retention);
     const isNew = last > log.head;
@@ -132,9 +133,9 @@ export class TopicIntake {
     else recordPositionNotAhead(link, held, last);
     if (!isNew && isFromOrigin) this.repair.onRepeated(held, link, last, now);
     const branch = link.branchOf(held);
-    // A publisher pushes all its messages directly to its neighbours. While the publisher is sending us a burst, keep
-    // it as our parent in the broadcast tree, even if a relay happens to deliver a message first. Switching to the
-    // relay would only double the traffic.
+    // `isFirst` lets this neighbour become our parent in the broadcast tree, because it delivered a new message first.
+    // It stays false while the publisher itself is sending us a burst. The publisher pushes all its messages to its
+    // neighbours anyway, so switching to a relay would only double the traffic.
     const isFirst = isNew && !this.#isFedByOrigin(held, now);
     const isParent =
       isFromOrigin || (isFirst && log.head >= last && branch.prunedAtMs === undefined);
@@ -154,7 +155,8 @@ export class TopicIntake {
     const { head, byteLength } = log;
     const last = lastIn(run);
     const progress = recordPositionAhead(link, held, run, last, now);
-    // If the log is new to us, treat the messages that the neighbour has already dropped as lost.
+    // If we have just learned of this publisher's log, declare the earlier messages lost that the neighbour does not
+    // retain any more.
     const updates =
       log.isFresh && run.first === run.base ? log.loseBefore(run.first, progress.lostAtMs) : [];
     for (const batch of this.#batchesAfter(log.head, run, now)) {
@@ -213,20 +215,23 @@ export class TopicIntake {
       this.#context.limits.maxRetainedBytes,
     );
     const forMs = Math.max(told.forMs, floor.forMs);
-    // Reuse the retention object of the publisher's latest log if the limits are equal, since most of a publisher's
-    // logs have the same retention.
+    // To save memory, reuse the retention object of the publisher's latest log if its limits are equal. Most logs of
+    // one publisher have the same limits.
     const usual = publisher.latest?.log.retention ?? log.retention;
     const isUsual = usual.messages === messages && usual.bytes === bytes && usual.forMs === forMs;
     return isUsual ? usual : { messages, bytes, forMs };
   }
 
-  /** Whether it is plausible that the log has messages up to sequence number `last`, as a neighbour reports. */
+  /**
+   * Checks a neighbour's report that a publisher's message log has reached sequence number `last`. Returns false if the
+   * log's generation or that number is implausibly high.
+   */
   #isCredible(link: TopicLink, id: LogId, last: number, now: number): boolean {
     const { membership, table, reject, latestGeneration, onOwnLogSeen } = this.#context;
     const { address } = membership;
-    // Accept a smaller range of generations for a log that names our own address as its publisher. After seeing such a
-    // log, we have to publish under a higher generation than the log's, and that higher generation must still be in the
-    // range that other peers accept.
+    // If the topic log names our own address as its publisher, lower the highest generation that we accept. After
+    // seeing such a log, we must publish under a generation above the log's, and other peers must still accept that
+    // generation.
     const slackMs = id.origin === address ? OWN_GENERATION_SLACK_MS : 0;
     if (id.generation > latestGeneration(id.origin, now) - slackMs) {
       reject("generation-out-of-range", id.origin);
@@ -234,8 +239,8 @@ export class TopicIntake {
     }
     if (id.origin === address) onOwnLogSeen(id, last);
     if (last <= MAX_LEAD || link.address === id.origin) return true;
-    // Reject a relayed sequence number that is far beyond the highest that we have. If it were forged, all genuine
-    // later messages would be dropped as duplicates.
+    // Reject a relayed sequence number that is far above the highest one that we have for this publisher's log. If we
+    // accepted a forged number, we would drop the publisher's later messages as duplicates.
     const head = table.find(id)?.log.head ?? 0;
     if (head === 0 || last <= head + MAX_LEAD) return true;
     reject("sequence-out-of-range", id.origin);
@@ -249,8 +254,9 @@ export class TopicIntake {
  */
 function prune(link: TopicLink, held: HeldLog, now: number): boolean {
   const branch = link.branchOf(held);
-  // A peer of release 070bc21 keeps a broadcast tree for each log rather than for each publisher, so it must be sent a
-  // prune frame for each log.
+  // Throttle prune frames, which ask a neighbour to stop pushing a publisher's messages. Do not throttle them for a
+  // peer of the older release 070bc21 (`takesBatches` is false). It keeps a broadcast tree for each log instead of each
+  // publisher, so it needs a prune frame for each log.
   if (link.takesBatches && now - (branch.prunedAtMs ?? -Infinity) < ANSWER_TIMEOUT_MS) return false;
   branch.prunedAtMs = now;
   return true;
@@ -261,8 +267,8 @@ function idOf({ topic, origin, generation }: LogId): LogId {
 }
 
 /**
- * Records that a neighbour has a log's messages up to sequence number `has`, in the case where we have at least as
- * many.
+ * Records that a neighbour has a topic log's messages up to sequence number `has`. Use it when the neighbour is not
+ * ahead of us.
  */
 function recordPositionNotAhead(link: TopicLink, held: HeldLog, has: number): void {
   const progress = link.logs.get(held);
@@ -270,7 +276,7 @@ function recordPositionNotAhead(link: TopicLink, held: HeldLog, has: number): vo
 }
 
 /**
- * Records that a neighbour has a log's messages up to sequence number `has`, in the case where the neighbour is ahead
+ * Records that a neighbour has a topic log's messages up to sequence number `has`. Use it when the neighbour is ahead
  * of us.
  */
 function recordPositionAhead(

@@ -1,5 +1,5 @@
-// Repairs holes in logs: decides which neighbour to ask for the missing messages, and when to declare them lost. Each
-// request covers a whole range.
+// Recovers the missing messages of publishers' topic logs: decides which neighbour to ask for them, and when to declare
+// them lost. Each request covers a whole range of sequence numbers.
 
 import { backoffMs } from "../../../base/core/random.js";
 import { inFrames, type LogId, type TopicRequest } from "../model/topic-frames.js";
@@ -18,8 +18,8 @@ import type { HeldLog } from "../state/log-table.js";
 import type { LogProgress, TopicLink } from "./topic-links.js";
 
 /**
- * The pause between two scans of the logs that have missing messages, in milliseconds for each such log. It grows with
- * the number of logs so that the scans use little CPU time.
+ * The pause between two scans of the topic logs that have missing messages is this many milliseconds times the number
+ * of such logs. The pause grows with that number so that the scans use little CPU time.
  */
 const PASS_PAUSE_MS_PER_LOG = 0.005;
 
@@ -30,7 +30,7 @@ export interface RepairContext extends Pick<TopicsContext, "membership"> {
   lose(held: HeldLog, end: number, lostAtMs: number | undefined, now: number): void;
 }
 
-/** A neighbour that reports having messages of a log that we lack, and its position in that log. */
+/** A neighbour's report that it has messages of a topic log that we lack, with the neighbour's position in that log. */
 interface Claim {
   readonly link: TopicLink;
   readonly progress: LogProgress;
@@ -41,7 +41,7 @@ interface Repair {
   /** When we noticed that messages are missing. */
   sinceMs: number;
   askAtMs: number;
-  /** No message is declared lost before this time. */
+  /** The earliest time at which the missing messages may be declared lost. */
   keptUntilMs: number;
   /**
    * The pending request for the missing messages. `link` leads to the neighbour that was asked. `atMs` is when the
@@ -104,7 +104,7 @@ export class TopicRepair {
 
   /**
    * Handles a neighbour's answer to our request for missing messages. `hasGiven` is true if the answer contained the
-   * next messages that we need. If the neighbour has already dropped those messages, we abandon the request.
+   * next messages that we need. If the neighbour does not retain those messages any more, we abandon the request.
    */
   onAnswer(held: HeldLog, progress: LogProgress, hasGiven: boolean, now: number): void {
     const repair = this.#repairs.get(held);
@@ -147,8 +147,8 @@ export class TopicRepair {
   onLinkClosed(link: TopicLink, now: number): void {
     this.#wanted.delete(link);
     for (const [held, repair] of this.#repairs) {
-      // Closing the link discards our record that this neighbour has the missing messages. Before declaring them lost,
-      // allow time for the neighbour to announce them again on a new link.
+      // Closing the link discards our record that this neighbour has the messages that we are missing. Give the
+      // neighbour time to reconnect and announce them again before we declare them lost.
       if (link.logs.has(held)) {
         repair.keptUntilMs = now + RELINK_MS;
         if (link.address === held.id.origin) held.publisher.unlinkedAtMs = now;
@@ -188,9 +188,9 @@ export class TopicRepair {
   #repair(held: HeldLog, repair: Repair, now: number): void {
     const { log, publisher } = held;
     const { asked } = repair;
-    // Postpone asking another neighbour while one neighbour is still answering our requests or delivering a burst,
-    // because a second sender would double the traffic. Exception: ignore the burst if its sender (our parent in the
-    // broadcast tree) is known to have skipped ahead of us, because the burst will not fill that hole.
+    // Do not ask a second neighbour for the missing messages while another is still answering our requests or
+    // delivering a burst, because that would double the traffic. A burst does not count if its sender, our parent in
+    // the broadcast tree, has already passed the missing messages, because the burst will not contain them.
     const isHole = this.#claims(held).some(({ link }) => link.id === publisher.parent);
     const heardAtMs = Math.max(
       asked === undefined
@@ -242,8 +242,8 @@ export class TopicRepair {
   }
 
   /**
-   * Declares a log's missing messages lost, because no neighbour has the next message that we need. The log continues
-   * at the first message that is still available.
+   * Declares the missing messages of a publisher's log lost, because no neighbour has the next message that we need.
+   * Delivery resumes at the first message that is still available.
    */
   #lose(held: HeldLog, claims: readonly Claim[], now: number): void {
     let end = held.log.firstEarly ?? Number.POSITIVE_INFINITY;

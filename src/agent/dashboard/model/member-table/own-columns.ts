@@ -8,7 +8,7 @@ import { readQuery, writeQuery } from "./query-text.js";
 
 const KEY = "gossip-columns";
 
-/** Returns the default query with the user's saved columns. */
+/** Returns the member table's default query, with the columns that the user saved on an earlier visit. */
 export function ownList(): ListQuery {
   return { ...WHOLE_LIST, columns: readQuery(storedText(KEY) ?? "").columns };
 }

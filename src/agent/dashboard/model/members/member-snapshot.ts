@@ -20,7 +20,7 @@ export const self = computed(() => {
   return undefined;
 });
 
-/** Each member's title, split into the parts that are used to shorten it. */
+/** Each member's display name, split into parts so that the dashboard can shorten it. */
 export const nameParts = computed(() =>
   namePartsOf(Array.from(table.value?.values() ?? [], ({ title }) => title)),
 );

@@ -39,7 +39,7 @@ describe("reachability between two members", () => {
   );
 });
 
-test("the dashboard lists each pair of members once, whether they probe each other in both directions or only in one", () => {
+test("the dashboard lists each pair of members only once, whether both members probe each other or only one probes the other", () => {
   const found = pairs(reach({ a: { b: true, c: true }, b: { a: true } }));
   expect(found).toEqual([
     { from: "a", to: "b", there: "ok", back: "ok" },

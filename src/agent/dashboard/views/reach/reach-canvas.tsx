@@ -76,8 +76,8 @@ export function ReachCanvas({ members }: ReachCanvasProps) {
 }
 
 /**
- * The row and column labels. They are hidden from screen readers, because the list of problems above the matrix names
- * the members.
+ * The member names that label the matrix's rows and columns. They are hidden from screen readers, because the list of
+ * problems above the matrix already names the affected members.
  */
 function Names({ members }: ReachCanvasProps) {
   const names = members.map(({ address, title }) => (
