@@ -102,9 +102,9 @@ export class MapFile {
 
   onChange(table: MapTable, key: string): void {
     if (this.#store === undefined || this.#isClosed || !this.#mayReplace) return;
-    // Force a save of the whole table, by forgetting its saved version vector, if that vector already covers the
-    // changed entry. An incremental save would omit such an entry. This can happen while the table is being fetched
-    // again in full (`unsureBeforeMs` is set) and regains a dropped entry.
+    // An incremental save writes only the entries that are newer than the table's last saved version vector. If the
+    // changed entry is not newer, forget that vector, which forces a save of the whole table. This can happen when the
+    // table regains a dropped entry while it is being fetched again in full (`unsureBeforeMs` is set).
     const entry = table.unsureBeforeMs === undefined ? undefined : table.entries.get(key);
     const covers = ({ writer, seq }: MapHead): boolean =>
       writer === entry?.writer && seq >= entry.seq;

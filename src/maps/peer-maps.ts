@@ -37,7 +37,7 @@ export interface MapFigures {
   readonly mapFileFaults: number;
 }
 
-/** What maps need from their peer. */
+/** The services of a peer that its replicated maps depend on. */
 export interface MapsContext extends FeatureContext {
   readonly requests: Requests;
   readonly askMembers: AskMembers;

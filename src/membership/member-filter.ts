@@ -242,8 +242,9 @@ class FilterReader {
   }
 
   /**
-   * Parses a word that is not followed by a comparison. Two common mistakes, `role:api` and `role=api,worker`, also
-   * look like that, and are rejected because they would silently match no member.
+   * Parses a filter word that stands alone, without a comparison operator. Two common mistakes also produce such a
+   * word: `role:api`, and the `worker` in `role=api,worker`. Both are rejected, because they would silently match no
+   * member.
    */
   #alone(word: string): Predicate {
     const [before, own] = [this.#tokens[this.#next - 2], this.#tokens[this.#next - 1]];
@@ -345,7 +346,8 @@ function readerOf(field: string): (member: FilteredMember) => Value {
     case "health":
       return ({ health }) => health;
     case "version":
-      // A metadata key of this name takes precedence over the record's version.
+      // If the member has a metadata key named `version`, filter on that key instead of on the version of the member's
+      // record.
       return ({ info, version }) => info.metadata?.["version"] ?? version;
     case "dialect":
       return ({ dialect }) => dialect;

@@ -4,8 +4,8 @@
 import { collectDefaultMetrics, Registry } from "prom-client";
 
 /**
- * Gauges that are removed because their `_total` names make them look like counters. Each is just the sum of another
- * gauge that is kept.
+ * Default gauges that we remove, because the `_total` in their names makes them look like counters. Each is only the
+ * sum of another gauge's series, and that gauge is kept.
  */
 const MISNAMED = [
   "nodejs_active_handles_total",

@@ -18,8 +18,9 @@ interface Shared {
   /** The promise that every call of `sharedPeer` returns. */
   readonly promise: Promise<Peer>;
   /**
-   * The internal promise of the peer's start, which settles together with `promise`. Library code awaits `start` and
-   * never `promise`, so that a failed start still surfaces as an unhandled rejection of `promise`.
+   * A second promise for the peer's start, which settles together with `promise`. Library code awaits only this one.
+   * `promise` thus has no handler from the library, and a failed start that the application ignores surfaces as an
+   * unhandled rejection.
    */
   readonly start: Promise<Peer>;
   readonly optionTexts: ReadonlyMap<string, string>;

@@ -44,7 +44,7 @@ const EARLIER_THREAD_MS = 7_000;
 const UNNAMED =
   "this cluster has no name, so a wrong seed would merge it with another: give all its peers the same option cluster, unless legacy peers are among them";
 
-/** The methods of a peer that the start procedure uses. */
+/** The methods of `Peer` that are called while the peer is being started. */
 interface StartablePeer {
   health(): PeerHealth;
   waitFor(isReached: () => boolean, options: WaitOptions): Promise<unknown>;
@@ -179,8 +179,8 @@ async function sharedPorts(
 }
 
 /**
- * Creates the folder for this peer's stores. If this process is a worker, `sharedDir` is the data directory that all
- * workers share.
+ * Creates the `StoreFolder` in which this peer saves its stores, or returns undefined without a data directory. If this
+ * process is one of several workers, `sharedDir` is the data directory that all workers share.
  */
 function storeFolderOf(
   { options: { dataDir, cluster }, environment }: Pick<PeerSetup, "options" | "environment">,
@@ -238,9 +238,9 @@ async function takeDataDir(
 }
 
 /**
- * Whether this peer may be replacing the peer of an earlier worker thread after a hot reload, and so should wait for
- * that thread's data folder. Threads of a pool run peers side by side, and must not wait. A start with a `signal` does
- * not wait either, because the signal could abort the start during the wait.
+ * Whether a hot reload may have started this peer to replace a peer in an earlier worker thread. If so, this peer
+ * should wait for that thread to unlock its data folder. Returns false for the threads of a pool, whose peers run side
+ * by side. Also returns false if the start has a `signal`, which could abort it during the wait.
  */
 function mayReplaceThread({ isDev, signal }: ResolvedOptions): boolean {
   const isReloaded = process.env["NITRO_DEV_WORKER_ID"] !== undefined || hasSharedPeer();

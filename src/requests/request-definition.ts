@@ -45,13 +45,16 @@ export interface RequestFormat<
   readonly answer?: Result;
   /** A codec that encodes the request's value and its answer instead of JSON. */
   readonly codec?: Codec<Decoded> | undefined;
-  /** A different codec for the answer, as protobuf needs. Default: `codec`. */
+  /**
+   * A separate codec for the answer, for formats such as protobuf in which request and answer have different types.
+   * Default: `codec`.
+   */
   readonly answerCodec?: Codec | undefined;
 }
 
 /**
- * A request's name with its schemas and codecs, as returned by {@link defineRequest}. It can be passed wherever the
- * name of a request is expected.
+ * A request's name with its schemas and codecs, as returned by {@link defineRequest}. A definition can be passed
+ * wherever the name of a request is expected.
  */
 export interface RequestDefinition<
   Task extends StandardSchema | undefined = undefined,

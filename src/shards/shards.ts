@@ -64,8 +64,9 @@ export interface ShardsOptions<State> extends HoldingOptions {
     | ((state: State, shard: number, context: CloseContext) => ClosedState | Promise<ClosedState>)
     | undefined;
   /**
-   * Called at the winning copy after two members held the same shard. Requests wait while it runs. `lost` is what the
-   * losing copy's `close` returned, or undefined. A shard that loads its state from a database should reload it here.
+   * Called after two members have held the same shard at once, at the member whose copy is kept. `lost` is the state
+   * that `close` returned for the discarded copy, or undefined. Requests to the shard wait while this function runs. A
+   * shard that loads its state from a database should reload it here.
    */
   readonly merge?:
     | ((state: State, lost: Uint8Array | undefined, shard: number) => unknown)
@@ -258,7 +259,10 @@ export class Shards<State = unknown> implements AsyncDisposable {
     for (const remove of this.#removals) remove();
   }
 
-  /** Calls `stop`, so that a set declared with `await using` hands over its shards at the end of the block. */
+  /**
+   * Calls `stop`. A shard set that is declared with `await using` thus hands its shards to other members at the end of
+   * the block.
+   */
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }

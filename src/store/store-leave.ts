@@ -1,5 +1,5 @@
-// The last step of a leave: the member hands its copies to the new holders, or else to members that have not opened the
-// store (heirs).
+// The last step of a member's leave: the member hands its shard copies to the new holders. If no holder can take the
+// copies, it hands them to members that have not opened the store (heirs).
 
 import { GossipError } from "../base/core/errors.js";
 import { SILENT_LOGGER } from "../base/logger.js";
@@ -32,8 +32,8 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
 }
 
 /**
- * Whether the store has keys that only a graceful leave can save, by handing them to members that have not opened the
- * store or by writing them to a disk.
+ * Whether keys of the store would be lost unless this member leaves gracefully. A graceful leave saves such keys by
+ * writing them to disk, or by handing them to members that have not opened the store.
  */
 export function dependsOnLeave(
   store: StoreState,
@@ -64,8 +64,8 @@ export function reportLastCopies(
     ({ address, reason }) => address !== own && reason !== SHUTDOWN_REASON,
   );
   if (areSaved) {
-    // Do not warn in development if the other members are only observers. This process then restarts each time a source
-    // file is saved, and no other application needs its keys during the restart.
+    // In development mode, do not warn if all other members are mere observers, such as agents. This process restarts
+    // each time a source file is saved, and no other application needs its keys during the restart.
     if (context.isDev && areOthersObservers(members(), own)) return;
     const warning = `${subject}: this member has left with ${lastCopiesText(lost)}. Their keys are absent until a member starts with its dataDir`;
     // Warn only if a remaining member has no journal. A member with a journal would have taken the copies, unless it is
@@ -77,7 +77,8 @@ export function reportLastCopies(
   // An evicting store may drop any key at any time, so its loss goes only to the log and `onError`, without a process
   // warning.
   const isCache = store.rules.whenFull === "evict";
-  // When the last member of a cluster leaves, losing its in-memory data is expected.
+  // The last member of a cluster is expected to lose its in-memory data when it leaves, so that loss is not passed to
+  // `onError`.
   const isLastMember =
     staying.length === 0 && directory.holders.size === 0 && core.handoff === undefined;
   if (hasLeft && !isLastMember)
@@ -110,9 +111,9 @@ function copiesWithKeys({ core }: StoreState): Copy[] {
 }
 
 /**
- * Returns the members that could keep this member's last copies: first the oldest member, and then the rest from
- * youngest to oldest. The oldest is most likely to survive a bad application release, and the youngest to survive a
- * deploy.
+ * Returns the members that could take over the last copies of this member's shards when it leaves. The oldest member
+ * comes first, because it is the most likely to survive a bad application release. The rest follow from youngest to
+ * oldest, because the youngest is the most likely to survive a deploy.
  */
 function heirCandidates(context: Pick<Context, "mesh" | "members">): string[] {
   const { membership } = context.mesh.context;
@@ -154,8 +155,9 @@ async function drain(
 }
 
 /**
- * Yields an id for each in-sync copy, made of its shard, member and store. A leave counts each new id as progress. A
- * copy that is resynced repeatedly keeps its id, so it cannot prolong the leave.
+ * Yields an id for each in-sync shard copy, made of the shard, the member and the store. A leaving member keeps waiting
+ * for its handover as long as new ids appear. A copy that is resynced repeatedly keeps its id, so it cannot prolong
+ * that wait.
  */
 function* currentCopies({ directory, shardCount }: StoreState): Generator<string> {
   for (let shard = 0; shard < shardCount; shard += 1) {

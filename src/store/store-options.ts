@@ -23,8 +23,8 @@ type SharedRules = Pick<StoreRules, "maxBytes" | "whenFull" | "ttlMs">;
 type GivenSettings = { readonly [Name in keyof StoreRules]?: StoreRules[Name] | undefined };
 
 /**
- * Validates a store's options and fills in the defaults. If the store is already open, returns its `earlier` settings:
- * the new options may omit a setting, but only `ttlMs` may differ.
+ * Validates a store's options and fills in the defaults. If the store is already open, `earlier` holds its settings,
+ * and those are returned. Any option that is given again must then match `earlier`, except `ttlMs`.
  *
  * @throws GossipError INVALID_OPTION
  */

@@ -25,8 +25,8 @@ export async function whenReady(
   const over = new AbortController();
   join.fitInto(options.timeoutMs, options.signal !== undefined);
 
-  // The state of the request that other members confirm this peer's registry entries. Once they have, this peer knows
-  // all holders, and all holders know whether this peer is a holder too.
+  // Tracks our request that the other members acknowledge this peer's registry entries. Once they have done so, this
+  // peer knows all holders of the store, and all holders know whether this peer is a holder too.
   let confirmation: "not-asked" | "asked" | "done" = "not-asked";
   const confirm = async (): Promise<void> => {
     confirmation = "asked";
@@ -43,9 +43,11 @@ export async function whenReady(
   }, DEPLOY_WAIT_MS);
   const awaitsCopies = (): boolean => exposureAt(store, environment.now()).canShrink;
 
-  // When true, a timeout resolves `ready()` instead of rejecting it. It becomes true in two cases. In the first, every
-  // shard has its copies and shards are merely moving, so calls already succeed. In the second, shards wait for absent
-  // journals under the default `recoveryMs`, so later calls simply wait for the shards themselves.
+  // If true, `ready()` resolves on a timeout instead of rejecting. This is set in two cases:
+  //
+  // - Every shard has its copies, and some are merely moving. Store calls already succeed.
+  // - Shards are waiting for absent members to return with their journals, and `recoveryMs` has its default. Later
+  //   store calls then simply wait for those shards.
   let resolvesOnTimeout = false;
   const isReady = (): boolean => {
     const { directory, shardCount } = store;
@@ -55,8 +57,9 @@ export async function whenReady(
     resolvesOnTimeout ||= store.awaitedJournals > 0 && store.rules.recoveryMs === undefined;
     if (!directory.hasAllCopies(shardCount)) return false;
     resolvesOnTimeout = true;
-    // Even if no holder announces a shard move, check whether this member still needs copies. The holders may not have
-    // included this new member in their plans yet.
+    // When no shard is moving, the store is ready unless this newly deployed member is still due to receive copies.
+    // That can happen because the holders may not have planned moves to this member yet. If the caller gave no
+    // `timeoutMs`, the wait for those copies ends after `DEPLOY_WAIT_MS`.
     if (directory.isAtRest(shardCount)) return isDeployWaitOver || !awaitsCopies();
     return isDeployWaitOver && awaitsCopies();
   };
@@ -98,8 +101,8 @@ export function whyNoHolder(directory: StoreDirectory, join: Context["join"]): s
 }
 
 /**
- * Counts the shards that have copies only at the older members that a deploy may be about to kill. A member that is not
- * a holder reports none, because it does not replace any holder.
+ * Counts the shards that a deploy would lose by killing all older members at once, because no new member has or keeps a
+ * copy. Returns a count of zero if this member is not a holder, because it then replaces no older holder.
  */
 function exposureAt({ core }: StoreState, now: number): Exposure {
   return core.holder?.mover.planning.exposureAt(now) ?? NO_EXPOSURE;

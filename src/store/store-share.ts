@@ -49,7 +49,10 @@ export interface StoreShare {
   readonly journal?: "off" | "working" | "stale";
   /** The size in bytes of this member's journal files. */
   readonly journalBytes?: number;
-  /** The number of members that must return with their journals before the closed shards can open. */
+  /**
+   * The number of absent members whose journals the store is waiting for. The shards that are still closed can open
+   * when those members return.
+   */
   readonly awaitedJournals?: number;
 }
 

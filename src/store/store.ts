@@ -178,7 +178,10 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     return { value: this.#decode(key, text), isStored };
   }
 
-  /** Writes a value. Resolves with true once the backup has the value, or with false if `ifVersion` does not match. */
+  /**
+   * Writes a value. Resolves with true once the value is stored, also at the key's backup member if there is one.
+   * Resolves with false if the `ifVersion` option does not match the key's version.
+   */
   set(
     key: string,
     value: PublishedValue<Schema, Value>,

@@ -156,7 +156,7 @@ export class TopicSubscription implements Subscription<unknown> {
     if (codec === undefined && schema !== undefined && encoding === "json")
       return jsonIn(batch.bytes, end - message.payloadLength, end);
     // The batch is shared with other subscribers, so the application gets a copy of the payload. A raw payload of a
-    // retained topic gets its own `ArrayBuffer`, because programs written for release 070bc21 may assume that
+    // retained topic gets its own `ArrayBuffer`. Programs written for an early release (commit 070bc21) may assume that
     // `value.buffer` contains only the value.
     const mayBeView = codec !== undefined || log.isDirect === true;
     const data = mayBeView ? message.viewOfCopy() : message.copyPayload();

@@ -36,7 +36,7 @@ const DEPLOYS = {
   },
 };
 
-test("the app of the Express guide keeps its sessions and its logouts through four kinds of deploy", {
+test("the Express guide's example app keeps users logged in, and logged-out users logged out, through four kinds of deployment", {
   timeout: 600_000,
 }, async () => {
   const platform = new Platform(PROGRAM);

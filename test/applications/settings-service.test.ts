@@ -8,7 +8,7 @@ import { startPeer } from "../support/peers.js";
 import { runnable } from "../support/runnable.js";
 import { Deployment } from "./deployment.js";
 
-test("no confirmed map write is lost while every process is replaced three times, and a crashed process's presence entries are removed", async () => {
+test("a replicated map loses no confirmed write during three rolling replacements of all processes, and a crashed process's presence entries are removed", async () => {
   const deployment = new Deployment(new URL("settings-service.ts", import.meta.url));
   let started = 0;
   const missing = (keys) => {
@@ -36,7 +36,7 @@ test("no confirmed map write is lost while every process is replaced three times
   for (const keys of await deployment.callAll("keys")) expect(missing(keys)).toEqual([]);
 }, 180_000);
 
-test("a peer's map file stays complete and consistent when the process is killed with SIGKILL during a save", async () => {
+test("the file in which a peer saves its replicated maps stays complete and consistent if the process is killed during a save", async () => {
   const dataDir = testFolder();
   const child = startNode(
     runnable(`import { Peer } from "gossip";

@@ -20,7 +20,7 @@ function namesListedBy(peer: Peer): string[] {
 }
 
 test.each(["after its removal", "at once"])(
-  "two clusters stay separate when a peer of one takes over the address of the other's dead legacy peer (%s)",
+  "two clusters do not merge when a peer of one cluster starts at the address of a dead legacy member of the other (%s)",
   async (when) => {
     const ours = await startCluster(2);
     const cluster = new MixedCluster();
@@ -39,7 +39,7 @@ test.each(["after its removal", "at once"])(
   },
 );
 
-test("a restarted peer does not join another cluster that has taken over the address of the only legacy peer in its saved member list", async () => {
+test("a restarted peer does not join a foreign cluster that it finds at the saved address of a former legacy member", async () => {
   const cluster = new MixedCluster();
   const original = await cluster.startOriginal({ name: "original" });
   const kept = { name: "ours", dataDir: testFolder() };

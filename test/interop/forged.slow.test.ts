@@ -52,8 +52,9 @@ forEachFailureDetection(() => {
   );
 
   /**
-   * The highest version that non-legacy peers accept in a legacy peer's record when another peer relays the record. A
-   * forged version up to this limit is accepted until the receiver has asked the legacy peer directly.
+   * A forged version above this value exceeds the real version by more than `maxVersionJump`, so non-legacy peers never
+   * accept it in a relayed record. They may accept a lower forged version, until they have asked the legacy peer
+   * directly.
    */
   const ABSURD_VERSION = 2 ** 20 + 100;
 
@@ -83,7 +84,7 @@ forEachFailureDetection(() => {
   );
 
   test.each([{ ahead: 1 }, { ahead: 50 }])(
-    "a non-legacy peer refutes a forged deletion of itself whose version is $ahead above the peer's real version",
+    "a non-legacy peer refutes a forged record that marks it as deleted, when the record's version is $ahead above the real version",
     async ({ ahead }) => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const { address: addr } = cluster.our(0);

@@ -100,7 +100,7 @@ test.each([1, 3, 4])(
 );
 
 test.each(["asleep", "paused"])(
-  "a peer that resumes after being %s for 25 minutes does not gossip a since-dead legacy member to another legacy peer",
+  "a peer that was %s for 25 minutes does not spread its stale record of a dead legacy member to another legacy peer",
   (how) => {
     const options = { ...OPTIONS, pingPeriodMs: 5_000 };
     const sim = new Simulator({ seed: 1, peers: 4, originals: 2, options });
@@ -239,7 +239,7 @@ alone(
 );
 
 alone(
-  "a long-isolated peer stops redialling the members of its discarded member list once their retention time expires",
+  "a peer that has discarded its member list after a long isolation stops redialling the former members once their retention time expires",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 5);
     stage.pass(SECOND_MS);

@@ -66,7 +66,7 @@ alone(
 );
 
 alone(
-  "a peer asks all watchers to probe a suspected member before it reports the failure, if only one watcher has confirmed the suspicion",
+  "a peer with only one confirmation of a suspicion asks all of the suspected member's watchers to probe it before reporting the failure",
   (scene) => {
     const { stage, subject } = scene;
     const links = suspected(scene);
@@ -110,7 +110,7 @@ alone(
 );
 
 alone(
-  "a peer reports a member as failed only after all watchers have had time to answer its indirect probes",
+  "a peer reports a suspected member as failed only after the member's other watchers have had time to probe it and reply",
   (scene) => {
     const { stage, forger, subject } = scene;
     const links = forger.members(subject, 8);
@@ -143,14 +143,14 @@ alone(
 );
 
 scenario(
-  "a peer does not declare a suspected member failed while all its other neighbours are silent too, even if they had confirmed the suspicion",
+  "a peer does not declare a suspected member failed while no other neighbour answers either, even if those neighbours confirmed the suspicion earlier",
   {
     peers: 2,
     start: "seeded",
     seedsOf: () => [],
     isChecked: false,
-    // Use a very fast network. An answer that arrives within a millisecond of the suspicion was already in flight, and
-    // does not prove that the network still works.
+    // Use a very fast network, so that an answer can arrive within a millisecond of the suspicion's start. Such an
+    // answer was already in flight, and does not prove that the network still works.
     network: { latency: { oneWayMs: 0.1, jitterMs: 0 } },
     costs: { ...MEASURED_COSTS, frameSendMs: 0.01, frameReceiveMs: 0.01 },
   },
@@ -194,7 +194,7 @@ scenario(
 );
 
 alone(
-  "a peer delays removing a suspected member after a healthy member answers a probe late, because the peer's own network may be at fault",
+  "a late probe answer from a healthy member makes a peer delay removing a suspected member, because the peer's own network may be at fault",
   (scene) => {
     const { stage, subject } = scene;
     const links = suspected(scene);
@@ -280,7 +280,7 @@ alone(
 );
 
 alone(
-  "a peer delays briefly before it removes its last fellow member as crashed if another member has just left, in case a second leave announcement is in flight",
+  "just after one member has left, a peer briefly delays removing its only remaining member as crashed, in case a second leave announcement is in flight",
   ({ stage, subject, forger }) => {
     const leaver = nth(forger.members(subject, 1), 0);
     const { address } = forger.peer;

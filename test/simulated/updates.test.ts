@@ -65,7 +65,7 @@ test("the propagation delay that peers report for a member's info update is clos
   expect(reportedMs).toBeLessThan(1.3 * trueMs);
 });
 
-test("some peers record no propagation delay for an info update while their links' round-trip times are still unknown", () => {
+test("not every peer measures the propagation delay of a member's info update if the links' round-trip times are still unknown", () => {
   const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
   // No probe has been answered yet, so no round-trip time is known.
   sim.peer(0).peer.updateInfo({ name: "news" });

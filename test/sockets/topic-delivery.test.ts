@@ -31,7 +31,7 @@ describe.each([true, false])("a topic with retain: %s", (retain) => {
     expect(events.every(({ value }, index) => value?.[999] === index % 256)).toBe(true);
   });
 
-  test("each topic message of a burst carries the subscription's current cursor, and each subscriber gets its own copy of the bytes", async () => {
+  test("each message in a burst on a topic carries an up-to-date cursor, and one subscriber cannot modify another subscriber's bytes", async () => {
     const [publisher, reader] = await startCluster(2);
     const [first, second] = [reader.topic("rows").subscribe(), reader.topic("rows").subscribe()];
     await first.ready();

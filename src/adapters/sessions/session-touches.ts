@@ -17,13 +17,13 @@ const DELAY_MS = 900;
  */
 const MAX_BATCH = 1_000;
 /**
- * A touch is deferred only if the session has at least this long until it expires. That outlasts both the deferral and
- * a store failover.
+ * The extension of a session's lifetime (a touch) is deferred only if the session has at least this long until it
+ * expires. This is long enough for both the deferral and a store failover.
  */
 const MIN_LEFT_MS = 30_000;
 /**
- * A touch is sent immediately, not deferred, if its request read the session more than this many milliseconds ago. The
- * session may have been saved since that read, and a deferred touch would then fail to extend it.
+ * The extension of a session's lifetime is not deferred if the request read the session more than this many
+ * milliseconds ago. The session may have been saved since that read, and a deferred extension would then fail.
  */
 const MAX_READ_AGE_MS = 1_000;
 /**
@@ -31,7 +31,10 @@ const MAX_READ_AGE_MS = 1_000;
  * expiry still shifts it by the save's network latency.
  */
 const SAVE_DRIFT_MS = 1_000;
-/** The maximum number of retries of a touch. Each save between the read and the touch causes one retry. */
+/**
+ * The maximum number of retries when extending a session's lifetime. A retry is needed whenever the session was saved
+ * between our read and the extension.
+ */
 const MAX_REPEATS = 8;
 
 interface Lifetime {
@@ -40,8 +43,8 @@ interface Lifetime {
 }
 
 /**
- * A deferred extension of a session's lifetime. It holds no reference to the session, which would otherwise survive
- * young-generation garbage collection.
+ * A deferred extension of a session's lifetime. It holds no reference to the session object, so that the object can be
+ * freed by the next young-generation garbage collection.
  */
 interface Touch extends Lifetime {
   readonly version: number;
@@ -49,14 +52,14 @@ interface Touch extends Lifetime {
   readonly onSent: (() => void) | undefined;
 }
 
-/** The store entry that a request read, and the time of the read. */
+/** A session's store entry as an HTTP request read it, and the time of the read. */
 export interface SessionRead {
   readonly key: string;
   readonly entry: StoreEntry<unknown>;
   readonly atMs: number;
 }
 
-/** Batches touches, and sends only the latest touch of each session. */
+/** Batches touches, the store calls that extend a session's lifetime. Only the latest touch of each session is sent. */
 export class SessionTouches {
   readonly #store: Store;
   readonly #report: Report;
@@ -76,8 +79,9 @@ export class SessionTouches {
   }
 
   /**
-   * Queues a touch, or returns false if it must be sent immediately. A touch that would add less than `touchAfterMs` is
-   * dropped. `onSent` runs after the store has applied the touch.
+   * Queues a touch, which extends the session's lifetime, for a later batch. Returns false if the caller must instead
+   * send the touch immediately. A touch that would extend the lifetime by less than `touchAfterMs` is dropped. `onSent`
+   * runs after the store has applied the touch.
    */
   defer(read: SessionRead, ttlMs: number, onSent?: () => void): boolean {
     if (this.#peer === undefined || !canDefer(read, ttlMs)) return false;
@@ -98,8 +102,8 @@ export class SessionTouches {
   }
 
   /**
-   * Sends a session's deferred touch immediately; call it before saving that session. If the touch were sent after the
-   * save, it would need a retry, which a leaving peer cannot make.
+   * Immediately sends a session's deferred touch (the extension of its lifetime). Call this before saving the session.
+   * A touch that is sent after the save needs a retry, which a leaving peer cannot make.
    */
   sendNow(key: string): void {
     const touch = this.#batch.get(key);
@@ -108,9 +112,9 @@ export class SessionTouches {
   }
 
   /**
-   * Repeats a touch that a concurrent save has undone or outdated: makes the session expire `ttlMs` from now. Does
-   * nothing if the stored session's expiry or `maxAge` differs from `untouched`. Returns true if the session was
-   * extended.
+   * Retries the extension of a session's lifetime after a concurrent save has undone it or changed the session's
+   * version. The session then expires `ttlMs` from now. `untouched` is the expiry and `maxAge` that the session had
+   * before the extension; if the stored values differ, nothing is done. Returns true if the session was extended.
    */
   async repeat(key: string, untouched: Lifetime, ttlMs: number): Promise<boolean> {
     const expiresAt = Date.now() + ttlMs;
@@ -130,8 +134,8 @@ export class SessionTouches {
   }
 
   /**
-   * Sends all deferred touches. Each new lifetime counts from the time of sending, so a late touch never shortens a
-   * lifetime that another member has extended.
+   * Sends all deferred touches (extensions of session lifetimes). Each new lifetime counts from the time of sending, so
+   * a late touch never shortens a lifetime that another member has extended.
    */
   readonly #send = (): void => {
     this.#cancelTimer();
@@ -157,8 +161,9 @@ function addedMsOf({ entry }: SessionRead, ttlMs: number): number {
 }
 
 /**
- * Whether a touch may be deferred. A crash loses a deferred touch, so the session must have at least half of its
- * lifetime left without it.
+ * Whether a touch (an extension of the session's lifetime) may be deferred. A crash would lose a deferred touch, so the
+ * session must have at least half of its lifetime left. The touch must also not shorten the lifetime, and the session
+ * must have been read recently.
  */
 function canDefer({ entry, atMs }: SessionRead, ttlMs: number): boolean {
   const nowMs = Date.now();

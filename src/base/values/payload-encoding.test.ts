@@ -34,7 +34,7 @@ describe("JSON", () => {
     ["number Infinity", 1 / 0],
     ["invalid Date", new Date("never")],
   ])(
-    "encoding a payload fails with the path of the lost data if JSON would lose a %s that the schema keeps",
+    "encoding a payload fails if JSON would lose a %s that the schema does not strip, and the error gives the value's path",
     (kind, value) => {
       const { send } = sender(v.unknown());
       expect(() => send(value)).toThrow(invalid("INVALID_VALUE", `loses the ${kind} in the test`));
@@ -62,7 +62,7 @@ describe("JSON", () => {
     },
   );
 
-  it("encoding a payload fails if JSON loses a field that the schema renames, even when an earlier field has a harmless loss", () => {
+  it("encoding a payload fails if JSON would lose data in a field that the schema renames, even after a loss in a field that the schema strips", () => {
     const schema = v.pipe(
       v.object({ b: v.unknown() }),
       v.transform(({ b }) => ({ renamed: b })),

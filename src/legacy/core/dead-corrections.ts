@@ -21,8 +21,8 @@ export interface DeadCorrectionsContext {
 export class DeadCorrections {
   readonly #context: DeadCorrectionsContext;
   /**
-   * For each dead peer that did not answer a dial, the highest version at which a record that shows the peer as live is
-   * known to be stale.
+   * For each dead peer that did not answer a dial: the version up to which its records are known to be stale, even if
+   * they show it as live.
    */
   readonly #absent = new Map<string, number>();
 
@@ -31,8 +31,9 @@ export class DeadCorrections {
   }
 
   /**
-   * Records a failed dial to a dead peer that another peer still lists as live at `version`. Returns true if `version`
-   * was not yet known to be outdated.
+   * Records that a dial to the dead peer at `address` has failed, while another peer still lists it as live at
+   * `version`. Records up to that version then count as stale. Returns true if `version` was not already known to be
+   * stale.
    */
   onAbsent(address: string, version: number): boolean {
     const held = this.#deadVersion(address);
@@ -58,7 +59,8 @@ export class DeadCorrections {
   }
 
   /**
-   * Returns the deleted records to send to the legacy peer at `address`: one for each dead peer that it lists as live.
+   * Returns the tombstones to send to the legacy peer at `address`, whose member list is `listed`. There is one
+   * tombstone for each dead peer that the list shows as live.
    */
   of(listed: readonly PeerRecord[], address: string): PeerRecord[] {
     const wrong = listed.filter(
@@ -73,9 +75,9 @@ export class DeadCorrections {
   }
 
   /**
-   * Returns the highest version at which records of a dead native peer (one that runs this library) are known to be
-   * stale. Returns -1 if a failed dial must first confirm that the peer is dead. Returns undefined if the address does
-   * not belong to a dead native peer.
+   * Returns the version up to which records of the dead peer at `address` are known to be stale. Returns -1 if the
+   * peer's death must first be confirmed by a failed dial. Returns undefined unless the address belongs to a dead peer
+   * that ran this library.
    */
   #deadVersion(address: string): number | undefined {
     const { members, natives } = this.#context;
@@ -85,8 +87,8 @@ export class DeadCorrections {
 }
 
 function deadVersionOf({ claim, status, ceiling }: MemberEntry): number | undefined {
-  // If a legacy peer has replaced a peer of this library at this address, `ceiling` is the replaced peer's last
-  // version.
+  // A legacy peer may have taken over this address from a peer of this library. In that case `ceiling` is the earlier
+  // peer's last version, so records up to that version are stale.
   if (mayBeLegacy(claim.record)) return ceiling < LEGACY_VERSION_END ? undefined : ceiling;
   if (status === "live") return undefined;
   // A member that left is known to be dead. For a failed member, return -1: a single unanswered call marks it as failed

@@ -6,7 +6,9 @@ import { DEFAULT_LIMITS } from "../../base/core/limits.js";
 import { type MapDelta, type MapEntry, type MapId, mapIdKey, sizeOf } from "./map-frames.js";
 import { HEAD_BYTES, MapTable, TABLE_BYTES } from "./map-table.js";
 
-/** Local writes may fill all maps together up to this multiple of the limit for a single map. */
+/**
+ * Local writes are refused when the total size of all maps reaches this multiple of the size limit for a single map.
+ */
 const FULL_MAPS = 8;
 /**
  * The threshold for reporting clock skew. If a replicated write's timestamp is more than this far ahead of our clock,
@@ -35,9 +37,12 @@ export interface MapStoreContext {
 
 /** Holds one peer's copies of all maps, and enforces their size limits. */
 export class MapStore {
-  /** The tables, keyed by the {@link mapIdKey} of their id. */
+  /** The table of entries for each map, keyed by the {@link mapIdKey} of the map's id. */
   readonly tables = new Map<string, MapTable>();
-  /** The hard limit on the size of all maps together, up to which replicated entries are accepted. */
+  /**
+   * The hard limit on the total size of all maps. Entries replicated from other peers are accepted up to this limit.
+   * Local writes are refused at a lower size.
+   */
   readonly maxBytes: number;
   byteLength = 0;
   readonly #listener: StoreListener;

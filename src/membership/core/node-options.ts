@@ -35,16 +35,25 @@ export interface NodeOptions {
   readonly timing: Timing;
   readonly probeTimeoutMs: number;
   readonly random: Random;
-  /** The initial members, shared with other cores, so that a simulated cluster can start already joined. */
+  /**
+   * The initial members, so that a simulated cluster can start already joined. The list is shared with the other
+   * simulated peers.
+   */
   readonly base?: SharedMembers | undefined;
   /** The members that this peer knew before it restarted, and should try to reconnect to. */
   readonly formerMembers?: readonly KeptMember[] | undefined;
-  /** The ids of the cluster that this peer belonged to before it restarted. */
+  /**
+   * The ids of the cluster that this peer belonged to before it restarted. A cluster has several ids after it has
+   * merged with other clusters.
+   */
   readonly clusterIds?: readonly number[] | undefined;
   /** Returns a number from 1 to 2^52 that is unique across peers. */
   readonly uniqueId: () => number;
   /** A sample of the members that speak only the legacy protocol. */
   readonly legacyPeers?: (() => readonly string[]) | undefined;
-  /** Called synchronously. The simulator's checkers use it. */
+  /**
+   * Is notified synchronously of each change of the membership table and each event in a member's history. The
+   * simulator's checkers use it.
+   */
   readonly observer?: NativeObserver | undefined;
 }

@@ -17,8 +17,8 @@ export interface Audience {
 export type Spares = (address: string, confirmed: ReadonlyMap<string, number>) => boolean;
 
 /**
- * A `Spares` policy that stops waiting for members with a blocked application thread as soon as at least one member has
- * confirmed. Use it if any responsive member can substitute for a blocked member.
+ * A policy for waiting on confirmations. Once at least one member has confirmed, the wait skips the members whose
+ * application thread is blocked. Use it if any responsive member can substitute for a blocked member.
  */
 export const ONCE_SUPPLIED: Spares = (_address, confirmed) => confirmed.size > 0;
 

@@ -62,7 +62,9 @@ export interface EngineStats extends Readonly<LegacyCounters & NodeCounters> {
   readonly bytesIn: Readonly<FrameCounts>;
   /** The bytes of the frames sent, by kind. They are counted like {@link bytesIn}. */
   readonly bytesOut: Readonly<FrameCounts>;
-  /** The exchanges that this peer started over links, by outcome. */
+  /**
+   * The number of anti-entropy exchanges (comparisons of member lists) that this peer started over links, by outcome.
+   */
   readonly exchanges: Readonly<ExchangeOutcomes>;
   readonly queues: Readonly<Record<EngineQueue, QueueFill>>;
   /**
@@ -119,7 +121,10 @@ export interface PeerStats
   readonly faults: number;
 }
 
-/** The length and limit of each engine queue. `held` gives the lengths, which default to 0. */
+/**
+ * Returns the current length and the limit of each of the membership engine's queues. The lengths are taken from
+ * `held`, and default to 0.
+ */
 export function queuesOf(
   limits: Limits,
   held: Partial<Record<keyof EngineStats["queues"], number>>,

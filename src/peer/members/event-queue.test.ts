@@ -39,7 +39,7 @@ test("a full event queue drops its oldest events, and reports their count before
   expect(counts).toEqual([0, 0, 1, 1, 1]);
   expect(await queue.next()).toEqual(dropped(3));
   expect(await queue.next()).toEqual(given(4));
-  // Later drops are reported again.
+  // After the reader has received one report of dropped events, further drops produce a new report.
   queue.push(eventNo(6));
   queue.push(eventNo(7));
   expect(await queue.next()).toEqual(dropped(1));

@@ -22,11 +22,15 @@ import type { Environment } from "../../transport/host/environment.js";
 import { type Change, CoalescedChanges } from "./coalesced-changes.js";
 
 /**
- * How one member changed since the reader last saw it. A new reader first receives one change for each current member.
+ * A change to one member, as yielded by `peer.watch()`: the difference since the iterator last reported that member. A
+ * new iterator first yields one change for each current member.
  */
 export interface MemberChange {
   readonly address: string;
-  /** The member as the reader last saw it; undefined if it is new to the reader. */
+  /**
+   * The member's state as this iterator last reported it. Undefined if the iterator has not reported the member before,
+   * or last reported it as removed.
+   */
   readonly before: Member | undefined;
   /** The member as it is now; undefined if it is no longer among the watched members. */
   readonly after: Member | undefined;
@@ -162,7 +166,7 @@ export class ListWatchers {
         try {
           update(changes);
         } catch (error) {
-          // If the application's filter throws, its reader gets the error.
+          // If the application's filter function throws, end the iterator with that error.
           changes.end(error);
         }
       },

@@ -28,8 +28,8 @@ import type { NetworkFigures, PeerNetwork } from "./peer-setup.js";
 import { healthChecksOf, refusedService, standardServices } from "./standard-services.js";
 
 /**
- * How long a caller may take to send its records. It must leave time to answer, because a legacy peer expects the
- * answer within 2 s.
+ * How long a remote caller may take to send the member records of a legacy call. The limit must leave us time to
+ * answer, because a legacy peer expects the answer within 2 s.
  */
 const RECEIVE_TIMEOUT_MS = 1_500;
 /** How long a caller may take to read our answer. */
@@ -42,8 +42,8 @@ const LEGACY_OFF =
 const STARTING: PeerHealth = { isJoined: false, score: 0, reason: "it is still starting" };
 
 /**
- * Opens the port before the engine exists. After the engine is created, it forwards all inbound calls and links to the
- * engine.
+ * The network of a peer that runs in the current thread. It can open the listening port before the peer's protocol
+ * engine exists. Once the engine has been created, this class forwards all inbound calls and links to it.
  */
 export class InThreadNetwork implements PeerNetwork {
   readonly environment: Environment;

@@ -50,9 +50,9 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly address: string;
   /**
-   * The address that other peers dial, and this peer's identity. Default: `address`; on 0.0.0.0 or [::],
-   * the local address of the route to the seeds, or else the only private address.
-   * Port 0 stands for the port that the peer listens on.
+   * The address that other peers dial, and this peer's identity. Default: `address`; on 0.0.0.0 or [::], the local
+   * address of the route to the seeds, or else the only private address. If the port is 0, the port that the peer
+   * listens on is used.
    */
   readonly advertiseAddress?: string | undefined;
   /**
@@ -118,15 +118,15 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly probeTimeoutMs?: number | undefined;
   /**
-   * Default `"suspicion"`: a member has failed when most of its watchers find it silent.
-   * `"immediate"` speaks only the legacy protocol, in which one missed exchange and one missed ping
-   * are a failure. That protocol has no topics, requests or shared metadata.
+   * How failed members are detected. Default `"suspicion"`: a member has failed when most of its watchers find it
+   * silent. With `"immediate"`, the peer speaks only the legacy protocol, in which a member has failed after one missed
+   * exchange and one missed ping. That protocol has no topics, requests or shared metadata.
    */
   readonly failureDetection?: FailureDetection | undefined;
   /**
-   * The thread that runs links, probes and membership. Default `"main"`. With `"worker"`, a peer
-   * whose event loop is blocked stays a member, as `not-serving`. The worker does not work with
-   * `allow`, `lookup`, `failureDetection: "immediate"`, or in a bundle.
+   * The thread that runs links, probes and membership. Default `"main"`. With `"worker"`, they run in a worker thread,
+   * so a peer whose event loop is blocked remains a member and is listed as `not-serving`. The worker does not work
+   * with `allow`, `lookup`, `failureDetection: "immediate"`, or in a bundle.
    */
   readonly detector?: "main" | "worker" | undefined;
   /**
@@ -146,22 +146,21 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly deadRetentionMs?: number | undefined;
   /**
-   * The longest time that `leave` spends notifying the other members. Before that step, `leave` also waits up to this
-   * long for running requests to finish, and for a store's handover of copies that has stopped making progress. Default
-   * 5,000. From 0 to 600,000.
+   * The longest time that `leave` spends notifying the other members. Before that step, `leave` waits up to this long
+   * for running requests to finish. It also abandons a store's handover of copies after this long without progress.
+   * Default 5,000. From 0 to 600,000.
    */
   readonly leaveTimeoutMs?: number | undefined;
   /**
-   * A directory in which the peer saves the known members, its cordon, its maps and its stores.
-   * Default none. A restarted peer dials those members besides its seeds. Each peer needs its own directory,
-   * except with `dev`, where the processes of a project share one.
-   * Read and write errors are logged, and do not stop the peer.
+   * A directory in which the peer saves the known members, its maps, its stores, and whether it is cordoned. Default
+   * none. A restarted peer dials the saved members as well as its seeds. Each peer needs its own directory, except with
+   * `dev`, where the processes of a project share one. Read and write errors are logged, and do not stop the peer.
    */
   readonly dataDir?: string | undefined;
   /**
    * When this peer starts to take work and own keys. Default: at once. `"auto"`: when it has joined and its member list
-   * matches another member's. `"manual"`: as `"auto"`, but {@link Peer.setReady} must also have been called. Set it on
-   * all peers that own keys or receive routed calls.
+   * matches another member's. `"manual"`: as `"auto"`, but {@link Peer.setReady} must also have been called. Set this
+   * option on all peers that own keys or receive routed calls.
    */
   readonly ready?: ReadyMode | undefined;
   /**
@@ -181,8 +180,9 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly ownerId?: string | undefined;
   /**
-   * Whether this peer owns keys. Default `"always"`. `"auto"` is for an observer, such as an agent: until it registers
-   * a handler, it owns keys only if the cluster has no `"always"` member. `"never"`: it owns no keys.
+   * Whether keys may be assigned to this peer as their owner. Default `"always"`. With `"never"`, it owns no keys.
+   * `"auto"` is for a peer that only observes the cluster, such as an agent. Until such a peer registers a handler, it
+   * owns keys only if no member uses `"always"`.
    */
   readonly ownsKeys?: OwnsKeys | undefined;
   /**
@@ -199,9 +199,9 @@ export interface PeerOptions extends DeprecatedOptions {
   /** Whether `start` waits until a seed has answered and the peer has joined. Default false. */
   readonly waitForSeeds?: boolean | undefined;
   /**
-   * How long `start` retries while another process holds the port or the data directory. Default 0.
-   * From 0 to 600,000. Set it if your process manager starts the new process before the old one has
-   * ended. With any value, a worker of `node:cluster` or PM2 does not move to another port or folder.
+   * How long `start` retries while another process holds the port or the data directory. Default 0. From 0 to 600,000.
+   * Set it if your process manager starts the new process before the old one has ended. If this option is set at all, a
+   * worker of `node:cluster` or PM2 does not fall back to another port or folder.
    */
   readonly listenRetryMs?: number | undefined;
   /**

@@ -42,7 +42,7 @@ function addressOf(number: number): string {
   return `10.0.1.${number}:7946`;
 }
 
-test("the next request to a member carries the id of a cancelled request, so that the member can forget it", () => {
+test("the next request to a member carries the id of an earlier, cancelled request, so that the member can discard its state for that id", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const { id } = lone.ask([OTHER]);
@@ -103,7 +103,7 @@ describe("a request to one member", () => {
     expect(requests(lone.link())).toHaveLength(1);
   });
 
-  test("a request is retried on a new link, and the retry names the generation that the recipient had at the first attempt", () => {
+  test("a request that is retried on a new link carries the recipient's generation number from the time of the first attempt", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     expect(requests(lone.ask([OTHER]).effects).get(1)?.route[0]?.generation).toBe(0);
@@ -244,7 +244,7 @@ describe("a question to many members", () => {
     expect(lone.wait(1_000)).toEqual([]);
   });
 
-  test("a request opens direct links for up to MAX_ASKED_BY_OWN_LINK unlinked recipients, and uses relays for more", () => {
+  test("a requester opens direct links if at most MAX_ASKED_BY_OWN_LINK recipients have no link to it, and otherwise sends the request through relays", () => {
     const { lone, others } = overlay();
     const few = others.slice(0, MAX_ASKED_BY_OWN_LINK);
     expect(requests(lone.ask(few).effects)).toEqual(new Map());
@@ -262,14 +262,14 @@ describe("a question to many members", () => {
     expect(requests(lone.ask(far).effects)).toEqual(new Map());
   });
 
-  test("the route of a request to many members marks a relay as relaysOnly if that relay is not a recipient", () => {
+  test("the route of a multi-member request sets the relaysOnly flag on a member that forwards the request but is not a recipient", () => {
     const { lone, others, first } = overlay();
     const route = requests(lone.ask(others).effects).get(1)?.route;
     const relays = route?.filter(({ relaysOnly }) => relaysOnly).map(({ address }) => address);
     expect(relays).toEqual([first]);
   });
 
-  test("a request to many members is resent only to the affected recipients when the link to one relay breaks", () => {
+  test("when the link to a relay breaks, a request to many members is resent only to the recipients behind that relay", () => {
     const { lone, all, first, others, half } = overlay();
     const { id, effects } = lone.ask(all);
     expect(requests(effects)).toHaveLength(2);
@@ -280,7 +280,7 @@ describe("a question to many members", () => {
     );
     expect(asked.map(({ address }) => address).sort()).toEqual(others.slice(0, half).sort());
     expect(asked.every(({ generation }) => generation !== 0)).toBe(true);
-    // The relay itself may have crashed, so the requester retries it over a new direct link.
+    // The relay itself may have crashed, so the requester opens a new direct link to resend the relay's own request.
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: first, isAwaited: true }]);
   });
 
@@ -292,7 +292,7 @@ describe("a question to many members", () => {
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: lost, isAwaited: true }]);
   });
 
-  test("a requester accepts a member's answer only from the relay through which it sent that member the request", () => {
+  test("a requester ignores a member's answer unless it arrives through the relay that carried the request to that member", () => {
     const { lone, all, others, half } = overlay();
     const { id } = lone.ask(all);
     const forged = answers(id, { address: others[half] ?? "", outcome: ANSWERED });
@@ -322,7 +322,7 @@ describe("a burst of requests", () => {
     expect(requests(effects).get(1)?.id).toBe(asked.at(-1)?.id);
   });
 
-  test("a request fails with not-sent when the payloads of the pending requests exceed MAX_ASKED_BYTES", () => {
+  test("a new request fails with not-sent if it would take the total payload of pending requests above MAX_ASKED_BYTES", () => {
     const lone = new LoneMessagesCore();
     const payload = { encoding: "bytes", data: new Uint8Array(MAX_ASKED_BYTES / 512) } as const;
     for (let count = 0; count < 512; count++)
@@ -361,7 +361,7 @@ describe("a request to an unreachable member that runs 0.2.0", () => {
     return { lone, id, trialId: trial?.id ?? 0 };
   }
 
-  test("a request to an unreachable member of release 0.2.0 is relayed through a third member once a test of that route succeeds", () => {
+  test("a request to an unreachable member running version 0.2.0 is relayed through a third member once a trial request along that route succeeds", () => {
     const { lone, id, trialId } = searching();
     const outcome: Outcome = { type: "no-handler", code: "", reason: "" };
     const sent = requests(lone.hear(answers(trialId, { address: OTHER, outcome }), 3)).get(3);
@@ -371,7 +371,7 @@ describe("a request to an unreachable member that runs 0.2.0", () => {
     expect(requests(lone.ask([OTHER]).effects).has(3)).toBe(true);
   });
 
-  test("a request fails with not-sent if no relay reaches its recipient (of release 0.2.0) before the recipient is declared failed", () => {
+  test("a request to an unreachable member running version 0.2.0 fails with not-sent if the member is declared failed before a working relay is found", () => {
     const { lone, trialId } = searching();
     lone.hear(answers(trialId, { address: OTHER, outcome: LOST }), 3);
     const effects = lone.tell("onFact", { type: "member-dead", address: OTHER, status: "failed" });

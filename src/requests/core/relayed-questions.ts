@@ -15,9 +15,9 @@ import {
 import { ANSWERS_FLUSH_MS } from "./message-timing.js";
 import { treesBelow } from "./routes.js";
 
-/** A question that we forwarded. */
+/** The state of a request that we forwarded on behalf of another member. */
 interface Relayed extends QuestionId {
-  /** The member that sent us the question, and to which the answers are returned. */
+  /** The member that sent us the request. We send the answers back to that member. */
   readonly replyTo: string;
   readonly deadlineMs: number;
   /**
@@ -45,7 +45,7 @@ const HOPS_PER_REQUEST = 100;
 /** Buffered answers are flushed before their total size would exceed this. */
 export const MAX_WAITING_ANSWER_BYTES = 65_536;
 
-/** The questions that this peer relays. */
+/** Tracks the requests that this peer forwards on behalf of other members, and collects their answers. */
 export class RelayedQuestions {
   readonly #context: ServiceContext;
   /**
@@ -59,7 +59,7 @@ export class RelayedQuestions {
    */
   readonly #weights = new Map<string, number>();
   #weight = 0;
-  /** The number of questions being relayed. */
+  /** The number of requests that this peer is relaying. */
   size = 0;
   #dueAtMs = Number.POSITIVE_INFINITY;
 
@@ -67,7 +67,7 @@ export class RelayedQuestions {
     this.#context = context;
   }
 
-  /** Forwards a question from `replyTo` to the hops below us in its route. */
+  /** Forwards a request that the member `replyTo` sent us to the next hops in the request's route. */
   onRequest(replyTo: string, request: Request, now: number): void {
     if (this.size === 0 && request.route.length <= 1) return;
     const [own] = request.route;
@@ -88,8 +88,8 @@ export class RelayedQuestions {
   }
 
   /**
-   * Adds the outcome of this peer's own handler to the answers that it is buffering as a relay. Returns false if the
-   * outcome was not added, in which case the caller must send it.
+   * Adds the result of this peer's own handler to the batch of answers that this peer is collecting as the request's
+   * relay. Returns false if the result was not added, in which case the caller must send the result itself.
    */
   onOwnOutcome(replyTo: string, question: QuestionId, outcome: Outcome, now: number): boolean {
     if (this.size === 0) return false;
@@ -113,7 +113,10 @@ export class RelayedQuestions {
       this.#take(relayed, from, message.answers, now);
   }
 
-  /** Forgets a cancelled question, and forwards the cancel to the children that have not answered. */
+  /**
+   * Stops tracking a cancelled request. Forwards the cancellation to our children in the routing tree that still owe
+   * answers.
+   */
   onCancel({ process, id }: QuestionId): void {
     for (const relayed of this.#ofQuestion({ process, id })) {
       this.#forget(relayed);
@@ -150,7 +153,10 @@ export class RelayedQuestions {
     return this.size === 0 ? Number.POSITIVE_INFINITY : this.#dueAtMs;
   }
 
-  /** Starts tracking a question. Returns undefined if that would exceed a request limit. */
+  /**
+   * Starts tracking a request that this peer is about to relay. Returns undefined if that would exceed a limit on
+   * pending requests.
+   */
   #hold(replyTo: string, request: Request, now: number): Relayed | undefined {
     const { process, id, timeoutMs, route } = request;
     const { maxRequests, maxRequestsPerMember } = this.#context.limits;
@@ -187,8 +193,9 @@ export class RelayedQuestions {
   }
 
   /**
-   * Handles a request that is addressed only to this peer. If this peer is also relaying the same request, it takes its
-   * own answer out of the relayed batch, so that this answer does not wait for those of other members.
+   * Handles a request that is addressed only to this peer. This peer may also be relaying an earlier attempt of the
+   * same request. If so, its own answer is left out of the batch of relayed answers, so that it is not delayed by other
+   * members' answers.
    */
   #answerAlone(question: QuestionId): void {
     for (const relayed of this.#ofQuestion(question)) {
@@ -212,8 +219,8 @@ export class RelayedQuestions {
   }
 
   /**
-   * Buffers the answers from the child `from`. Only those for recipients that we routed through that child are
-   * accepted.
+   * Buffers the answers that arrived from `from`, a child in the routing tree. An answer is accepted only if we routed
+   * the request to its recipient through that child, or if it reports a recipient as `lost`.
    */
   #take(relayed: Relayed, from: string, answers: readonly Answer[], now: number): void {
     const waiting = relayed.waiting.get(from);
@@ -237,7 +244,9 @@ export class RelayedQuestions {
     this.#dueBy(relayed.flushAtMs);
   }
 
-  /** Flushes and forgets a question if no answer is outstanding. */
+  /**
+   * Once all answers to a relayed request have arrived, sends the buffered answers back and stops tracking the request.
+   */
   #settle(relayed: Relayed): void {
     if (relayed.waiting.size > 0) return;
     this.#flush(relayed);

@@ -8,7 +8,10 @@ import { keyHashOf } from "../../routing/core/owner-set.js";
  * singleton), which makes it a candidate. The key is the group's id.
  */
 export const CANDIDATES_TABLE = "shard-candidates";
-/** One entry for each shard that a member wants or holds. The key is the shard's number, a space and the group. */
+/**
+ * The name of the registry table with one entry for each shard that a member wants or holds. The key is the shard's
+ * number, a space and the id of the shard's group.
+ */
 export const CLAIMS_TABLE = "shard-claims";
 
 export const MAX_SHARD_COUNT = 65_536;
@@ -45,7 +48,10 @@ export interface Candidacy {
    * find it.
    */
   readonly reserveWeight: number;
-  /** Whether the member merges the losing copy's state after it wins a conflict over a shard. */
+  /**
+   * Whether the member merges the other copy's state into its own when two members have held the same shard and its own
+   * copy is kept.
+   */
   readonly isMerging: boolean;
 }
 
@@ -63,8 +69,8 @@ export type ClaimState = (typeof CLAIM_STATES)[number];
 /** When and under which conditions a copy of a shard was first opened, with empty state. */
 export interface Origin {
   /**
-   * The wall-clock time at which the shard was opened with empty state. If the clock is behind, the value is raised to
-   * just after the previous copy's time.
+   * The wall-clock time at which the shard was opened with empty state. If the clock shows an earlier time than the
+   * origin of the shard's previous copy, a time just after that origin is used instead.
    */
   readonly atMs: number;
   /**
@@ -78,22 +84,25 @@ export interface Origin {
 export interface Claim {
   readonly state: ClaimState;
   /**
-   * Distinguishes this claim from the member's earlier claims to the shard. It is needed because replication may skip
-   * the deletion between two claims.
+   * Distinguishes this claim from the member's earlier claims to the same shard. Without it, other members could
+   * mistake a new claim for the old one, because replication may skip the deletion in between.
    */
   readonly id: number;
   /** Why `open` failed, or why a singleton's function is not running. */
   readonly fault?: string | undefined;
   /**
-   * When and how this copy's state was first created, which decides conflicts. Absent while the claim's state is
-   * `wanted`, and in the claims of release 0.2.0.
+   * When and how this shard copy was first created. If two members hold the same shard, their origins decide which copy
+   * is kept. Absent while the claim's state is `wanted`, and in the claims of release 0.2.0.
    */
   readonly origin?: Origin | undefined;
-  /** Whether the copy has lost a conflict and is waiting for the winner to fetch its state. */
+  /**
+   * Whether this copy of the shard lost a conflict with another member's copy, and is waiting for that member to fetch
+   * its state.
+   */
   readonly isLost?: boolean | undefined;
   /**
-   * The claims that lost a conflict to this holder, and whose state it has merged. Each is identified by its
-   * {@link refText}.
+   * The claims of the other members whose copies lost a conflict to this holder's copy, and were merged into it. Each
+   * claim is identified by its {@link refText}.
    */
   readonly merged?: readonly string[] | undefined;
 }
@@ -124,8 +133,8 @@ export function isGroupId(text: string): text is GroupId {
 }
 
 /**
- * Returns the group's kind if it is a public one. Returns undefined for the group of another feature, which reports its
- * own statistics.
+ * Returns the kind of a shard group that an application created: `shards` or `singleton`. Returns undefined for a group
+ * that another feature, such as a store, uses internally. Such a feature reports its own statistics.
  */
 export function publicKindOf(group: GroupId): PublicKind | undefined {
   return PUBLIC_KINDS.find((kind) => group.startsWith(`${kind}/`));

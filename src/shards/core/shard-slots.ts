@@ -11,8 +11,8 @@ import type { ClaimRef, CloseReason, Parcel, Slot } from "./shard-slot.js";
 const FIRST_RETRY_MS = 25;
 
 /**
- * The actions that the claim protocol requests from its host. All report their results asynchronously: none may call
- * back into `ShardClaims` before it returns.
+ * The actions that the shard claim protocol asks the surrounding code to perform. Each action reports its result
+ * asynchronously, and must not call back into `ShardClaims` before it returns.
  */
 export interface ClaimsContext extends CandidateContext {
   /** The timeout of each `open` and `close`. */
@@ -21,7 +21,9 @@ export interface ClaimsContext extends CandidateContext {
   open(shard: number, state: Uint8Array | undefined): void;
   /** Closes a shard, and then calls `onClosed`. */
   close(shard: number, reason: CloseReason): void;
-  /** Merges a losing copy's state, and then calls `onMerged`. */
+  /**
+   * Merges `lost`, the state of a copy that lost a conflict over the shard, into the local copy. Then calls `onMerged`.
+   */
   merge(shard: number, lost: Uint8Array | undefined): void;
   /**
    * Fetches a shard's state from its holder, and then calls `onFetched` or `onFetchRefused`. The returned function
@@ -29,11 +31,14 @@ export interface ClaimsContext extends CandidateContext {
    */
   fetch(shard: number, from: string, claimId: number): () => void;
   /**
-   * Returns the creation record (`Origin`) for a copy of a shard that is about to open with empty state. The record
-   * decides later conflicts.
+   * Returns an `Origin`, which records when and how a shard copy is created with empty state. If two members later hold
+   * the same shard, their origins decide which copy is kept.
    */
   origin(now: number, shard: number): Origin;
-  /** Returns the time until which a failed member may still come back with its state. */
+  /**
+   * Returns the end of the grace period in which the failed member at `address` may still return with the state of its
+   * shards.
+   */
   graceEndMs(address: string, now: number): number;
   onStateLost(shard: number, cause: string): void;
 }
@@ -41,11 +46,12 @@ export interface ClaimsContext extends CandidateContext {
 /** This member's claims in one group of shards. The local state of each claim is a `Slot`. */
 export class ShardSlots {
   readonly all = new Map<number, Slot>();
-  /** The shards that must be reconciled in the next update. */
+  /** The shards whose claims must be re-evaluated in the next update. */
   readonly dirty = new Set<number>();
   readonly retryAtMs = new Map<number, number>();
   /**
-   * The shards that wait for a registry confirmation, and are reconciled again when the next confirmation completes.
+   * The shards whose next step must wait until the other members have acknowledged this member's registry writes. These
+   * shards are re-evaluated when the next round of acknowledgements completes.
    */
   readonly awaitingRound = new Set<number>();
   readonly candidate: ShardCandidate;
@@ -124,8 +130,9 @@ export class ShardSlots {
   }
 
   /**
-   * Whether the registry confirmation with the number `round` has completed, and this member is not recovering from a
-   * stall. If that confirmation is still pending, the shard is reconciled again after the next confirmation completes.
+   * Whether the other members have acknowledged this member's registry writes up to the acknowledgement round `round`.
+   * Always false while this member is recovering from a stall. If that round is still pending, the shard is
+   * re-evaluated when the next round completes.
    */
   isConfirmed({ shard }: Slot, round: number): boolean {
     if (round <= this.candidate.confirmedRound) return !this.candidate.isStalled;

@@ -88,9 +88,9 @@ export class DeclarationChecker implements StepObserver {
   }
 
   /**
-   * Records that a peer has declared a member failed. Declarations with the reason that the member answers too rarely
-   * are not checked: they rest on link-quality probes, whose results do not appear in the history that `explain`
-   * returns.
+   * Records that a peer has declared a member failed, so that the number of confirming watchers can be checked later. A
+   * declaration with the reason "answers too rarely" is skipped. It is based on link-quality probes, whose results are
+   * not in the history that this checker reads.
    */
   #onDeclared(observer: SimPeer, results: ProbeResults, address: string, reason: string): void {
     const others = (observer.native?.watchersOf(address) ?? []).filter(

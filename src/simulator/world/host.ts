@@ -18,9 +18,12 @@ export interface InboundConnection {
 export interface HostCounters {
   /** CPU time charged to the host, in milliseconds. */
   cpuMs: number;
-  /** Messages sent in calls and answers, one for each record. */
+  /**
+   * The number of messages sent in outgoing calls and in responses to incoming calls. Each member record is one
+   * message.
+   */
   messagesSent: number;
-  /** Messages received in calls and answers. */
+  /** The number of messages received in incoming calls and in responses to outgoing calls. */
   messagesReceived: number;
   /** Bytes sent, as they would appear on the wire, including connection setup. */
   bytesSent: number;
@@ -58,7 +61,7 @@ export class Host {
   isUp = true;
   /** Incremented at each process start and exit. It is 0 before the first start, and odd while a process runs. */
   life = 0;
-  /** The factor by which this host's CPU is slower than the measured costs. */
+  /** A multiplier for the CPU time of all work on this host. Values above 1 make the host slower. */
   cpuFactor = 1;
   /** The speed of this host's clocks relative to virtual time. */
   clockRate = 1;
@@ -311,7 +314,7 @@ export class Host {
   }
 
   #reset(): void {
-    // A shared CPU still has other hosts' work to do.
+    // Discard the CPU's backlog, unless the CPU is shared and so still has other hosts' work to do.
     if (!this.#sharesCpu) this.#cpu.freeAtMs = 0;
     this.#isStopped = false;
     this.isBlocked = false;

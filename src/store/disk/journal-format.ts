@@ -23,11 +23,11 @@ const BLOCK_HEAD_BYTES = 12;
 const LENGTH_MASK = 0x9e37_79b9;
 
 /**
- * What a member's journal records about other members: the ids of the journals for which a restart must wait, and the
- * holders that were already missing.
+ * The list of other members that a journal records. `ids` identifies the other members' journals that this member must
+ * wait for after a restart. `missing` lists the holders that had already failed.
  */
 export interface Roster {
-  /** The id by which other members know this journal, if it differs from the directory's id. Otherwise 0. */
+  /** The id by which other members know this journal. It is 0 if that id is the same as the data directory's id. */
   readonly ownId: number;
   readonly ids: readonly number[];
   readonly missing: readonly MissingHolder[];
@@ -47,8 +47,8 @@ export type JournalEntry =
    */
   | { readonly type: "clock"; readonly clockMs: number; readonly wallMs: number }
   /**
-   * Starts each segment: the id of the data directory, and the length of the previous segment up to its last complete
-   * block.
+   * The first entry of each segment (journal file). It holds the id of the data directory, and the length of the
+   * previous segment up to its last complete block.
    */
   | { readonly type: "start"; readonly id: number; readonly previousBytes: number }
   /** Marks the end of a compaction: this segment now contains all copies, and earlier segments are not needed. */
@@ -58,8 +58,8 @@ export type JournalEntry =
 type FieldType = Exclude<JournalEntry["type"], "keep">;
 
 /**
- * The entry types in order of their field number, starting at 1. Records and receipts are encoded as `Store.Record` and
- * `Store.Receipt`.
+ * The types of journal entry, in order of their protobuf field number, starting at 1. Stored records are encoded as
+ * `Store.Record`, and stored write results (receipts) as `Store.Receipt`.
  */
 const TYPES: readonly FieldType[] = [
   "commit",
@@ -173,7 +173,7 @@ function readEntry(type: FieldType, reader: ByteReader, end: number): JournalEnt
  * write.
  */
 export class SegmentReader {
-  /** The length of the segment up to the end of the last block that was consumed. */
+  /** The length in bytes of the journal file (segment) up to the end of the last complete block that was read. */
   wholeBytes = 0;
   #chunks: Uint8Array[] = [];
   #bytes = 0;

@@ -152,7 +152,7 @@ describe("Topics in a simulated network of peers", () => {
     expect(heardBy(reader)).toEqual(["a1", "n0!0", "b1"]);
   });
 
-  it("a change of the publisher's member generation looks like a restart to a subscriber, which gets a gap and then the next message", () => {
+  it("a subscriber treats a change of the publisher's generation number as a restart, and reports a gap before the next message", () => {
     const net = new MessagesNet(3, "overlay", { seed: 8 });
     const reader = net.subscribe(2);
     net.publish(0, "a1");

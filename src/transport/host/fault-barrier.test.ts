@@ -85,7 +85,7 @@ describe("an exception while handling input from another peer", () => {
   });
 });
 
-test("the fault barrier schedules a retry of a timer callback that throws, and cancelling the timer cancels that retry", () => {
+test("a timer callback that throws is scheduled for a retry, and cancelling the timer also cancels the retry", () => {
   const inner = environmentWith({});
   const cancelled: number[] = [];
   const run: (() => void)[] = [];

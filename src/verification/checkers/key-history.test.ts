@@ -49,7 +49,7 @@ test.each<[string, Step[], Step, Step]>([
     reads(1),
   ],
   [
-    "the linearizability checker rejects a second take that returns the same value",
+    "the linearizability checker rejects a history in which two take() calls both remove and return the same stored value",
     [sets(1), gives(take, 1)],
     gives(take, undefined),
     gives(take, 1),

@@ -18,7 +18,7 @@ export type Goal = { readonly atMost: number } | { readonly atLeast: number };
  * with.
  */
 export interface Row {
-  /** What was measured, with the size of the cluster. */
+  /** A description of what was measured, including the size of the cluster. */
   readonly what: string;
   readonly unit: Unit;
   /** The published figure to compare with, or a description if no number was published. */

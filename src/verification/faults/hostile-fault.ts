@@ -7,7 +7,10 @@ import { deceive, drawDeceits } from "./deceits.js";
 import { type FaultKindSpec, firstOf, type PlannedFault, type Stage } from "./fault.js";
 import { HostileMember } from "./hostile-member.js";
 
-/** Bounds for the random interval between the hostile member's lies, in milliseconds. */
+/**
+ * The lower and upper bounds of the random interval between the false frames that a hostile member sends, in
+ * milliseconds.
+ */
 const SHORTEST_MS = 20;
 const LONGEST_MS = 1_000;
 

@@ -1,5 +1,5 @@
-// Store incidents about shard moves: a fault in the middle of a planned move, and a check that the copies end up evenly
-// spread.
+// Two scenarios for the store simulation that concern shard moves. One injects a fault in the middle of a planned move.
+// The other checks that the shard copies end up evenly spread.
 
 import { randomIndex } from "../../base/core/random.js";
 import { PROBATION_MS } from "../../store/core/placement/sites.js";

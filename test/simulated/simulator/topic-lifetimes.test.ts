@@ -131,7 +131,7 @@ test("a restarted subscriber gets no gap event for an unretained message that wa
 });
 
 test.each([true, false])(
-  "a subscription resumed from an old cursor gets a gap with the exact missed count, or an unknown count once the topic's log is discarded (retain: %s)",
+  "a subscription resumed from an old cursor reports how many messages it missed, or an unknown number if the topic's log was discarded (retain: %s)",
   async (isRetained) => {
     const { sim, publisher, reader } = cluster();
     const topic = publisher.peer.topic("orders", { retain: isRetained && { forMs: 1_000 } });

@@ -25,7 +25,7 @@ test("store calls do not time out while shards are copied to a new member over a
 const fill = (store, count) =>
   Promise.all(range(count).map((key) => store.set(`${key}`, new Uint8Array(20_000))));
 
-test("a leaving member moves its non-evicting store before its evicting stores, so that a crash during the leave loses no key of the non-evicting store", async () => {
+test("a member that leaves hands over its non-evicting store before its evicting stores, so the non-evicting keys survive a crash midway", async () => {
   const { sim, store, open, run, sum } = await cluster(2);
   const [leaver, successor] = sim.peers;
   const openCaches = ({ peer }) =>
@@ -46,7 +46,7 @@ test("a leaving member moves its non-evicting store before its evicting stores, 
   expect(sum("keys")).toBe(300);
 });
 
-test("a leaving member with store copies waits past leaveTimeoutMs while other members are transferring shards, and then stops", async () => {
+test("a member that leaves while holding shard copies waits beyond leaveTimeoutMs while other members are transferring shards, and then stops", async () => {
   const { sim, store, open, run } = await cluster(3, { peerOptions: { leaveTimeoutMs: 2_000 } });
   const [stayer, newcomer, leaver] = sim.peers;
   sim.crash(newcomer);
@@ -64,7 +64,7 @@ test("a leaving member with store copies waits past leaveTimeoutMs while other m
   expect(leaver.isRunning).toBe(false);
 });
 
-test("a leaving member waits past leaveTimeoutMs until its non-evicting store and its evicting store both have backups at the remaining members", async () => {
+test("a member that leaves waits beyond leaveTimeoutMs until the remaining members have backups of both its evicting and its non-evicting store", async () => {
   const { sim, store, run } = await cluster(3, { peerOptions: { leaveTimeoutMs: 2_000 } });
   const [leaver, ...stayers] = sim.peers;
   const [cache] = sim.peers.map(({ peer }) =>

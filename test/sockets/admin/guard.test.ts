@@ -55,7 +55,7 @@ test("the admin service accepts a same-origin request, and refuses a request wit
   }
 });
 
-test("the admin service refuses a request that another site's page makes for an image or iframe, but accepts navigation through a link on such a page", async () => {
+test("the admin service refuses cross-site browser requests for an image or an iframe, but accepts cross-site navigation to a page", async () => {
   const { admin } = await startAgent();
   const host = admin.address;
   const from = (site: string, dest: string) =>

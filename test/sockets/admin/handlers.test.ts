@@ -85,7 +85,7 @@ describe("a handler that is registered over a stream", () => {
   });
 
   test.each(["end", "abort"] as const)(
-    "the admin service unregisters a client's handler and fails its pending requests with HANDLER_GONE when the client calls %s() on its Handle stream",
+    "the admin service unregisters a client's request handler, and fails pending requests with HANDLER_GONE, when the client closes its stream with %s()",
     async (how) => {
       const { peer, admin } = await startAgent();
       const stream = await registered(admin);
@@ -97,7 +97,7 @@ describe("a handler that is registered over a stream", () => {
     },
   );
 
-  test("the admin service cancels a Handle stream after requestTimeoutMs only if the stream has not registered a handler", async () => {
+  test("the admin service cancels a client's stream to the Handle method if the client has registered no handler within requestTimeoutMs", async () => {
     const { peer, admin } = await startAgent({}, { limits: { requestTimeoutMs: 1_000 } });
     const stream = await registered(admin);
     await expect(openStream(admin).next()).rejects.toMatchObject({ code: Code.Canceled });

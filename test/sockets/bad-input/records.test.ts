@@ -33,7 +33,7 @@ const badMessages: readonly [string, RejectionReason, Buffer][] = [
 ];
 
 forEachFailureDetection(() => {
-  test("a peer does not forward a forged, very high record version for a new member, even if that member answers pings but never sends its own record", async () => {
+  test("a peer does not forward a forged member record with a very high version, even if the record's address answers pings", async () => {
     const victim = await Victim.start({ exchangeTimeoutMs: 100 });
     const busy = await startRawServer((call) => call.on("error", () => {}));
     await victim.attacker.share([{ addr: busy, version: 2 ** 31 - 1, name: "forged" }]);

@@ -83,8 +83,8 @@ const LIMITS = {
     await ping(session);
     const isOver = answered < count;
     calls[0]?.close();
-    // The closed call has freed a slot. Node 26 refuses a queued call that arrives together with the close, so send one
-    // more call.
+    // Closing the first call has freed a slot. Node 26 refuses a queued call that arrives together with the close, so
+    // send a new call to check that the slot can be used.
     await ping(session);
     await ping(session);
     call();

@@ -84,7 +84,7 @@ test("a store moves its journal aside if the data directory's ID file is missing
   expect(filesIn(dataDir, /aside/)).toHaveLength(1);
 });
 
-test("a store that is restarted with its journal turned on loads the snapshot file from its last stop, and deletes that file before the first write completes", async () => {
+test("a store that restarts with journaling newly enabled loads its snapshot file, and deletes that file before the first write completes", async () => {
   const dataDir = testFolder();
   const first = await open(dataDir, { journal: false });
   await first.store.set("a", 1);
@@ -117,7 +117,7 @@ test("a store's journal keeps working while the process is out of file descripto
   expect([peer.storeStats()[0].own.journal, errors]).toEqual(["working", []]);
 });
 
-test("a restarted pm2 worker recovers store data from another worker's unused folder, and leaves that folder usable for a worker that starts later", async () => {
+test("a restarted pm2 worker recovers store data from a stopped worker's folder, and a worker that starts later can still use that folder", async () => {
   vi.stubEnv("pm_id", "0");
   onTestFinished(() => void vi.unstubAllEnvs());
   const dataDir = testFolder();

@@ -20,7 +20,7 @@ export function subscribeToAny(
   return peer.topic(topic, { schema }).subscribe(options);
 }
 
-/** Converts a topic event to a message without a cursor. */
+/** Converts a topic event to the admin service's `SubscribeResponse` message. The response's cursor is left unset. */
 export function topicMessage(
   event: TopicEvent<unknown>,
   isPattern: boolean,

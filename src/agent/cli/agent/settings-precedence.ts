@@ -61,8 +61,8 @@ function flagOf(key: SettingKey): Option {
   ];
   const note = notes.filter((part) => part !== "").join("; ");
   const option = new Option(flag, `${description} (${note})`);
-  // Collect the values as text and parse them later, like an environment variable, because commander would parse each
-  // value separately.
+  // Collect all values of the flag as text, and parse them together later, as for an environment variable. Commander
+  // would parse each value separately.
   if (flag.includes("<")) option.argParser((text, texts: string[] = []) => collect(text, texts));
   if (choices !== undefined) option.argChoices = [...choices];
   // A secret's flag is declared but hidden, because commander's error for an unknown flag would print its value.

@@ -2,7 +2,7 @@
 
 import { InvalidArgumentError, Option } from "commander";
 
-/** The parsed headers. */
+/** The parsed values of the `--message-header` flag, by header name. */
 export interface HeaderFlags {
   readonly messageHeader?: Record<string, string>;
 }

@@ -81,7 +81,7 @@ class CoveredScript {
   readonly #url: string;
   readonly #map: SourceMapPayload;
   readonly #built: string;
-  /** For each character, whether any process reached it. */
+  /** For each character of the built file, whether any process executed it. */
   readonly #reached: Uint8Array;
   /** The named functions, keyed by their range. */
   readonly #functions = new Map<string, { name: string; start: number; end: number }>();

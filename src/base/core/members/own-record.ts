@@ -7,7 +7,7 @@ import { MAX_VERSION_ON_WIRE, type PeerInfo, type PeerRecord, sameRecord } from 
 
 /** The epoch from which versions and generations are counted: 2024-01-01T00:00:00Z, in milliseconds since 1970. */
 export const GENERATION_EPOCH_MS = 1_704_067_200_000;
-/** How far another peer's generation may be ahead of our clock and still be accepted. */
+/** Another peer's generation (its start time) is accepted only if it is at most this far ahead of our clock. */
 export const MAX_GENERATION_LEAD_MS = 24 * 3_600_000;
 /** This peer considers its own clock wrong only if other peers' clocks differ from it by at least this much. */
 export const MAX_CLOCK_ERROR_MS = 12 * 3_600_000;
@@ -39,8 +39,8 @@ export class OwnRecord {
   /** The version of our last update or refutation. It excludes the increases that `onUnlisted` makes. */
   #writtenVersion: number;
   /**
-   * The last version increment that `onUnlisted` used, keyed by the address of the legacy peer whose member list lacks
-   * this peer.
+   * For each legacy peer whose member list lacks this peer: the amount by which `onUnlisted` last raised our version in
+   * order to get listed there.
    */
   readonly #steps = new Map<string, number>();
   record: PeerRecord;
@@ -102,8 +102,8 @@ export class OwnRecord {
   }
 
   /**
-   * Resets the doubling version increment that `onUnlisted` keeps for the legacy peer `by`. Call it when that peer
-   * lists us again or is dead.
+   * Called when the legacy peer `by` has this peer in its member list again, or is dead. Resets the version increment
+   * for `by`, which `onUnlisted` doubles on each attempt to get listed.
    */
   onListed(by: string): void {
     this.#steps.delete(by);

@@ -59,7 +59,7 @@ export const ANY_INFLATION: Inflation = { isOpen: () => true, onInflated: () => 
 /** The share of all links that may be inbound. The rest is reserved for links to our neighbours and seeds. */
 const INBOUND_LINKS = 7 / 8;
 
-/** One peer's accounts of the shared resources that its callers use. */
+/** Tracks how much of this peer's shared resources, such as connections and buffer memory, each remote caller uses. */
 export class CallerAccounts {
   readonly inboundConnections: CallerShares;
   readonly inboundLinks: CallerShares;

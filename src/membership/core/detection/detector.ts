@@ -219,8 +219,9 @@ export class Detector implements Module {
     // Record the miss only for a live member. For a dead member it is expected, and would push the cause of death out
     // of the bounded history.
     if (table.live(address) !== undefined) history.add(address, { type: "probe-missed" }, now);
-    // In a running connection quality check, count this missed probe as timely if the member has recently sent us bulk
-    // data. Its ack may be queued behind that data, which means that the link is saturated and not lossy.
+    // If a series of probes is measuring this member's connection quality, count the missed probe as answered if the
+    // member has recently sent us bulk data. The ack may be queued behind that data, in which case the link is
+    // saturated but not lossy.
     const isLineFull = links
       .allTo(address)
       .some(({ bulkAtMs }) => now - bulkAtMs < timing.linkTimeoutMs);
@@ -378,9 +379,9 @@ export class Detector implements Module {
     const hashOf = (watcher: string) => hashText(`${address} ${watcher}`, 0);
     const own = hashOf(table.own.address);
     const before = [...table.otherWatchersOf(address)].filter((watcher) => hashOf(watcher) < own);
-    // Stagger the watchers further apart if our own check of the member's port was slow, because the first watcher is
-    // then probably slow to request indirect probes too. If the delay were too short, every watcher would dial all the
-    // other watchers.
+    // The watchers take turns to request indirect probes. Lengthen the delay between them if our own check of the
+    // member's port was slow, because the first watcher is then probably slow too. If the delay were too short, every
+    // watcher would dial all the other watchers.
     const stepMs = Math.min(2 * (checkMs - USUAL_CHECK_MS), COORDINATOR_PATIENCE_MS);
     return before.length * Math.max(COORDINATOR_STEP_MS, stepMs);
   }
@@ -427,12 +428,13 @@ export class Detector implements Module {
   }
 
   /**
-   * Whether `watcher` may veto declaring the member at `address` failed for an unreliable connection. A watcher vetoes
-   * by reporting that all its probes were answered in time.
+   * Whether `watcher` may prevent the member at `address` from being declared failed for an unreliable connection. A
+   * watcher casts this veto by reporting that the member answered all its probes in time.
    *
-   * A watcher that shares the member's faulty connection must not veto. So the watcher must be on a different host than
-   * the member, unless this peer is on that host too. It must also be trusted. The trust test catches containers on the
-   * member's machine: they have different host addresses, but they answer our own probes late.
+   * A watcher that sits behind the same faulty connection as the member must not veto. So the watcher must be on a
+   * different host than the member, unless this peer is on that host too. The watcher must also pass `isTrusted`, which
+   * excludes other containers on the member's machine. Those have different host addresses, but they answer our own
+   * probes late.
    */
   #mayVeto(watcher: string, address: string): boolean {
     const isBeside = (other: string): boolean =>

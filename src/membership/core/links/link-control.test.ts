@@ -46,7 +46,7 @@ test("a watcher does not answer an indirect probe request if dial throttling kep
   expect(framesOn(parts, asker)).toEqual([]);
 });
 
-test("a peer that suspects a member does not request an indirect probe from a watcher that answers slowly", () => {
+test("a peer does not ask a slow watcher to probe a suspected member on its behalf", () => {
   const parts = loneParts();
   const watcher = linkedMember(parts, ALICE);
   linkedMember(parts, BOB);
@@ -56,7 +56,7 @@ test("a peer that suspects a member does not request an indirect probe from a wa
   expect(framesOn(parts, watcher).map(({ type }) => type)).not.toContain("indirect-probe");
 });
 
-test("a peer checks a member's port when the working link to it breaks, even if an overdue dial to the member is still open", () => {
+test("a peer checks whether a member's port is open when an established link breaks, even while a slow dial to that member is pending", () => {
   const parts = loneParts();
   parts.control.onOverdue(parts.control.openOther(BOB, 0).id, 2_000);
   parts.control.onEnded(linkedMember(parts, BOB).id, "broken", "reset", 3_000);
@@ -64,7 +64,7 @@ test("a peer checks a member's port when the working link to it breaks, even if 
   expect(parts.effects).toContainEqual(expect.objectContaining({ type: "port-probe" }));
 });
 
-test("during congestion, a peer waits longer for the answer of a member that has recently refuted a claim that it had failed", () => {
+test("during congestion, a peer allows more time for a member's probe answer if that member has recently refuted a failure report", () => {
   const parts = loneParts();
   const { congestion } = parts.control;
   linkedMember(parts, BOB);
@@ -98,7 +98,7 @@ test("closing a link that has no pending probes does not resend any probe", () =
   expect(parts.counters.probesSent).toBe(1);
 });
 
-test("a leaving peer dials a member again only when the last link to it is lost", () => {
+test("a peer that is leaving the cluster redials a member only after it has lost all its links to that member", () => {
   const parts = loneParts();
   const links = [linkedMember(parts, ALICE), readyLink(parts, ALICE)];
   parts.leave.begin(0);

@@ -39,9 +39,9 @@ export class HeldRumors {
   }
 
   /**
-   * Removes and yields the rumors that were held back. With `prompt`, covers only the neighbours that answer in time.
-   * With `answering`, also covers the neighbours that answer slowly. Rumors for a neighbour that is dead or has no link
-   * are dropped, and later exchanges repair the loss.
+   * Removes and yields the rumors that were held back for neighbours. If `to` is `prompt`, only the rumors for
+   * neighbours that answer in time are taken. If it is `answering`, those for slow neighbours are taken too. Rumors for
+   * a neighbour that is dead or has no link are dropped; later anti-entropy exchanges repair the loss.
    */
   *take(to: "prompt" | "answering", now: number): Generator<[LinkState, RumorBatch]> {
     const { table, links } = this.#context;

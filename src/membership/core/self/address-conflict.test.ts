@@ -53,7 +53,7 @@ test("a peer that receives a newer record of its own address refutes the record 
   expect(own.hasYielded).toBe(false);
 });
 
-test("a peer goes silent if another process answers at its address, and reports the start times of both processes", () => {
+test("a peer gives up its address if another process answers there, and reports the start times of both processes", () => {
   own.onSuperseded(claim(5), 0);
   own.onAnswer(OTHER, true, 1);
   expect(own.hasYielded).toBe(true);
@@ -64,7 +64,7 @@ test("a peer goes silent if another process answers at its address, and reports 
   expect(happened.filter((what) => what.startsWith("rise"))).toEqual(["rise 5"]);
 });
 
-test("a peer keeps its address and reports a conflict when an inbound link claims the same address", () => {
+test("a peer keeps its address and reports a conflict when another process connects to it and claims the same address", () => {
   own.onAnswer(OTHER, false, 0);
   expect(happened).toHaveLength(1);
   expect(happened[0]).toContain("conflict");
@@ -105,7 +105,7 @@ describe("a peer that has gone silent because another process answers at its add
   );
 });
 
-test("a peer refutes a rival process's records of its address at most twice a second, and reports the conflict, if dialling the address reaches the peer itself", () => {
+test("a peer that still answers at its own address refutes another process's claims to that address at most twice a second, and reports the conflict", () => {
   const risesMs: number[] = [];
   let now = 0;
   for (let generation = 2; risesMs.length < 8; generation += 2) {

@@ -16,8 +16,8 @@ import {
 import type { MemberRecord } from "../table/member-record.js";
 
 /**
- * If newer records of our address override ours this many times in a row, a clock that was set back cannot be the
- * cause, so we report an address conflict.
+ * We report an address conflict when foreign records of our address supersede our own record this many times in a row.
+ * A clock that was set back cannot cause that many.
  */
 const OFTEN = 4;
 
@@ -37,9 +37,9 @@ export interface ConflictActions {
   onConflict(message: string, now: number): void;
 }
 
-/** The sender of a hello that claims our address. */
+/** Describes a process that claimed our address in the handshake (hello) of a link. */
 export interface Answer {
-  /** True if this process sent the hello itself. */
+  /** True if the process that claimed our address in the handshake is this process itself. */
   readonly isOurs: boolean;
   readonly generation: number;
   /** The IP address that the sender connected from. Undefined if we dialled it. */
@@ -98,7 +98,10 @@ export class AddressConflict {
     else this.#held = { claim, dueAtMs };
   }
 
-  /** A hello claimed our address, on an outbound or an inbound link. */
+  /**
+   * Handles a link handshake (hello) in which the other end claimed our own address. The link may be outbound or
+   * inbound.
+   */
   onAnswer({ isOurs, generation, ip }: Answer, isDialledByUs: boolean, now: number): void {
     if (isDialledByUs) this.#isDialling = false;
     if (isOurs) {

@@ -10,9 +10,9 @@ export interface LeavingEnd {
 }
 
 export interface LeavingContext {
-  /** Announces the leave to these members, each over a new link. */
+  /** Announces our leave to these members, each over a new link. */
   tell(addresses: readonly string[], now: number): void;
-  /** The listed members that would be the first to notice our absence. */
+  /** Returns our neighbours in the member list. They would be the first members to notice our absence. */
   listed(): Iterable<string>;
   onEnded(end: LeavingEnd, now: number): void;
 }
@@ -60,8 +60,8 @@ export class Leaving {
   }
 
   /**
-   * Starts waiting for these peers to acknowledge the leave. An ack of any probe after `lastSeq` counts as an
-   * acknowledgement.
+   * Starts waiting for these peers to acknowledge our leave. Probes with a sequence number above `lastSeq` are sent
+   * after the leave announcement, so an ack of such a probe counts as an acknowledgement of the leave.
    */
   begin(addresses: readonly string[], lastSeq: number, endsAtMs: number): void {
     this.#lastSeq = lastSeq;

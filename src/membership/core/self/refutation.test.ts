@@ -88,7 +88,7 @@ test("a peer that receives an unconfirmed report of its own failure refutes it a
 });
 
 test.each(["passed", "exchanged"] as const)(
-  "a peer that keeps missing acks rejoins at once after its first confirmed failure, 10 s after its second, and 20 s after its third (first claim: %s)",
+  "a peer whose probes keep going unanswered backs off 0 s, 10 s and 20 s before rejoining after successive confirmed failures (kind of first failure claim: %s)",
   (claimKind) => {
     const subject = new Subject();
     subject.misses(1, ...WATCHERS);
@@ -142,7 +142,7 @@ test.each([
   },
 );
 
-test("an unconfirmed failure report lengthens the accused peer's next rejoin back-off if most members missed that peer's probes", () => {
+test("an unconfirmed report of a peer's failure lengthens the peer's back-off after its next failure, if most members have missed its probes", () => {
   const subject = new Subject();
   subject.misses(2, ...WATCHERS);
   subject.hears("reported", FIRST);
@@ -157,7 +157,7 @@ test.each([
   ["two of four miss them: not lengthened", 2, 3, 1],
   ["one of four misses 32 probes: not lengthened", 1, 32, 1],
 ] as const)(
-  "an unconfirmed failure report lengthens the accused peer's rejoin back-off only if most members miss that peer's probes (%s)",
+  "a peer lengthens its rejoin back-off after an unconfirmed report of its own failure only if most members miss its probes (%s)",
   (_, silent, times, periods) => {
     const subject = new Subject();
     subject.misses(times, ...WATCHERS.slice(0, silent));
@@ -167,7 +167,7 @@ test.each([
   },
 );
 
-test("the rejoin back-off counts a member as silent only if that member missed more than half of the peer's probes", () => {
+test("a peer that calculates its rejoin back-off counts a member as unresponsive only if that member missed more than half of its probes", () => {
   for (const [missed, periods] of [
     [4, 11],
     [3, 1],
@@ -181,7 +181,7 @@ test("the rejoin back-off counts a member as silent only if that member missed m
   }
 });
 
-test("a peer considers only its latest 32 probes when it decides whether a failure report lengthens its rejoin back-off", () => {
+test("a peer that is reported as failed bases its back-off before rejoining on the outcomes of only its latest 32 probes", () => {
   for (const [answered, periods] of [
     [5, 1],
     [3, 11],
@@ -197,7 +197,7 @@ test("a peer considers only its latest 32 probes when it decides whether a failu
 
 test.each([
   [
-    "a peer that is declared failed after its probes were answered only intermittently rejoins after three seconds of timely acks",
+    "a peer that is declared failed during intermittent packet loss rejoins only after its probes have been answered on time for three seconds",
     3,
     4,
   ],
@@ -239,7 +239,7 @@ test.each([
   ["only one member misses two of its probes", 2, [FIRST]],
   ["only unlisted members miss its probes", 10, [STRANGER, "10.0.9.8:7946", "10.0.9.7:7946"]],
 ] as const)(
-  "an unconfirmed report of a peer's failure does not count towards the peer's rejoin back-off if %s",
+  "a peer does not lengthen its rejoin back-off after an unconfirmed report of its own failure if %s",
   (_, count, of) => {
     const subject = new Subject();
     subject.misses(count, ...of);
@@ -249,7 +249,7 @@ test.each([
   },
 );
 
-test("watchers that list a peer as live do not count as confirming a report of that peer's failure", () => {
+test("a peer does not treat a report of its own failure as confirmed by watchers that still list the peer as live", () => {
   const subject = new Subject();
   const { own } = subject.table;
   subject.hears("reported", FIRST);

@@ -95,7 +95,8 @@ function recordsUpTo(members: number): MemberRecord[] {
   );
 }
 
-// Cluster sizes around the largest full mesh, and well above it.
+// The sizes are chosen around the largest cluster in which all members are neighbours (a full mesh), and well above
+// that size.
 describe.each([2, 9, 11, 12, 40])("a membership table of %i members", (members) => {
   test.each(["alone", "on a shared list"])(
     "a membership table keeps its digest, counts and neighbours consistent with its records after each random change (%s)",
@@ -110,7 +111,8 @@ describe.each([2, 9, 11, 12, 40])("a membership table of %i members", (members) 
           const before = table.neighbours();
           randomStep(members, random)(table);
           expectConsistent(table);
-          // Link maintenance checks only `listVersion`, so the neighbours must not change without it.
+          // The neighbours must not change unless `listVersion` changes too, because the code that maintains links
+          // checks only `listVersion`.
           if (table.listVersion === version) expect(table.neighbours()).toEqual(before);
         }
       }
@@ -150,8 +152,8 @@ test("changing a membership table modifies neither its shared list of initial me
   );
 });
 
-test("a membership table with shared initial members finds the same neighbours as a full search when two members have the same ring position", () => {
-  // Two addresses with the same position on the first ring.
+test("a membership table built on a shared member list finds the correct ring neighbours even if two members hash to the same position", () => {
+  // Find two addresses that hash to the same position on the first of the rings that determine neighbours.
   const seen = new Map<number, number>();
   let twins: readonly [number, number] | undefined;
   for (let index = 1; twins === undefined; index += 1) {
@@ -194,7 +196,7 @@ test("peers with equal member lists compute the same watchers, in whatever order
     expect(watchers.has(address)).toBe(false);
     expect(watchers.size).toBeGreaterThan(4);
   }
-  // Links are symmetric too.
+  // The neighbour relation is symmetric: if one peer has the other as a neighbour, the reverse also holds.
   const isNeighbour = one.neighbours().has(second.address);
   expect(two.neighbours().has(first.address)).toBe(isNeighbour);
 });
@@ -290,7 +292,8 @@ describe("the table's limits", () => {
     expect(table.merge(dead(1, 110))).toBeUndefined();
     expect(table.merge(dead(6, 160))).toBeDefined();
     table.forgetExcess();
-    // The death of a live member is accepted as an update, and its tombstone exceeds the limit.
+    // When a live member dies, its tombstone is accepted as an update of its record, even though the table then exceeds
+    // `maxDeadMembers`.
     table.merge(nativeRecord(addressOf(7)));
     expect(table.merge(dead(7, 90))).toBeDefined();
     table.forgetExcess();
@@ -322,7 +325,7 @@ describe("the table's limits", () => {
     expectConsistent(table);
   });
 
-  test("the membership table keeps the peer's own record after it has left, despite tombstone expiry and maxDeadMembers", () => {
+  test("the membership table never expires or evicts the local peer's own tombstone after that peer has left", () => {
     const table = newTable({ limits: { maxDeadMembers: 0 } });
     table.merge({ ...OWN, status: "left", expiresAt: 10 });
     table.forgetExpired(100);

@@ -1,4 +1,5 @@
-// Tests the budget for the metadata of all members: half is first come, first served, and the rest is shared equally.
+// Tests `maxMetadataOfAllBytes`, the budget for the metadata of all members. Half of it is first come, first served,
+// and the other half is divided equally among the members.
 
 import { expect, test } from "vitest";
 import { forged, LoneNode } from "../../../../test/support/lone-node.js";
@@ -26,7 +27,7 @@ function full(): { lone: LoneNode; liar: ReturnType<LoneNode["meets"]> } {
   return { lone, liar };
 }
 
-test("a peer lists a new member only if its metadata fits the per-member reserve, after the shared half of maxMetadataOfAllBytes is used up", () => {
+test("when the shared half of maxMetadataOfAllBytes is used up, a peer accepts a new member only if its metadata fits the bytes reserved per member", () => {
   const { lone, liar } = full();
   liar.tells(forged(addressOf(13), { metadata: metadataOf(SHARE_BYTES + 1) }));
   expect(lone.core.lists(addressOf(13))).toBe(false);

@@ -6,7 +6,7 @@ import { PeerStatistics } from "./peer-statistics.js";
 const A = "10.0.0.1:7946";
 const B = "10.0.0.2:7946";
 
-test("a member without recorded statistics counts as known since the peer's start time", () => {
+test("the statistics of a member with no recorded data default to the local peer's start time as the time it was first known", () => {
   expect(new PeerStatistics(7).of(A)).toEqual({
     knownSinceMs: 7,
     changedAtMs: 7,

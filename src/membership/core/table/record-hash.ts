@@ -1,11 +1,15 @@
-// The hash of a record. Fingerprints sum these hashes, and exchanges identify records by them.
+// Hashes a member record. A member list's fingerprint is the sum of its records' hashes, and anti-entropy exchanges
+// identify records by their hashes.
 
 import { hashLanes, LaneHash } from "../../../base/core/members/fingerprint.js";
 import { compareKeys } from "./info-order.js";
 import { agreedMetadata, type MemberRecord } from "./member-record.js";
 import { checkOf, type SketchItem } from "./sketch.js";
 
-/** The hash and size of one member record, in the forms that the table's digest adds up. */
+/**
+ * The hash and size of one member record. The membership table sums these values over all records, so that peers can
+ * compare their tables.
+ */
 interface HashedRecord {
   /**
    * The 128-bit hash, as four 32-bit numbers. It is a plain array, because a typed array would take three times the
@@ -23,7 +27,7 @@ interface HashedRecord {
  */
 export const KEY_COST_BYTES = 256;
 
-/** Caches hashes by record. Records are immutable, and the same record may be summed into many lists. */
+/** Caches the hash of each record. Records are immutable, and the same record may be in many member lists. */
 const HASHES = new WeakMap<MemberRecord, HashedRecord>();
 
 /** Hashes the fields of a record that peers must agree on. */
@@ -39,16 +43,17 @@ export function hashOf(record: MemberRecord): HashedRecord {
 }
 
 /**
- * Whether the name can be hashed as plain text. That requires a record without metadata, and a name that cannot be
- * mistaken for the JSON of an info with metadata.
+ * Whether the record's name can be hashed as plain text, instead of as JSON together with the metadata. The record must
+ * have no metadata, and its name must not start with `[`, as that JSON does.
  */
 function isPlain(record: MemberRecord): boolean {
   return agreedMetadata(record).size === 0 && !record.name.startsWith("[");
 }
 
 /**
- * Hashes the info as JSON text, with strings prefixed by `s`, and bytes in hexadecimal prefixed by `b`. The text is
- * never built, because it would take several times the memory of the record.
+ * Hashes a record, with its name and metadata encoded as JSON text. String values are prefixed by `s`, and byte values
+ * are written in hexadecimal and prefixed by `b`. The text is hashed piece by piece, because the whole text would take
+ * several times the memory of the record.
  */
 function hashAll(head: string, record: MemberRecord): HashedRecord {
   const hash = new LaneHash();

@@ -1,4 +1,4 @@
-// Keeps the state that a peer derives from its table up to date when the table changes.
+// Updates the per-member statistics and the set of former members whenever the membership table changes.
 
 import type { FormerMembers } from "../discovery/former-members.js";
 import type { MemberRecord } from "./member-record.js";
@@ -15,8 +15,8 @@ export interface TableChangesContext {
 }
 
 /**
- * Handles a table change: updates the member's statistics, and adds the member to or removes it from the former
- * members, which are the addresses that we keep dialling although they are not in the table.
+ * Handles a change of the membership table: updates the member's statistics and the set of former members. Former
+ * members are addresses that we keep dialling although they are not in the table.
  */
 export function noteChange(context: TableChangesContext, change: TableChange, now: number): void {
   const { address, before, after } = change;

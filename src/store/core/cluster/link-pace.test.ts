@@ -13,13 +13,13 @@ function pagesAfter(pace: LinkPace, delayMs: number, spacingMs: number, fromMs =
   return Math.ceil(pace.windowBytes / PAGE_BYTES);
 }
 
-test("a copy transfer keeps only two 60 kB batches in flight on a slow link, but more on a fast link whose acknowledgements are delayed", () => {
+test("a shard transfer keeps only two 60 kB batches in flight on a slow link, but more on a fast link with delayed acknowledgements", () => {
   const pace = new LinkPace();
   expect(pagesAfter(pace, 1, 1)).toBeGreaterThan(8);
   expect(pagesAfter(pace, 1, 120, 10_000)).toBe(2);
   expect(pagesAfter(pace, 500, 1, 20_000)).toBeGreaterThan(8);
 });
 
-test("a copy transfer may have enough batches in flight to saturate a high-latency link", () => {
+test("a shard transfer is allowed enough batches in flight to saturate a high-latency link", () => {
   expect(pagesAfter(new LinkPace(), 300, 50)).toBe(8);
 });

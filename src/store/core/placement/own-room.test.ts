@@ -6,13 +6,13 @@ const MIB = 2 ** 20;
 test.each([
   ["unlimited if its own copies suggest a store only 5 % above maxBytes", 1.05, Infinity],
   ["limited if its own copies suggest a store 30 % above maxBytes", 1.3, 44],
-])("a member's estimated capacity for copies is %s", (_, size, count) => {
+])("the estimated number of shard copies that a member can hold is %s", (_, size, count) => {
   const shortage = { allowance: { roomBytes: Infinity } };
   const room = new OwnRoom({ shardCount: 64, rules: { maxBytes: 64 }, shortage });
   expect(room.measure(Array(43).fill(size), 0).inMaxBytes).toBe(count);
 });
 
-test("a member's estimated capacity for copies drops immediately, and rises only after it has been stable for a minute", () => {
+test("the estimated number of shard copies that a member can hold drops immediately, but rises only after a minute of stability", () => {
   const allowance = { roomBytes: 0 };
   const room = new OwnRoom({
     shardCount: 64,
@@ -37,7 +37,7 @@ test("a member's estimated capacity for copies drops immediately, and rises only
   }
 });
 
-test("a member remembers the store's size after it has no copies left", () => {
+test("a member keeps its estimate of the store's total size when it holds no more shard copies", () => {
   const shortage = { allowance: { roomBytes: 2 * MIB } };
   const room = new OwnRoom({ shardCount: 4, rules: { maxBytes: MIB }, shortage });
   for (const sizes of [[MIB], []]) expect(room.measure(sizes, 0).inMemory).toBe(0);

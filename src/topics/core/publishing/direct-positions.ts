@@ -29,12 +29,12 @@ const MAX_INHERITED = 65_536;
 const TRANSIT_MS = 1_000;
 
 /**
- * If `run` only reports a log's latest sequence number, adds `TRANSIT_MS` to the reported age of the latest message.
- * The reported age omits the time spent in queues, so a message published just before a subscription began would
- * otherwise count as missed.
+ * Adds `TRANSIT_MS` to the reported age of a publisher's latest message, if `run` carries only that message's sequence
+ * number. The reported age omits the time that the report spent in queues. Without the adjustment, a message published
+ * just before a subscription began would count as missed.
  *
- * When a publisher reports on its own log, this adjustment cannot hide a real loss. A publisher skips only subscribers
- * that were declared failed, and failure detection takes longer than `TRANSIT_MS`.
+ * If the report comes from the publisher itself, the adjustment cannot hide a real loss. A publisher skips only
+ * subscribers that were declared failed, and failure detection takes longer than `TRANSIT_MS`.
  */
 export function backdated(run: DirectRun): DirectRun {
   const isPosition = run.batch === undefined && run.missed === 0;
@@ -42,9 +42,9 @@ export function backdated(run: DirectRun): DirectRun {
 }
 
 /**
- * Sends new subscribers the latest sequence number of each log without retention, so that they can detect missed
- * messages. It covers this peer's own logs, and the logs of publishers that have left and handed their sequence numbers
- * to this peer.
+ * Sends new subscribers the sequence number of the latest message on each topic without retention, so that they can
+ * detect missed messages. It reports this peer's own sequence numbers, and also those that other publishers handed to
+ * this peer when they left.
  */
 export class DirectPositions {
   /** The number of logs whose last sequence number this peer keeps on behalf of publishers that have left. */
@@ -64,8 +64,8 @@ export class DirectPositions {
   }
 
   /**
-   * Sends a new or returning member the latest sequence number of each log without retention that matches its
-   * subscription `selector`.
+   * Sends a new or returning subscriber the sequence number of each publisher's latest message, for every topic without
+   * retention that matches `selector`.
    */
   tell(address: string, selector: Selector, now: number): void {
     const index = new SelectorIndex<true>();
@@ -77,9 +77,9 @@ export class DirectPositions {
   }
 
   /**
-   * Called when this peer leaves. Sends the last sequence numbers of its logs without retention to a few neighbours,
-   * which report them to subscribers in its place. The frames also list the members that have not confirmed all of this
-   * peer's messages.
+   * Called when this peer leaves. For each topic without retention, sends the sequence number of this peer's last
+   * message to a few neighbours. Those neighbours later report the numbers to subscribers, so that the subscribers can
+   * detect missed messages. The frames also list the members that have not confirmed all of this peer's messages.
    */
   handOver(now: number): void {
     const { membership, links, send } = this.#context;

@@ -16,6 +16,9 @@ export interface PartsContext extends TopicsContext {
   isJoining(now: number): boolean;
   /** Whether a local subscriber reads the topic. */
   isRead(topic: string): boolean;
-  /** The highest generation that is plausible for the publisher at this time. */
+  /**
+   * Returns the highest generation (a process start time) that the publisher `origin` can plausibly have at the time
+   * `now`.
+   */
   latestGeneration(origin: string, now: number): number;
 }

@@ -34,7 +34,7 @@ test("the member list's metadata filter shows a button for a selected value, eve
   expect(shown.filter(({ isChosen }) => isChosen).map(({ value }) => value)).toEqual(["v3", "old"]);
 });
 
-test("the dashboard's member list offers filters for the phase, and for each metadata key that has a column or a filter", () => {
+test("the dashboard's member list offers a filter for the member phase, and for each metadata key that is shown as a column or already filtered on", () => {
   const filters = new Map([["meta.role", ["web"]]] as const);
   const columns = ["status", "meta.zone", "meta.role"] as const;
   expect(offeredFields({ ...WHOLE_LIST, filters, columns })).toEqual([
