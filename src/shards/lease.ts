@@ -148,8 +148,8 @@ export class Tenure {
   }
 
   /**
-   * Renews the lease until the signal is aborted. `onLost` is called at the local deadline, even if a renewal is
-   * hanging.
+   * Keeps renewing the lease until the signal is aborted or another member takes the lease. If the lease expires by
+   * this member's clock, `onLost` is called immediately, even while a renewal is still pending.
    */
   async keep(signal: AbortSignal, onLost: (cause: string) => void): Promise<void> {
     const { environment, holder } = this.#context;
@@ -185,8 +185,9 @@ export class Tenure {
   }
 
   /**
-   * Updates our record, and returns false if another holder has taken the lease. After a failed comparison it rereads
-   * the record, because the cause may be an earlier write of ours whose response was lost.
+   * Rewrites our lease record with compare-and-set, and returns false if another holder has taken the lease. If the
+   * comparison fails, it rereads the record and retries, because the revision may have been changed by our own earlier
+   * write whose response was lost.
    */
   async #rewrite(holder: string, signal: AbortSignal): Promise<boolean> {
     while (!(await this.#write(holder, this.#revision, signal))) {

@@ -49,8 +49,9 @@ export interface Need {
 /** Options that {@link Peer.shards} and {@link Peer.singleton} share. */
 export interface HoldingOptions {
   /**
-   * The timeout for each step of a move: `open`, the running handlers, `close`, the end of a singleton's function, and
-   * the wait for a successor. Default 30,000; 1 to 3,600,000.
+   * The timeout, in milliseconds, for each step of moving a shard or singleton to another member. The steps are `open`,
+   * the wait for running handlers, `close`, the wait for a singleton's function to end, and the wait for a successor.
+   * Default 30,000; 1 to 3,600,000.
    */
   readonly timeoutMs?: number | undefined;
   /**
@@ -77,7 +78,7 @@ export interface ShardFigures {
   readonly shardMoves: number;
   /** The number of errors that this peer's shards and singletons have reported. */
   readonly shardFaults: number;
-  /** The number of errors that reported lost state, including those of stores. */
+  /** The number of reported errors about lost state, from shards, singletons and stores. */
   readonly stateLosses: number;
 }
 
@@ -158,7 +159,7 @@ export class ShardGroups implements Feature, Service {
     return { shardsOpen, shardMoves: this.directory.moves, ...counts };
   }
 
-  /** Problems that need an operator. */
+  /** Descriptions of the current problems with this peer's shards and singletons that need an operator's attention. */
   get warnings(): string[] {
     return [...this.#hosts.values()].flatMap((host) => host.warning ?? []);
   }
@@ -233,9 +234,9 @@ export class ShardGroups implements Feature, Service {
     const replaceable = this.#replaceables.get(host);
     if (replaceable !== undefined) replaceable.isEnding = true;
     await host.end();
-    // Wait twice for all members to confirm our registry entries. After the first confirmation, every member has
-    // stopped sending shard requests here. After the second, every member has received our refusals of the requests
-    // that were still in flight.
+    // Wait twice for all members to confirm that they have this peer's latest registry entries. After the first round
+    // trip, every member has stopped sending shard requests to this peer. After the second, every member has received
+    // our refusals of the requests that were still in flight.
     const { registry, environment, leaveTimeoutMs } = this.context;
     await withTimeout(environment, leaveTimeoutMs, this.#stopped.signal, async (signal) => {
       await registry.confirmed({ signal }, { spares: ONCE_SUPPLIED });
@@ -380,8 +381,8 @@ export class ShardGroups implements Feature, Service {
   }
 
   /**
-   * Hands over all shards, and then waits for this peer's own shard requests. Afterwards no shard request is in flight
-   * to this peer. Never rejects.
+   * Hands over all shards, and then waits up to `leaveTimeoutMs` for the shard requests that this peer has made to
+   * complete. Never rejects.
    */
   async #handOver(): Promise<void> {
     await this.endAll();

@@ -30,8 +30,8 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
   readonly isDev: boolean;
   standing(): Standing;
   /**
-   * Whether the peer is stopping as part of a graceful shutdown, or is stopping in production. The loss of a store's
-   * keys matters only in these two cases, because tests and scripts expect to lose their keys when they stop.
+   * Whether the peer is stopping through a graceful shutdown, or is stopping in production. Only then is the loss of a
+   * store's keys worth a warning, because tests and scripts expect to lose their keys when they stop.
    */
   isServiceEnding(): boolean;
   hasMinMembersWithout(addresses: ReadonlySet<string>): boolean;

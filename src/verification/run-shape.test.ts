@@ -146,9 +146,12 @@ describe("incompatible settings in random simulation configurations", () => {
     },
   ];
 
-  test.each(NEVER)("none of 20,000 random simulation configurations has $what", ({ isSo }) => {
-    expect(SHAPES.filter(isSo)).toEqual([]);
-  });
+  test.each(NEVER)(
+    "no configuration among 20,000 generated for random simulations has $what",
+    ({ isSo }) => {
+      expect(SHAPES.filter(isSo)).toEqual([]);
+    },
+  );
 });
 
 test("multi-day random simulations have at most five peers, suspicion-based failure detection, and a deadRetentionMs shorter than their fault phase", () => {
@@ -168,7 +171,7 @@ test("multi-day random simulations have at most five peers, suspicion-based fail
 describe("fixing one setting of a random simulation's configuration", () => {
   const SOME = SHAPES.slice(0, 500);
 
-  test("fixing the number of peers of a random simulation leaves its drawn network, limits, disk setting and ping period unchanged", () => {
+  test("overriding a random simulation's peer count does not change its randomly chosen network, limits, disk setting or ping period", () => {
     for (const [seed, shape] of SOME.entries()) {
       const { peers, network, limits, hasDisk, pingPeriodMs } = drawShape({ seed, peers: 6 });
       expect(peers).toBe(6);
@@ -181,7 +184,7 @@ describe("fixing one setting of a random simulation's configuration", () => {
     }
   });
 
-  test("a random simulation's configuration is unchanged when its peer count and failure detection are set explicitly to the values that its seed would draw", () => {
+  test("a random simulation's configuration does not change when its peer count and failure detection are overridden with the values that they already had", () => {
     for (const [seed, shape] of SOME.entries()) {
       const { peers, failureDetection } = shape;
       expect(drawShape({ seed, peers, failureDetection })).toEqual(shape);

@@ -47,8 +47,8 @@ export async function storyOf(failed: RandomRunResult): Promise<string[]> {
 }
 
 /**
- * Builds the last entry of a failure's timeline, from the exception or the first violation. An exception names no
- * particular peer, so its timeline covers all peers.
+ * Builds the last entry in the timeline of a failed simulation, from the thrown exception or else the first invariant
+ * violation. For an exception the entry names no peer, so the timeline includes the events of all peers.
  */
 function endingOf({ thrown, violations: [violation] }: RandomRunResult): Ending | undefined {
   if (thrown !== undefined) {

@@ -81,7 +81,7 @@ export class OriginalPeer {
   readonly #server = http2.createServer();
   readonly #sessions = new Set<http2.ServerHttp2Session>();
   readonly #entries = new Map<string, Entry>();
-  /** The addresses to exchange with in round-robin order, least recently used first. */
+  /** The round-robin queue of addresses for anti-entropy exchanges, least recently contacted first. */
   readonly #rotation: string[] = [];
   /** Every version of its own record that this peer has written. */
   readonly #written: OriginalRecord[] = [];
@@ -199,7 +199,7 @@ export class OriginalPeer {
     for (const record of records) {
       const entry = this.#entries.get(record.addr);
       if (entry === undefined) {
-        // If the address does not answer, the record stays as it was received.
+        // Store the record before the ping, so that it is kept unchanged if the address does not answer.
         this.#entries.set(record.addr, { record, client: undefined });
         const client = await this.#connect(record.addr);
         if (client !== undefined) this.#dialFromNowOn(record.addr, client);

@@ -61,8 +61,8 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
   try {
     const first = await start(release, 0);
     const others = Array.from({ length: SIZE - 1 }, (_, index) => start(release, index + 1, first));
-    // The members in the order in which they are replaced. The loop below appends each new member, so it later reaches
-    // the upgraded members and rolls them back.
+    // The members in the order in which they are replaced. The loop below appends each new member to this list. In an
+    // in-place upgrade, the loop therefore goes on to some upgraded members, and rolls them back.
     const line = [first, ...(await Promise.all(others))];
     await checkCluster([...members]);
     for (const [index, old] of line.entries()) {

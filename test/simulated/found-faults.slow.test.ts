@@ -11,7 +11,7 @@ test.each([
     [3, 11, 12],
   ],
   [
-    "a peer repeats an indirect-probe request when the watcher's result is lost",
+    "a peer asks a watcher again to probe a member if the result of that indirect probe is lost",
     73_004_364,
     [0, 1, 2, 3, 4, 5, 6, 7, 8],
   ],

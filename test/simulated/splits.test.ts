@@ -10,7 +10,7 @@ const SEEDS = [1, 2, 3, 4, 5];
 const KEYS = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 
 test.each(SEEDS)(
-  "member lists are complete within 3 s after each of three 4 s network splits, and neither side removes its own members (seed %i)",
+  "member lists recover within 3 s after each of three 4 s network splits, and no peer removes a member on its own side (seed %i)",
   (seed) => {
     const sim = cluster(seed, 6);
     const lists = new ListWatch(sim);
@@ -80,7 +80,7 @@ test("`peer.ready()` stays pending while the peer is cut off from its cluster, e
 });
 
 test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
-  "member lists are complete within 3 s after each of three splits that cut off %i of 6 peers, and neither side removes its own members (seed %i)",
+  "member lists recover within 3 s after each of three splits that cut off %i of 6 peers, and no peer removes a member on its own side (seed %i)",
   (side, seed) => {
     const sim = cluster(seed, 6);
     const lists = new ListWatch(sim);
@@ -152,7 +152,7 @@ function expectCleanHeal(sim: Simulator, lists: ListWatch, withinMs: number): vo
 }
 
 test.each([2, 3, 7, 12, 14, 15])(
-  "neither half of a split removes its own members while the split heals one host at a time and all peers stall frequently (seed %i)",
+  "no peer removes a member on its own side while a split heals host by host and all peers stall frequently (seed %i)",
   (seed) => {
     const sim = cluster(seed, 8);
     const lists = new ListWatch(sim);

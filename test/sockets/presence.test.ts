@@ -29,7 +29,7 @@ test("each member has its own presence entry for a key, and a new member has all
 });
 
 test.each(["leave", "stop", "restart"])(
-  "presence entries are removed after their member's %s",
+  "a member's presence entries are removed after a %s of that member",
   async (end) => {
     const [a, b] = await startCluster(2);
     const events = online(a).watch();

@@ -15,7 +15,7 @@ async function workerOptions() {
 }
 
 test.each(["main", "worker"])(
-  "a rolling reload of PM2 workers that share a port and a data directory keeps the map data (detector: %s)",
+  "replicated maps keep their data through a rolling reload of PM2 workers that share a port and a data directory (failure detector thread: %s)",
   async (detector) => {
     const options = { ...(await workerOptions()), detector, dataDir: testFolder() };
     let old = await startPeer(options);
@@ -35,7 +35,7 @@ test.each(["main", "worker"])(
   },
 );
 
-test("without /proc, a PM2 worker on the configured port finds another worker that had to move to a different port", async () => {
+test("a PM2 worker on the configured port finds a worker that fell back to another port, even on a system without /proc", async () => {
   needsPosix("sockets in a directory");
   pretendPlatform("darwin");
   const options = await workerOptions();

@@ -19,8 +19,8 @@ const RULE = [
 ];
 
 /**
- * The express-rate-limit options that subtract a hit after the response. With them another process may lower a count at
- * any time, so the `tolerance` option is ignored.
+ * The express-rate-limit options that undo a hit after the response has been sent. If either is set, another process
+ * may lower a count at any time, so this adapter ignores its `tolerance` option.
  */
 const REFUNDS = ["skipFailedRequests", "skipSuccessfulRequests"];
 
@@ -93,7 +93,8 @@ export function expressRateLimitStore(
       limit = hasRefunds || typeof limiter.limit === "function" ? undefined : Number(limiter.limit);
       store.prefix = options.prefix ?? ruleOf([windowMs, limiter.limit]);
       if (options.prefix !== undefined) return;
-      // express-slow-down sets the limit to 0, and hides its own options from the store.
+      // A limit of 0 indicates express-slow-down, which does not pass its own options to the store. Its rule for
+      // counting requests is therefore unknown.
       const rule = limiter.limit === 0 ? "unknown" : RULE.map((name) => Reflect.get(limiter, name));
       withSuffix = counters.register(`express:${store.prefix}`, rule);
     },
@@ -103,7 +104,8 @@ export function expressRateLimitStore(
     },
     increment: async (key) => infoOf(await withKey(key, add)),
     async decrement(key) {
-      // The limiter calls this after the response, and most of its versions would leave a rejection unhandled.
+      // Catch errors here. The limiter calls `decrement` after the response has been sent, and most of its versions
+      // would leave a rejection unhandled.
       await withKey(key, (stored) => counters.refund(stored)).catch(onFailure);
     },
     // Applications often do not await `resetKey` and `resetAll`, because the limiter's default store cannot fail. So

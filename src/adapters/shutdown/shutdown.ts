@@ -24,8 +24,8 @@ const DEADLINES_MS = { requests: 13_000, handOver: 17_000, onShutdown: 21_000, l
  */
 const HANDLERS_SHARE = 0.75;
 /**
- * The shortened wait for running HTTP requests when store keys would be lost if the process were killed before the peer
- * leaves. It fits in a termination grace period of 5 s, and applies only if the option `servers` is not set.
+ * A shorter wait for running HTTP requests, for when a store would lose keys if the process were killed before the peer
+ * has left. The value fits in a termination grace period of 5 s. It is used only if the option `servers` is not set.
  */
 const URGENT_REQUESTS_MS = 2_500;
 const OPTIONS = ["servers", "noticeMs", "timeoutMs", "onShutdown"];
@@ -111,8 +111,8 @@ export class Shutdown {
   }
 
   /**
-   * Runs the shutdown. `requests` is passed if the application listed no servers; the shutdown then waits for the HTTP
-   * requests that it tracks.
+   * Runs the shutdown. If the application listed no servers, the caller passes `requests`, a tracker of running HTTP
+   * requests, and the shutdown waits for those requests to finish.
    */
   async run(requests?: RunningRequests): Promise<void> {
     const isHurried =
@@ -151,7 +151,8 @@ export class Shutdown {
     try {
       void this.peer.cordon(SHUTDOWN_REASON, { untilRestart: true });
     } catch {
-      // The peer has stopped, or its protocol has no cordon. The leave will notify the other members.
+      // Ignore the error: either the peer has stopped, or its protocol does not support cordoning. The other members
+      // are still notified when the peer leaves.
     }
   }
 

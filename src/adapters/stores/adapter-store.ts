@@ -1,4 +1,5 @@
-// Opens an adapter's store, and reports the errors that the library using the adapter would swallow.
+// Opens the replicated store behind an adapter. Also reports the store's errors, which the third-party library that
+// calls the adapter would otherwise swallow.
 
 import { kept } from "../../base/callbacks.js";
 import { GossipError, type GossipErrorCode } from "../../base/core/errors.js";
@@ -46,7 +47,10 @@ const REDIS_OPTIONS = new Map([
 
 /** The options of an adapter's store. */
 export interface StoreAdapterOptions extends Omit<StoreOptions, "schema" | "codec"> {
-  /** The name of the store. Default: `sessions`, `rate-limits`, `cache` or `next`. */
+  /**
+   * The name of the store. Each kind of adapter has its own default. Default: `sessions`, `rate-limits`, `cache` or
+   * `next`.
+   */
   readonly name?: string | undefined;
 }
 

@@ -4,13 +4,13 @@
 export class NodeCounters {
   /** Probes that this peer sent over its links, including the probes that start an anti-entropy exchange. */
   probesSent = 0;
-  /** Probes, including those of exchanges, that were answered in time. */
+  /** Probes that were answered in time, including the probes that start an anti-entropy exchange. */
   probesTimely = 0;
   /** Probes that were not answered in time. */
   probesLate = 0;
   /** Probes from other members that this peer answered. */
   probesServed = 0;
-  /** Exchanges that found a difference between the two member lists. */
+  /** Anti-entropy exchanges that found a difference between the two member lists. */
   differencesFound = 0;
   /**
    * The number of times that this peer sent its complete member list. It does so when its list and a neighbour's differ
@@ -37,6 +37,6 @@ export class NodeCounters {
   stalls = 0;
   /** Links that were refused because the other peer belongs to a different cluster. */
   otherClustersMet = 0;
-  /** The number of times that this peer refuted a claim that it had failed. */
+  /** The number of times that this peer refuted a report that it had failed. */
   nativeRefutations = 0;
 }

@@ -4,9 +4,9 @@
 import { utf8Length } from "./utf8.js";
 
 const FIRST_BYTES = 1_024;
-/** Up to this length, a loop over the characters is faster than calling the encoder. */
+/** Up to this string length, writing the characters in a loop is faster than calling `TextEncoder`. */
 const MAX_SHORT_TEXT = 64;
-/** Up to this length, a loop over the bytes is faster than allocating a view. */
+/** Up to this length, copying bytes in a loop is faster than allocating a typed-array view to copy them from. */
 const MAX_SHORT_BYTES = 64;
 /** The maximum size of a field's header: a tag, and a varint value or length. */
 const MAX_HEAD_BYTES = 15;

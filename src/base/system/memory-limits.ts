@@ -72,7 +72,7 @@ export function sharedLimits(): MemoryLimit[] {
  * That file can be slow to read at the root, because it covers all groups.
  */
 function hiddenLimitOf({ root, folder, inherited }: Group): number {
-  // Only the host's real root cgroup has the file `cgroup.sane_behavior`.
+  // If `cgroup.sane_behavior` exists, the host's real root cgroup is visible, so no ancestor's limit is hidden.
   if (inherited === undefined || textOf(`${root}/cgroup.sane_behavior`) !== "") return Infinity;
   return sumIn(`${folder}/memory.stat`, inherited) || Infinity;
 }

@@ -124,7 +124,7 @@ describe("readRegularFile", () => {
     }
   });
 
-  test("readRegularFile refuses a pipe or a forbidden symbolic link that is swapped in between its stat and open calls", async () => {
+  test("readRegularFile refuses a file that is replaced by a pipe or a forbidden symbolic link between stat() and open()", async () => {
     for (const rule of [FOLLOWING, NOT_FOLLOWING]) {
       const at = await folderOfKinds();
       system.onLooked = () => execFileSync("mv", [at("pipe"), at("file")]);

@@ -66,13 +66,13 @@ export interface MapFrame extends MapDelta {
   readonly from?: number;
   readonly hasMore?: boolean;
   /**
-   * Only for a map whose keys expire: the time on the sender's monotonic clock. If it is absent, the entries carry no
-   * ages.
+   * The time on the sender's monotonic clock. It is set only for a map whose keys expire. If it is absent, the frame
+   * does not say how old its entries are.
    */
   readonly clockMs?: number;
   /**
-   * An instruction to the encoder, which is not sent: omit the ages of entries that were written before this time,
-   * because they may be wrong.
+   * Tells the encoder to omit the ages of the entries that were written before this time, because those ages may be
+   * wrong. This field itself is not sent.
    */
   readonly unsureBeforeMs?: number | undefined;
 }

@@ -72,9 +72,9 @@ export class Maps implements Service<MapFrame> {
   readonly frames: ServiceFrames<MapFrame> = {
     "map-heads": this.#handler((link, { id, heads }) => link.onOffer(id, heads)),
     "map-push": this.#handler((link, frame, now, lateMs) => {
-      // If the pushed entries seem to have been delayed, their ages may be wrong, so fetch them from the sender instead
-      // of applying them. Only the round trip of a fetch shows whether the frame was delayed or the sender's clock was
-      // paused.
+      // If this frame seems to have been delayed, the ages of its entries may be wrong. In that case, fetch the entries
+      // from the sender instead of applying them. The fetch's round trip reveals whether the frame was really delayed,
+      // or whether the sender's clock was paused.
       const isLate = this.#convertWriteTimes(frame, lateMs, now) > CLOCK_SLACK_MS;
       if (isLate) link.onOffer(frame.id, frame.heads);
       else this.#onPush(link, frame, now);
@@ -170,8 +170,8 @@ export class Maps implements Service<MapFrame> {
     );
     /** For each member, the index in `held` of the first map that the member has not yet confirmed receiving. */
     const reached = new Map<string, number>();
-    // Cap the number of transfer frames that count as progress. Otherwise transfers of later writes by other members
-    // could delay this peer's leave for ever.
+    // Limit how many map pages sent to neighbours count as progress of the hand-over. Otherwise pages with other
+    // members' later writes could delay this peer's leave for ever.
     const maxPages =
       this.#pagesTaken + (this.#links.used.size + 1) * (this.store.byteLength / PAGE_BYTES);
     let count = 0;
@@ -191,7 +191,10 @@ export class Maps implements Service<MapFrame> {
     };
   }
 
-  /** Sets a key, or deletes it if `value` is undefined. The next {@link update} sends it. Throws `MAP_FULL`. */
+  /**
+   * Sets a key, or deletes it if `value` is undefined. The next call of {@link update} sends the change to the
+   * neighbours. Throws `MAP_FULL` if the write exceeds a limit of the maps.
+   */
   write(id: MapId, key: string, value: string | undefined, now: number): void {
     const entry = this.store.write(id, key, value, now);
     const table = this.store.get(id);
@@ -291,11 +294,11 @@ export class Maps implements Service<MapFrame> {
     const tables = this.store.expiring();
     if (tables.length === 0) return;
     const redated = this.#startupClock?.onStep(byMs, this.#wallMs(now), now) ?? [];
-    // Report the clock jump as a possible sleep of the machine, unless it is a forward jump that corrects a wrong clock
-    // after startup.
+    // Treat the clock jump as a sign that the machine may have been suspended. The exception is a forward jump that
+    // corrects a wrong clock after startup.
     if (redated.length === 0 || byMs < 0) this.#sleep.onJump(byMs, now);
-    // Fetch the expiring maps again: under the old wall-clock time, entries that arrived without an age may have been
-    // wrongly dropped as expired.
+    // The wall clock has jumped, so fetch the maps with expiring keys again. An entry that arrived without its age was
+    // dated by the old clock, and may have been wrongly dropped as expired.
     for (const table of tables) {
       table.unsureBeforeMs ??= Number.NEGATIVE_INFINITY;
       this.#recheck(table);
@@ -371,8 +374,8 @@ export class Maps implements Service<MapFrame> {
     const table = this.store.apply(delta, now);
     if (table === undefined) return source.refuse(delta.id, now);
     if (delta.isWhole) table.unsureBeforeMs = undefined;
-    // One of the fetched entries carried no age, so its age was derived from our wall clock, and it was dropped as
-    // expired. Fetch the whole map again, because another neighbour may have the entry with its true age.
+    // A fetched entry arrived without its age, so it was dated by our wall clock, and then dropped as expired. Fetch
+    // the whole map again, because another neighbour may know the entry's true age.
     else if (
       delta.entries.some(
         ({ key, writtenAtMs }) => writtenAtMs === undefined && !table.entries.has(key),

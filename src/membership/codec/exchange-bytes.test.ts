@@ -1,4 +1,5 @@
-// The size of an exchange on the wire grows with the difference between two lists, not with their length.
+// Tests that the bytes sent in an anti-entropy exchange grow with the difference between two member lists, and not with
+// their length.
 
 import { describe, expect, test } from "vitest";
 import { ExchangePair, ExchangeSide } from "../../../test/support/exchange-pair.js";
@@ -16,7 +17,8 @@ const SIZES = [100, 1_000, 5_000] as const;
 /** Runs an exchange between two peers whose lists differ in `changed` records, and returns its size in bytes. */
 function bytesOf(members: number, changed: number): number {
   const random = seededRandom(members);
-  // Random start times within a month, because identical values would compress to nothing.
+  // Give the members random start times within one month. Identical values would compress too well to give a realistic
+  // size.
   const records = Array.from({ length: members }, (_, index) => {
     const generation = 90_000_000_000 + Math.floor(random() * 2_592_000_000);
     const version = Math.floor(generation / 1_000);
@@ -63,7 +65,7 @@ describe("reconciling two member lists takes about as many bytes for 100 members
   );
 });
 
-test("an anti-entropy exchange sends more bytes the more member records differ, with 60 differences costing under a quarter of 600", () => {
+test("an anti-entropy exchange grows with the number of differing member records: 60 differences take under a quarter of the bytes of 600", () => {
   const whole = bytesOf(5_000, 600);
   const bytes = [1, 10, 60].map((changed) => bytesOf(5_000, changed));
   expect(bytes).toEqual(bytes.toSorted((a, b) => a - b));

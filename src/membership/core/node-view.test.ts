@@ -1,10 +1,10 @@
-// Tests what a node reports about members that it does not list.
+// Tests what a peer reports about members that are not in its list of live members.
 
 import { expect, test } from "vitest";
 import { forged } from "../../../test/support/lone-node.js";
 import { ALICE, loneParts } from "../../../test/support/lone-parts.js";
 
-test("recordOf returns undefined and deadVersion returns -1 for an unreachable member", () => {
+test("a peer's view of its members treats an unreachable member as neither live nor dead: recordOf returns undefined and deadVersion returns -1", () => {
   const { table, view } = loneParts();
   table.merge(forged(ALICE));
   expect(view.recordOf(ALICE)).toEqual(forged(ALICE));

@@ -14,11 +14,17 @@ import type { Service, ServiceContext } from "./service.js";
  */
 export type JoinStage = "seeking" | "listening" | "met" | "agreed" | "alone";
 
-/** The queries to the membership layer from which this peer's progress in joining its cluster is derived. */
+/**
+ * What the join logic needs to know from the membership layer in order to determine this peer's progress in joining its
+ * cluster.
+ */
 export interface JoinFacts {
-  /** The state of the other members. It is `none` until this peer has known another member. */
+  /**
+   * Returns `present` if this peer lists another member, and `none` if it has never known one. Otherwise `failed` or
+   * `left` says how the other members disappeared.
+   */
   others(): "none" | "present" | "failed" | "left";
-  /** Whether a seed may lead to another peer. */
+  /** Whether this peer has a seed through which it may find another peer. */
   leadsToOthers(): boolean;
   isListComplete(): boolean;
   /** How long the oldest other member has been running. */
@@ -27,7 +33,10 @@ export interface JoinFacts {
   seedFaults(): string;
 }
 
-/** The reason why a peer that knows no other address may still get in contact with members. */
+/**
+ * How a starting peer that has no other seed address may still get in contact with its cluster. Either members redial
+ * its fixed port, or it dials the members that it saved before a restart.
+ */
 export type FoundBy = "fixed-port" | "saved-members";
 
 /**
@@ -42,13 +51,16 @@ const LISTEN_MS: Record<FoundBy, number> = { "fixed-port": 2_000, "saved-members
  */
 const SHORT_LISTEN_MS = 1_100;
 /**
- * The time that a process that was busy starting up needs to complete the handshake with members that have already
- * dialled it.
+ * A grace period before a starting peer concludes that it is alone. Members may have dialled it while it was busy
+ * starting up, and their handshakes need this long to complete.
  */
 const GREETING_MS = 200;
 
 interface JoinContext extends Pick<ServiceContext, "later"> {
-  /** Calls `call` with the current time, and afterwards lets all mesh services react to the changes. */
+  /**
+   * Calls `call` with the current time. Afterwards, all services of the message layer get a chance to react to the
+   * state that `call` changed.
+   */
   run(call: (now: number) => void): void;
 }
 
@@ -117,7 +129,9 @@ export class Join implements Service {
     return stage === "seeking" || (stage === "met" && this.#facts.leadsToOthers());
   }
 
-  /** Whether members that remember this peer may still be about to find it. */
+  /**
+   * Whether this starting peer is still waiting to be found by members that remember its address from before a restart.
+   */
   get mayBeFound(): boolean {
     return this.#listensUntilMs !== Infinity && this.stage !== "agreed";
   }
@@ -167,8 +181,8 @@ export class Join implements Service {
   }
 
   /**
-   * Shortens the starting peer's wait for members like {@link fitInto}, but always leaves enough time for members to
-   * find a restarted seed.
+   * Shortens the time that a starting peer waits for members to find it, so that the wait fits into a call's
+   * `timeoutMs`. Unlike {@link fitInto}, it always leaves enough time for members to redial a restarted seed.
    */
   fitSafelyInto(timeoutMs: number): void {
     const waitMs = Math.max(Math.floor(timeoutMs / 2), GREETING_MS);
@@ -184,8 +198,8 @@ export class Join implements Service {
     const isOver = now >= this.#listensUntilMs;
     if (isOver) this.#listensUntilMs = Infinity;
     const stage = isOver ? this.stage : before;
-    // Count the join as complete when the wait on a fixed port ends, even if our list has not yet matched that of a new
-    // member that joined us during the wait.
+    // A peer on a fixed port waits at startup for members to find it. When that wait ends, count the join as complete,
+    // even if a new member arrived during the wait and its list does not match ours yet.
     this.#hasJoined ||=
       isOver && this.#foundBy === "fixed-port" && stage === "met" && !this.isLearning;
     if (stage === this.#reported && !isOver) return;
@@ -210,10 +224,10 @@ export class Join implements Service {
   }
 
   /**
-   * Called when our member list has matched another member's. Shortens our wait for further members to find us, so that
-   * it ends when the oldest member has run for `LISTEN_MS["fixed-port"]`. We do not stop waiting immediately, because a
-   * group of newly started members may be a restarted seed and its joiners, which the rest of the cluster has yet to
-   * find.
+   * Shortens this starting peer's wait to be found by other members, after its member list has matched another
+   * member's. The wait ends at the latest when the oldest other member has been running for `LISTEN_MS["fixed-port"]`.
+   * It does not end immediately, because the known members may be just a restarted seed and new peers that the rest of
+   * the cluster has not found yet.
    */
   #listenAfterAgreeing(now: number): void {
     if (this.#listensUntilMs === Infinity) return;

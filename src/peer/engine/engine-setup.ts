@@ -19,11 +19,14 @@ export interface EngineSetup {
   readonly environment: Environment;
   readonly codec: LegacyRecordCache;
   readonly nativeCodec: NativeCodec;
-  /** Whether a member may have this address. */
+  /** Returns whether the given address is permitted for a member of the cluster. */
   readonly isAllowed?: ((address: string) => boolean) | undefined;
   /** Limits each remote caller's share of this peer's resources, such as links, requests and buffered bytes. */
   readonly accounts: CallerAccounts;
-  /** Initial members of either protocol, so that a simulated cluster can start joined. */
+  /**
+   * The initial member list, which lets a simulated cluster start already joined: `base` for the legacy protocol, and
+   * `nativeBase` for the native protocol.
+   */
   readonly base?: SharedPeers | undefined;
   readonly nativeBase?: SharedMembers | undefined;
   readonly listener: EngineListener;

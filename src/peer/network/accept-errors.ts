@@ -1,4 +1,4 @@
-// Inbound connections that failed before their first byte was read.
+// Counts and logs inbound connections that failed before their first byte was read.
 
 import type { Logger } from "../../base/logger.js";
 

@@ -36,7 +36,10 @@ export class CordonFile {
     }
   }
 
-  /** Writes the reason, or removes the file if `reason` is undefined. Writes run in the order of the calls. */
+  /**
+   * Saves the reason for which this peer is cordoned, or removes the file if `reason` is undefined. Writes run in the
+   * order of the calls.
+   */
   write(reason: string | undefined): void {
     const act = async (): Promise<void> => {
       if (reason === undefined) await unlink(this.#file);

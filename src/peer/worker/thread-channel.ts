@@ -177,9 +177,9 @@ export class ApplicationChannel<Calls extends Offer<Calls>> {
   }
 
   /**
-   * Schedules a microtask that handles the worker's pending notifications. The notifications keep counting towards the
-   * backlog limit until it runs, because a blocked application thread may keep calling the worker without ever handling
-   * them.
+   * Schedules a microtask that handles the worker's pending notifications. Until the microtask runs, the notifications
+   * still count towards the backlog limit. This is because an application thread that never yields may keep calling the
+   * worker without handling any notification.
    */
   #catchUpSoon(): void {
     if (this.#isCatchUpDue) return;

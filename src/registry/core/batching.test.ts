@@ -25,7 +25,7 @@ test.each([
   expect(pauseAfter(delaysMs)).toBe(pauseMs);
 });
 
-test("the registry sends its batches without a pause while only three members make changes, even if its timers fire late", () => {
+test("the registry does not pause between its batches of changes while only three members make changes, even if its timers fire late", () => {
   expect(pauseAfter(LATE, "abc")).toBe(0);
 });
 
@@ -35,7 +35,7 @@ function busyAt(now: number): Batching {
   return batching;
 }
 
-test("the pause between registry batches follows the response time of two slow neighbours, until a neighbour answers promptly or the measurements expire", () => {
+test("the registry lengthens the pause between its batches of changes only while at least two neighbours have recently answered slowly", () => {
   const batching = busyAt(1_000);
   batching.onAnswered("a", 0, 1_000);
   expect(batching.pauseMs(1_000)).toBe(20);
@@ -46,7 +46,7 @@ test("the pause between registry batches follows the response time of two slow n
   expect(batching.nextAtMs).toBe(1_120);
 });
 
-test("the pause between registry batches grows with the number of members that share a seed", () => {
+test("the registry pauses longer between its batches of changes when many members may be sending to the same seed", () => {
   const batching = busyAt(0);
   batching.setSeedSenders(300);
   expect(batching.pauseMs(0)).toBe(75);

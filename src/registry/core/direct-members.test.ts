@@ -29,7 +29,7 @@ test.each([
   },
 );
 
-test("the registry dials older members immediately for its direct links, and gives younger members time to dial first", () => {
+test("the registry dials older members immediately, but waits before it dials younger members, so that they can dial first", () => {
   const wanted: string[] = [];
   const members = new Map(
     Array.from({ length: 12 }, (_, generation) => [

@@ -1,7 +1,9 @@
-// Routes requests through relaying members when their target cannot be reached directly. This is the fallback for
-// tunnelled links, and is used if a member on the path runs an older release without tunnels. The request names its
-// relays in its route, which every release understands. The message layer decides when to search for a path. A path is
-// used only after an empty test request has been answered over it.
+// Routes a request through other members (relays) when its target cannot be reached directly. Normally a link is
+// tunnelled through the relays instead. This file is the fallback for when a member on the path runs an older release
+// without tunnels: the request itself lists its relays, which every release understands.
+//
+// The message layer decides when to search for a path. A path is used only after an empty test request has been
+// answered over it.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
@@ -51,7 +53,10 @@ export class Detours {
     for (const [address, way] of this.ways) if (way.includes(relay)) this.ways.delete(address);
   }
 
-  /** If the frame answers a test request, stores the tested path and returns the address of its destination. */
+  /**
+   * Handles an answer to a request that was sent to test a relay path. Stores the path that worked, and returns the
+   * address of its destination. Returns undefined for any other frame.
+   */
   onAnswers(from: string, { id, answers: [answer] }: Answers): string | undefined {
     if (answer === undefined || answer.outcome.type === "lost") return undefined;
     const way = this.#trials.get(answer.address)?.find((trial) => trial.id === id)?.way;

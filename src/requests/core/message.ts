@@ -20,8 +20,8 @@ export interface QuestionId {
   /** The number that identifies the requesting process, as sent in its hello frame. */
   readonly process: number;
   /**
-   * A random even number. Older releases use sequential odd ids for requests to a single member, and such requests must
-   * not be forwarded.
+   * The request's id, a random even number. An odd id marks a request from an older release to a single member; such
+   * ids are sequential, and such a request must not be forwarded.
    */
   readonly id: number;
 }
@@ -47,7 +47,7 @@ export interface Hop {
   readonly address: string;
   /** The size of this member's subtree: how many of the following entries of the route are reached through it. */
   readonly below: number;
-  /** Whether this member only forwards the question, and does not run it. */
+  /** Whether this member only forwards the request, and does not run its handler. */
   readonly relaysOnly: boolean;
   /**
    * The generation that this member had when the request was first sent to it. If the member has restarted since, it
@@ -58,17 +58,19 @@ export interface Hop {
 
 /** The key by which a request was routed, so that the receiver can check that it owns the key. */
 export interface RequestOwnership {
-  /** A hash of the set of key owners from which the requester chose the receiver; see `OwnerSet`. */
+  /**
+   * A hash of the set of members that can own keys, as the requester saw it when it chose the receiver; see `OwnerSet`.
+   */
   readonly epoch: string;
   readonly keyHash: number;
-  /** The filter that selects the members among which the keys are distributed. */
+  /** The member filter that the requester used. Only members that match it can own the key. */
   readonly where?: string | undefined;
   /**
    * If true, the receiver checks only that it owns the key. It does not check that `epoch` matches its own set of key
    * owners.
    */
   readonly isAnyEpoch?: boolean | undefined;
-  /** The key itself, in a request to a shard. */
+  /** The unhashed key. Present in a request to a shard. */
   readonly key?: string | undefined;
 }
 
@@ -81,15 +83,15 @@ export const MAX_EPOCH_LENGTH = 64;
 /** Calls the handler with the given name at one or more members. Each member answers once. */
 export interface Request extends QuestionId {
   readonly type: "request";
-  /** The address of the asking peer. Empty if it is the peer at the other end of the link. */
+  /** The address of the requester. Empty if the requester is the peer at the other end of the link. */
   readonly asker: string;
   readonly name: string;
   readonly payload: Payload;
   /** The request's headers, as encoded by the requester. The protocol core does not interpret them. */
   readonly headers?: Uint8Array | undefined;
   /**
-   * Set if only the owner of a key may run the request. The receiver uses it to check that it owns the key, and agrees
-   * with the requester on the set of owners.
+   * Set if only the owner of a key may run the request. With it, the receiver checks that it owns the key, and that it
+   * sees the same set of possible owners as the requester.
    */
   readonly ownership?: RequestOwnership | undefined;
   /** The time remaining until the requester's deadline. */
@@ -99,11 +101,14 @@ export interface Request extends QuestionId {
    * answers.
    */
   readonly ended: readonly number[];
-  /** The recipients, as a tree rooted at the receiver. Each hop is followed by the hops below it. */
+  /**
+   * The route to the recipients: a tree that is rooted at the member receiving this frame, flattened in pre-order (each
+   * member is followed by its subtree).
+   */
   readonly route: readonly Hop[];
 }
 
-/** The outcome of a question at one recipient. */
+/** The outcome of a request at one recipient. */
 export type Outcome =
   | { readonly type: "answered"; readonly payload: Payload }
   | FailedOutcome
@@ -157,7 +162,7 @@ export const DIAGNOSIS_QUESTION = "gossip/diagnosis";
  * holds.
  */
 export const STORES_QUESTION = "gossip/stores";
-/** The request by which a peer compares its maps with another's. */
+/** The built-in request with which a peer compares its replicated maps with another peer's. */
 export const MAP_REQUEST = "gossip/map";
 /**
  * The package's built-in requests. A leaving peer does not wait for them, because their senders expect that members may

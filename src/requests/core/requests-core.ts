@@ -31,7 +31,7 @@ export interface RequestsListener {
   onServe(served: ServedRequest): void;
   /** Aborts a running handler, because no caller is waiting for its answer. */
   onAbort(serveId: number, reason: string): void;
-  /** Reports one member's reply to a question of the application. */
+  /** Reports one member's reply to a request that the application sent. */
   onReply(id: number, reply: Reply): void;
 }
 
@@ -41,7 +41,10 @@ export interface RequestsListener {
  */
 const ACKNOWLEDGEMENT_SHARE = 1 / 5;
 
-/** The requests and questions of one peer. */
+/**
+ * The request protocol of one peer. It sends this peer's requests, serves incoming requests, and relays requests for
+ * other members.
+ */
 export class RequestsCore implements Service<RequestMessage> {
   readonly outgoing: OutgoingRequests;
   readonly incoming: IncomingRequests;

@@ -21,7 +21,7 @@ test.each([
   ["--+", true],
   ["--++", false],
 ])(
-  "a member is degraded only if at least two callers report on it and most report failures (reports '%s', + for ok and - for failed: %s)",
+  "a member counts as degraded only if at least two callers, and most of those reporting, report failed calls (reports: '%s', where - is a failure; degraded: %s)",
   (signs, isDegraded) => {
     expect(reportedBy([...signs].entries()).has(SICK)).toBe(isDegraded);
   },
@@ -58,7 +58,7 @@ test.each([
   [950, true],
   [50, false],
 ])(
-  "fewer than 100 published reports decide correctly whether a member is degraded, when %i of its 1,000 callers see failures and report first",
+  "fewer than 100 of a member's 1,000 callers must publish reports to decide whether it is degraded (the first %i callers see failures)",
   (failing, isDegraded) => {
     const degraded = new DegradedMembers();
     const spoken = new Map<string, CallOutcome>();

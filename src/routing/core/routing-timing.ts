@@ -1,5 +1,5 @@
-// Timing constants for detecting degraded members from their callers' reports of failed calls. docs/guides/routing.md
-// explains them.
+// Timing constants for detecting degraded members. A member is degraded if its callers report that their calls to it
+// fail. docs/guides/routing.md explains the constants.
 
 /** How long a caller remembers the outcomes of its calls to a member, counted from the last call. */
 export const OUTCOME_KEPT_MS = 10_000;

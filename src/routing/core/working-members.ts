@@ -4,7 +4,7 @@ import type { Availability } from "../../membership/core/table/availability.js";
 
 /** The health reason that the detector's worker thread announces while the application's thread is blocked. */
 export const BLOCKED_REASON = "its event loop is blocked";
-/** The reason for the cordon that precedes a leave. */
+/** The reason that a peer announces when it cordons itself (stops taking work) at the start of a graceful shutdown. */
 export const SHUTDOWN_REASON = "it shuts down";
 
 /**

@@ -35,8 +35,8 @@ export class Reach {
   }
 
   /**
-   * True if the process's connections were dropped silently within twice `withinMs`. The window is doubled because most
-   * peers cannot reach the process until the links have been reopened.
+   * True if the process's connections were dropped silently during the last `2 * withinMs`. The period is doubled
+   * because most peers cannot reach the process until they have reopened their links to it.
    */
   wasForgotten(process: SimProcess, withinMs: number): boolean {
     const atMs = this.#forgotten.get(process) ?? Number.NEGATIVE_INFINITY;

@@ -25,8 +25,8 @@ const MESSAGES_MORE = 40;
 const DIALS_PER_SECOND = 0.5;
 const DIALS_MORE = 8;
 /**
- * The number of recently failed members that an idle peer may redial every two seconds. The allowance applies only to a
- * peer that has more dead members than this.
+ * An idle peer that knows more than this many dead members is allowed this many extra dials every two seconds, for
+ * redialling the members that failed recently.
  */
 const RECENTLY_LOST = 4;
 /**

@@ -71,7 +71,7 @@ export interface SimPeerContext {
 
 /** Settings that make a new process differ from the previous process on the same host. */
 export interface ProcessStart {
-  /** The peer's name. Default: that of the process before it. */
+  /** The peer's name. If omitted, the previous process's name is kept. */
   readonly name?: string | undefined;
   /** The seed addresses. If omitted, the previous process's seeds are kept. */
   readonly seeds?: readonly string[] | undefined;
@@ -154,7 +154,7 @@ export class SimPeer {
     return this.#context.options.advertiseAddress ?? this.address;
   }
 
-  /** True when its process was given seeds. */
+  /** Whether the peer's process was started with at least one seed. */
   get hasSeeds(): boolean {
     return this.#seeds.length > 0;
   }
@@ -194,7 +194,7 @@ export class SimPeer {
     return this.isDraining || (this.#parts?.engine.isLeaving ?? false);
   }
 
-  /** True while the peer hands over shards and finishes requests, before it announces that it is leaving. */
+  /** True while a leaving peer is handing over its shards and finishing its requests, before it announces the leave. */
   get isDraining(): boolean {
     const parts = this.#parts;
     if (!this.isRunning || parts === undefined || parts.engine.isLeaving) return false;
@@ -362,8 +362,8 @@ export class SimPeer {
   }
 
   /**
-   * Reports a change of the membership table to observers. If the change concerns another member that is listed before
-   * or after it, also reports it through `onRecordChange`, in the legacy protocol's form.
+   * Reports a change of the membership table to observers. If another member was listed before the change or is listed
+   * after it, the change is also converted to the legacy protocol's form and reported through `onRecordChange`.
    */
   #onTableChange(change: TableChange): void {
     const { tellEach } = this.#context;
@@ -468,7 +468,7 @@ export class SimPeer {
   }
 }
 
-/** Converts a native member record to the legacy protocol's form. */
+/** Converts a member record of the native protocol to the legacy protocol's form. */
 function listed(record: MemberRecord | undefined): PeerRecord | undefined {
   if (record === undefined) return undefined;
   const { address, version, name } = record;

@@ -40,7 +40,7 @@ describe("a trace", () => {
     expect(hashOf([[1, 1, 0, 0]])).not.toBe(hashOf([[1 + 2 ** 32 / 1_000, 1, 0, 0]]));
   });
 
-  test("a simulation trace's hash distinguishes runs that differ in one number of one step", () => {
+  test("the hash of a simulation trace changes if a single number in one recorded step changes", () => {
     fc.assert(
       fc.property(
         fc.array(step, { minLength: 1, maxLength: 20 }),

@@ -10,7 +10,9 @@ import { RateLimit } from "../../base/core/throttling/rate-limit.js";
 
 type Endpoint = Pick<HostAndPort, "host" | "port">;
 
-/** Rate and burst of unanswered dials: in total, and per IP address. */
+/**
+ * The maximum rate of unanswered dials per second, in total and per IP address. Each number is also the allowed burst.
+ */
 const UNANSWERED_PER_SECOND = 100;
 const TO_ONE_IP_PER_SECOND = 50;
 /**

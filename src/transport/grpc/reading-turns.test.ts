@@ -26,7 +26,7 @@ function read(turns: ReadingTurns, stream: Stream, durationMs: number, bytes = 1
   turns.end(stream, bytes);
 }
 
-test("a stream that has used up the 10 ms reading budget is paused until the next event-loop iteration", async () => {
+test("a stream is paused until the next event-loop iteration after it has spent 10 ms on reading", async () => {
   const turns = new ReadingTurns();
   const stream = new Stream();
   read(turns, stream, 0);
@@ -37,7 +37,7 @@ test("a stream that has used up the 10 ms reading budget is paused until the nex
   expect(stream.isPaused).toBe(false);
 });
 
-test("a stream may read 64 small chunks before it is paused, even if another stream has used up the event-loop iteration's reading budget", () => {
+test("a stream may still read 64 small chunks after another stream has used up the time allowed for reading in one event-loop iteration", () => {
   const turns = new ReadingTurns();
   const stream = new Stream();
   read(turns, new Stream(), 10);
@@ -70,7 +70,7 @@ test("a stream that was paused for exceeding the reading budget resumes even if 
   expect(stream.isPaused).toBe(false);
 });
 
-test("call handlers are deferred once the event-loop iteration's reading budget is spent, and then run in order unless cancelled", async () => {
+test("call handlers are deferred when reading has taken too long in one event-loop iteration, and later run in order unless cancelled", async () => {
   const turns = new ReadingTurns();
   const done: string[] = [];
   const jobOf = (name: string) => () => void done.push(name);

@@ -20,7 +20,10 @@ const WARM_UP_MS = 15_000;
 const RUN_MS = 120_000;
 const PART_PER_STRATUM = 3;
 
-/** The false positives that the paper reports, for each number of blocked members in `CONCURRENT`. */
+/**
+ * The numbers of false positives that the Lifeguard paper reports, one for each number of blocked members in
+ * `CONCURRENT`.
+ */
 const LIFEGUARD_BY_CONCURRENT = [18, 143, 110, 224, 573, 751, 842, 1_335, 1_196] as const;
 const SWIM_BY_CONCURRENT = [
   906, 5_972, 11_284, 23_147, 34_505, 45_489, 58_957, 77_079, 81_664,

@@ -4,8 +4,8 @@
 import type { FaultKindSpec } from "./fault.js";
 
 /**
- * The product of the CPU slowdown factor and the number of peers, which is kept constant across cluster sizes. At the
- * ping period that random simulations use, this value keeps the CPU of the machine with the most peers 25 % busy.
+ * The CPU slowdown factor times the number of peers. This product is the same for all cluster sizes, so larger clusters
+ * are slowed down less. At the ping period of random simulations, it keeps the most crowded machine's CPU 25 % busy.
  */
 const TOTAL_SLOWNESS = 360;
 /** The maximum CPU slowdown factor. Above it, a few dials alone would take as long as a probe's timeout. */

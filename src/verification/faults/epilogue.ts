@@ -11,12 +11,15 @@ import type { Stage } from "./fault.js";
  */
 const ACTS = 3;
 const PERIODS_BETWEEN = 60;
-/** The minimum time between actions, long enough for all consequences of an action to play out. */
+/**
+ * The minimum time between two actions, such as a crash or an update, in the final phase of a random simulation. It is
+ * long enough for all consequences of an action to play out.
+ */
 const LEAST_BETWEEN_MS = 8_000;
 /**
- * How long `pauseTwice` pauses two members, and also how long it lets them run before the second pause. The pause is
- * long enough for dials to the two members to become overdue. The run that follows is long enough for the guaranteed
- * failure-detection times to apply again.
+ * The length of the first two phases of `pauseTwice`, which pauses two members, lets them run, and then pauses one of
+ * them again. It is long enough for dials to the paused members to become overdue. It is also long enough for the
+ * members to recover, so that the guaranteed failure-detection times apply to the second pause.
  */
 const PAUSE_MS = 5_100;
 const REPEATED_PAUSE_SHARE = 1 / 5;

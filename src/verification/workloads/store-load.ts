@@ -56,16 +56,16 @@ interface Group {
 
 type Batch = (readonly [CheckedKey, MadeCall])[];
 
-/** The relaxations of the store's guarantees that the manual allows during the current incident. */
+/** The exceptions to the store's guarantees that the manual allows during the currently injected fault. */
 interface Excuses {
   /**
-   * Whether the incident is a network split. Results may then be stale, but of two conflicting writes the later must
-   * win.
+   * Whether the injected fault is a network split. During a split, calls may return stale results, but the later of two
+   * conflicting writes must still win.
    */
   readonly isSplit?: boolean;
   /** The members whose calls may time out. */
   readonly timingOut?: readonly SimPeer[];
-  /** A member from which no store calls are made during the incident, because it could return stale results. */
+  /** A member that makes no store calls during the injected fault, because its calls could return stale results. */
   readonly idle?: SimPeer;
 }
 

@@ -1,4 +1,5 @@
-// The program of the database-sessions guide, and helpers that act as its users.
+// Loads the example program from docs/guides/database-sessions.md, and provides helpers that simulate that program's
+// users.
 
 import { expect } from "vitest";
 import type { Platform } from "../../support/hosting-platform.js";

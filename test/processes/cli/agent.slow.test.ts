@@ -130,7 +130,7 @@ describe("a running agent", () => {
     expect(await second.ended()).toBe(0);
   });
 
-  test("an agent exits with code 2 if --handle uses a reserved request name, and its seed does not list it as failed", async () => {
+  test("an agent exits with code 2 if --handle uses a reserved request name, and the cluster does not list that agent as failed", async () => {
     await using first = await startAgent();
     const flags = ["--listen", "127.0.0.1:0", "--admin", "none", "--seed", first.address];
     const { code, stderr } = await gossip(["agent", ...flags, "--handle", "gossip/seen=cat"]);

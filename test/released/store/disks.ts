@@ -9,9 +9,9 @@ import { load } from "../build.js";
 const KEYS = Array.from({ length: 100 }, (_, index) => `key-${index}`);
 
 /**
- * Checks that one build correctly reconciles the store files that two members wrote with the other build. The files of
- * the member that left first must be opened as possibly stale. They must then be superseded by the files of the member
- * that left last.
+ * Checks that the build `reader` correctly reconciles the store files that two members wrote with the build `writer`.
+ * The files of the member that left first must be opened as possibly stale. They must then be superseded by the files
+ * of the member that left last.
  */
 export async function openOldCopies(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);
@@ -53,8 +53,8 @@ export async function openFailedJournal(writer: BuiltRevision, reader: BuiltRevi
 }
 
 /**
- * Checks that a store recognizes and uses a file backup that was copied over its newer files. Only the store's manifest
- * file (`snapshot.json.store-*`) distinguishes the backup from the newer files.
+ * Checks that a store detects that a backup of its files was restored on top of newer files, and loads the backup's
+ * data. Only the store's manifest file (`snapshot.json.store-*`) shows which files are the backup.
  */
 export async function restoreBackup(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);

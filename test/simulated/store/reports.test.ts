@@ -24,7 +24,7 @@ test.each([
   ["leave", "hand-over"],
   ["crash", "failover"],
   ["pause", "failover"],
-])("after a store holder's %s, each other member logs one %s", async (fault, kind) => {
+])("after a %s of a store's holder, each other member logs exactly one %s", async (fault, kind) => {
   const { sim, store, moves, sum } = await clusterWithMoveLog();
   const gone = sim.peer(2);
   const { heldShards: shards } = gone.peer.storeStats()[0].own;
@@ -64,7 +64,7 @@ test("a non-holder logs a single failover when a store's only holder crashes and
   expect(moves).toMatchObject([{ kind: "failover", shards: SHARDS }]);
 });
 
-test("a store does not count shards as moved merely because a member resumes from a pause with stale claims on them", async () => {
+test("a store's count of moved shards excludes the shards that a member merely still claims when it resumes from a pause", async () => {
   const { sim, moves, sum } = await clusterWithMoveLog();
   const paused = sim.peer(2);
   sim.pause(paused);
@@ -84,7 +84,7 @@ test("a store does not count shards as moved merely because a member resumes fro
   expect(seen.at(-1)).toEqual([heldShards(), heldShards()]);
 });
 
-test("a store's logged recovery time after a crash of all members includes the wait for the last member's journal", async () => {
+test("after all members crash, a store logs a recovery time that includes waiting for the last member to restart with its journal", async () => {
   const { sim, open, moves } = await clusterWithMoveLog({ dataDir: "disk" });
   for (const peer of sim.peers) sim.crash(peer);
   for (const peer of sim.peers) {

@@ -247,8 +247,8 @@ const LIMITS = {
   ),
   maxMetadataOfAllBytes: few((bytes, maxMetadataOfAllBytes) => {
     const lone = new LoneNode({ limits: { maxMetadataOfAllBytes } });
-    // Only half of `maxMetadataOfAllBytes` is a pool that members share on a first-come, first-served basis. Size this
-    // key to fill that pool.
+    // Size this key so that it fills half of `maxMetadataOfAllBytes`. Only that half is shared among members on a
+    // first-come, first-served basis.
     const key = "k".repeat(
       Math.ceil(bytes / 2) - KEY_COST_BYTES - hashOf(lone.core.own).payloadBytes,
     );

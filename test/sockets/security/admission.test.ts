@@ -127,7 +127,7 @@ describe("the option allowedAddresses", () => {
   });
 
   test.each(["suspicion", "immediate"] as const)(
-    "allowedAddresses drops records of members outside the allowed ranges that arrive by the legacy protocol, with failureDetection %s",
+    "allowedAddresses also applies to the legacy protocol: a peer drops records of members outside the allowed ranges (failureDetection: %s)",
     async (failureDetection) => {
       const closed = await startPeer({ allowedAddresses: ["127.0.0.0/8"], failureDetection });
       const client = new RawClient(closed.address);

@@ -41,7 +41,7 @@ describe("the last holder of a store", () => {
     ["leave", undefined, []],
     ["stop", undefined, []],
   ])(
-    "a store's last holder warns of lost keys when it exits, but only if it calls shutDown() or runs in production (call: %s(), NODE_ENV: %s)",
+    "a store's last holder warns of lost keys only if it exits through shutDown() or runs in production (exit through %s(), NODE_ENV: %s)",
     async (end, environment, expected) => {
       vi.stubEnv("NODE_ENV", environment);
       const peer = await startPeer();
@@ -73,7 +73,7 @@ describe("the last holder of a store", () => {
     expect(warnings).toEqual([]);
   });
 
-  test("a store's last holder warns once about lost keys if the only other member cannot take them, but gives no warning for an evicting store", async () => {
+  test("a store's last holder warns once at shutdown if no other member can take over its keys, unless the store is an evicting cache", async () => {
     const peer = await startPeer();
     await (await startPeer({ seeds: [peer.address], ownsKeys: "auto" })).ready();
     await fill(peer);
@@ -99,7 +99,7 @@ describe("three holders", () => {
     expect(warnings).toEqual([LOSS]);
   });
 
-  test("the warnings of three store holders that shut down together add up to at least the store's number of keys", async () => {
+  test("when all three holders of a store shut down together, their warnings report at least as many lost keys as the store had", async () => {
     await Promise.all((await startHolders()).map(ENDS.shutDown));
     const counts = warnings.map((warning) => Number(/(\d+) keys? (is|are) lost/.exec(warning)[1]));
     expect(counts.reduce((sum, count) => sum + count, 0)).toBeGreaterThanOrEqual(25);

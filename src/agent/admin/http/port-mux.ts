@@ -19,12 +19,15 @@ import type { CertifiedCallers } from "./certified-callers.js";
 import type { HttpServers } from "./http-servers.js";
 import { connectionName, type OpenCalls } from "./open-calls.js";
 
-/** What every HTTP/2 connection with prior knowledge begins with (RFC 9113, 3.4). */
+/**
+ * The bytes with which a client starts an HTTP/2 connection, if it uses HTTP/2 without an upgrade from HTTP/1.1 (RFC
+ * 9113, 3.4).
+ */
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
-/** TCP keepalive detects clients that have vanished. */
+/** The idle time after which TCP keepalive probes start. The probes detect clients that have vanished. */
 const TCP_KEEPALIVE_MS = 60_000;
 
-/** A listening port for both HTTP versions. */
+/** A listening port that serves both HTTP/1.1 and HTTP/2. */
 export class PortMux {
   /** The HTTP/1.1 and HTTP/2 servers. They are created when the first connection arrives. */
   #servers: HttpServers | undefined;

@@ -1,4 +1,5 @@
-// For each command, the message type that it prints and the field that holds its rows.
+// Describes the output of each CLI command: the protobuf message type that it prints, and the field whose entries are
+// printed as rows.
 
 import type { DescMessage } from "@bufbuild/protobuf";
 import {
@@ -9,15 +10,19 @@ import {
 
 const { method } = AdminService;
 
-/** The form of what a command prints. */
+/** Describes the output of one CLI command: its protobuf message type, and which field holds its rows. */
 export interface AnswerShape {
   readonly schema: DescMessage;
-  /** The field whose entries are the rows of `jsonl` and `csv`; without it the answer is one row. */
+  /**
+   * The list field whose entries become the rows in the `jsonl` and `csv` output formats. If it is absent, the whole
+   * response is printed as one row.
+   */
   readonly rows?: string;
 }
 
 /**
- * The message type and the row field of each command's output. The key is the command as it is typed after `gossip`.
+ * Describes the output of each CLI command: its protobuf message type, and the field whose entries are printed as rows.
+ * The key is the command as it is typed after `gossip`.
  */
 export const ANSWER_SHAPES = {
   members: { schema: method.listMembers.output, rows: "members" },

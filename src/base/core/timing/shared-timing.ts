@@ -1,11 +1,14 @@
 // The durations that both the native and the legacy protocol use, with their defaults. Some of them are also peer
 // options.
 
-/** The durations that the core works with, in milliseconds. */
+/** The intervals and timeouts of the membership protocol, in milliseconds. */
 export interface Timing {
-  /** The interval between the exchanges that this peer starts. */
+  /** The interval between the anti-entropy exchanges (comparisons of member lists) that this peer starts. */
   readonly pingPeriodMs: number;
-  /** The timeout of an exchange. When it expires, a ping decides whether the other peer is alive. */
+  /**
+   * The timeout of an anti-entropy exchange. If it expires, this peer pings the other peer to find out whether that
+   * peer is still alive.
+   */
   readonly exchangeTimeoutMs: number;
   /** How long a ping may take. */
   readonly pingTimeoutMs: number;
@@ -38,7 +41,10 @@ export interface BackoffRange {
 
 /** Backoff for a seed that does not answer: quick retries at first, then every few seconds for ever. */
 export const SEED_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
-/** Backoff for a dead member that others report as live, so that a restart is found within seconds. */
+/**
+ * Backoff for redialling a member that this peer considers dead but other peers report as live. It is short, so that a
+ * restarted member is found within seconds.
+ */
 export const DEAD_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
 /**
  * Backoff for an address that has never answered. It is long because other peers may keep relaying a forged address

@@ -18,8 +18,8 @@ export class ClusterIds {
    */
   all: readonly number[];
   /**
-   * One of this peer's original ids, which is never evicted, however many ids other members report. Peers that were
-   * offline for a while recognise our cluster by it.
+   * A cluster id that this peer has had from the start, and that is never evicted, however many ids other members
+   * report. Peers that were offline for a while recognise our cluster by this id.
    */
   #pinnedId: number | undefined;
 
@@ -40,9 +40,9 @@ export class ClusterIds {
   }
 
   /**
-   * Adds another peer's ids to ours, and returns whether our set changed. If there are too many, the smallest are kept,
-   * so that all peers keep the same ids, apart from `#pinnedId`. Otherwise peers would endlessly send each other the ids
-   * that the receiver had just evicted.
+   * Adds another peer's cluster ids to ours, and returns whether our set changed. If there are too many ids, it keeps
+   * `#pinnedId` and the smallest ids. All peers thus evict the same ids, and do not endlessly send each other ids that
+   * the receiver has just evicted.
    */
   merge(theirs: readonly number[]): boolean {
     const all = [...new Set([...this.all, ...theirs])].sort((a, b) => a - b);

@@ -45,13 +45,14 @@ export interface InitialState {
 const HIGHEST_VERSION = 2 ** 30 - 1;
 
 /**
- * Computes the generation, version and wall-clock time with which a process starts. They come from the clock, or from
- * the saved `snapshot` if the clock has been set back since the snapshot was saved. This ensures that our new record
- * supersedes the record of our previous process, and that other peers' records do not appear to come from the future.
+ * Computes the generation, record version and wall-clock time with which a process starts. They normally come from the
+ * clock. If the clock has been set back, they come from the saved `snapshot`. Our new member record thus supersedes
+ * that of our previous process, and other peers' records do not appear to come from the future.
  *
- * A saved generation that is too far ahead for any peer to accept is ignored, since no peer holds it. The saved
- * generation is never used as the wall-clock time, because another peer can force our generation up, and could then
- * control the clock of all our later processes.
+ * A saved generation is ignored if it is so far ahead that no peer can have accepted it.
+ *
+ * The wall-clock time is never taken from the saved generation. Another peer can force our generation up, and would
+ * thereby control the clock of all our later processes.
  */
 export function initialStateOf(snapshot: Snapshot | undefined, wallClockMs: number): InitialState {
   const generation = startGeneration(wallClockMs);
@@ -69,7 +70,10 @@ export function initialStateOf(snapshot: Snapshot | undefined, wallClockMs: numb
   };
 }
 
-/** Selects at most `most` members to save, preferring those with the most time remaining. */
+/**
+ * Selects at most `most` members to save for redialling after a restart. It prefers the members with the most retention
+ * time left.
+ */
 export function keptMembers(members: Iterable<KeptMember>, most: number): KeptMember[] {
   const byAddress = new Map<string, KeptMember>();
   for (const member of members) {

@@ -40,7 +40,7 @@ test("a single forwarded rumor is first sent to two neighbours, and later only t
   expect(Object.keys(take(queue, neighbours))).toEqual(["erin"]);
 });
 
-test("the rumor queue skips its early send to two neighbours for a local rumor, for several queued rumors, and just after a flush", () => {
+test("the rumor queue sends a rumor ahead of the next flush only if it is the sole queued rumor, came from another peer, and no flush was recent", () => {
   const queue = new RumorQueue(10);
   queue.add(rumor(1), undefined, false, NOW);
   expect(queue.isLone(NOW)).toBe(false);
@@ -84,7 +84,7 @@ test("a newer rumor replaces the queued rumor about the same member, and also go
 test("a full rumor queue drops its oldest rumor", () => {
   const queue = new RumorQueue(3);
   for (const index of [1, 2, 3]) queue.add(rumor(index), undefined, false, NOW);
-  // An update makes a rumor the newest.
+  // Updating rumor 1 moves it to the back of the queue, so rumor 2 becomes the oldest and is dropped.
   queue.add(rumor(1, 2), undefined, false, NOW);
   queue.add(rumor(4), undefined, false, NOW);
   expect(queue.size).toBe(3);

@@ -84,13 +84,13 @@ export class ClockCorrection implements Module, ClockActions {
   }
 
   /**
-   * Called once per ping period with the offset between most linked peers' time and ours, or undefined if the times
-   * agree. Inbound peers can claim any time, so we do not adopt their time here. We raise a warning, which an operator
-   * can verify.
+   * Raises or clears the warning that this peer's clock disagrees with most linked peers. It is called once per ping
+   * period. `leadMs` is how far their clocks are ahead of ours, or undefined if the clocks agree. Their time is not
+   * adopted here, because a peer that dialled us can claim any time; an operator must check which clock is wrong.
    */
   onClocksCompared(leadMs: number | undefined, now: number): void {
-    // Start a new generation if our start time lies far in the future, measured against the median of the peers'
-    // clocks. This can happen when clocks are hours apart.
+    // Start a new generation if our current one (our start time) lies far in the future according to the median of the
+    // peers' clocks. This can happen when clocks are hours apart.
     this.#beginInPresent(now);
     if (leadMs === undefined) return this.#context.warnings.clear("clock-wrong", "doubted");
     const hours = Math.abs(leadMs / 3_600_000).toFixed(1);

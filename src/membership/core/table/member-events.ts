@@ -1,4 +1,4 @@
-// Turns changes of the table, and suspicions, into events for the application.
+// Turns changes of the member table, and suspicions of members, into events for the application.
 
 import { compareContent } from "./info-order.js";
 import type { MemberEvent } from "./member.js";
@@ -76,7 +76,7 @@ export class MemberEvents {
   }
 }
 
-/** True if the member restarted or refuted a claim. */
+/** True if the member restarted, or raised its incarnation number to refute a suspicion or a failure report. */
 function isRisen(before: MemberRecord | undefined, after: MemberRecord): boolean {
   if (before === undefined || before.generation !== after.generation) return before !== undefined;
   return after.incarnation > before.incarnation;

@@ -8,9 +8,9 @@ import { hashOf } from "./record-hash.js";
 import { Sketch } from "./sketch.js";
 
 /**
- * The number of cells (coded symbols) of the table's sketch that are kept up to date. In 99% of cases they are enough
- * to decode a difference of twenty elements between two tables, which is ten changed records, or twenty records that
- * only one side has.
+ * The number of cells in the member table's sketch (an invertible Bloom lookup table) that are kept up to date. In 99%
+ * of cases, this many cells can decode a difference of twenty elements between two tables. A changed record counts as
+ * two elements, and a record that only one table has counts as one.
  */
 export const KEPT_SYMBOLS = 64;
 

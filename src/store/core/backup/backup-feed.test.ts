@@ -8,8 +8,8 @@ import { forgotten } from "../model/store-record.js";
 import { BackupFeed } from "./backup-feed.js";
 
 /**
- * The summary that the holder sends of its copy. Its current term (one holder's run of writes) has the ID 1, and it has
- * committed that term's writes up to timestamp 10.
+ * The holder's description of its copy, as sent to the backup. The holder writes under the version-vector entry
+ * (`term`) 1, and has committed its writes up to timestamp 10.
  */
 const HOLDER = summary({ openTerm: 1, marks: [mark(1, 10)] });
 const WHOLE = {
@@ -38,7 +38,7 @@ function namesOf(...records) {
   return names;
 }
 
-test("a backup drops the records and stored write results that its holder lacks, but only when the last page of a resync arrives", () => {
+test("a backup waits for the last page of a resync before it drops the records and cached write results that its holder lacks", () => {
   const { copy, page, stamps } = backupWith(A, B, record(20, { term: 2 }));
   copy.receipts.add(receipt(1), 0);
   expect(page({ isFirst: false }), "a page without a beginning").toBe(false);
@@ -75,7 +75,7 @@ test.each([
   ["same", { a: 5 }, false],
   ["resync", {}, true],
 ])(
-  "a full resync makes a backup drop the records that were not sent and trust its expiry times again, but a 'same' frame does neither (frame kind: %s)",
+  "a full resync replaces a backup's records and revalidates its expiry times, but a frame that only says the copies match does neither (frame kind: %s)",
   (kind, left, isChecked) => {
     const { copy, page, stamps } = backupWith(A, B);
     copy.onClockStepped();
@@ -84,7 +84,7 @@ test.each([
   },
 );
 
-test("a backup keeps a record if the holder's resync sends only that record's hash, even when the hashes span several frames", () => {
+test("a backup keeps the records that a resync identifies only by hash, even when the hashes span several frames", () => {
   const { page, stamps } = backupWith(A, B, record(7));
   page({ names: namesOf(A), isLast: false });
   expect(page({ names: namesOf(B), isFirst: false })).toBe(true);
@@ -123,7 +123,7 @@ test.each([
   ["onLoaded", 1_100, 1_000],
   ["onExpiriesChecked", 5_000, 1_000],
 ])(
-  "a resync corrects a backup's expiry time only if that time is unreliable and over 100 ms off (after %s(), the holder reports %i, and the local 1000 ends up as %i)",
+  "a resync corrects a backup's expiry time only if a load from disk or a clock step left it over 100 ms off (after %s(), holder: %i, backup: 1000 becomes %i)",
   (event, expiresAtMs, expected) => {
     const own = record(5, { expiresAtMs: 1_000 });
     const { copy, page } = backupWith(own);
@@ -151,14 +151,14 @@ test("a write advances a backup's version vector only after the resync, and only
   expect(copy.summary.marks).toEqual([mark(1, 12)]);
 });
 
-test("a backup can apply a replicated touch, which carries no value, only if it already has the touched version of the value", () => {
+test("a backup applies a touch (an expiry update sent without the value) only if it already has that version of the value", () => {
   const touch = record(5, { kind: "touched", touched: 9 });
   expect(backupWith(record(5)).feed.withValue(touch)).toEqual(record(5, { touched: 9 }));
   for (const own of [A, record(4), record(5, { kind: "expired" })])
     expect(backupWith(own).feed.withValue(touch)).toBeUndefined();
 });
 
-test("a backup defers its holder's evictions until the resync completes, and ignores an eviction if it has a newer version of the key", () => {
+test("a backup applies its holder's evictions only after a resync completes, and never evicts a newer version of a key", () => {
   const { copy, feed, page, stamps } = backupWith(A, record(8));
   for (const each of [A, B, record(7)]) feed.onWrite(forgotten(each), 0);
   expect(stamps()).toEqual({ a: 5, k: 8 });
@@ -166,7 +166,7 @@ test("a backup defers its holder's evictions until the resync completes, and ign
   expect([stamps(), copy.summary.marks]).toEqual([{ k: 8 }, HOLDER.marks]);
 });
 
-test("a backup logs a nearly expired value as expired, and adds it to its version vector, when a holder without version vectors drops that value", () => {
+test("a backup treats a nearly expired value as expired when a holder that sends no version vector drops the value", () => {
   const own = record(5, { expiresAtMs: clockAt(4_000) });
   const { copy, feed, page } = backupWith(own);
   const changes = [];

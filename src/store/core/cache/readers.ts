@@ -1,7 +1,9 @@
-// Tracks which members (readers) have cached which keys of this holder. Keys are identified by their hashes.
+// Tracks which members (called readers) have which of this holder's keys in their near caches. Keys are identified by
+// their hashes.
 //
-// Invariant: a key's revocation stays pending until each of its readers has dropped the key, or that reader's lease has
-// expired. A broken link does not end a lease. A reader is always sent its revocations before its next lease.
+// Invariant: the invalidation ("revocation") of a key stays pending until each reader has dropped the key, or that
+// reader's cache lease has expired. A broken link does not end a lease. A reader is always sent its pending
+// invalidations before its next lease.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -16,7 +18,10 @@ import { LEASE_WAIT_MS } from "./leases.js";
  * invalidates the older half.
  */
 const MAX_GRANTS = 4_096;
-/** Invalidations for a reader without a lease are batched until its next lease, or until this many have accumulated. */
+/**
+ * The maximum number of invalidations that are queued for one member's near cache. While that member has no cache
+ * lease, its invalidations are sent only with its next lease, or when this limit is reached.
+ */
 const MAX_UNSENT = 1_024;
 /**
  * The interval of the timer that measures how late readers acknowledge cache invalidations. Each full tick without the
@@ -32,8 +37,8 @@ interface Reader {
   /** The hashes of invalidated keys that have not yet been sent to the reader. */
   unsent: number[];
   /**
-   * The invalidation that is being collected for this reader and has not been sent yet. Calls to the keys in it must
-   * wait for the reader's acknowledgement.
+   * The batch of cache invalidations that is being collected for this reader, and has not been sent yet. Calls to the
+   * keys in the batch must wait until the reader has acknowledged it.
    */
   open: Revocation | undefined;
 }
@@ -73,8 +78,8 @@ export class Readers {
   /** The readers for which a cache invalidation is waiting to be sent. */
   readonly #due: Reader[] = [];
   /**
-   * The hashes of cached keys that were written recently: during the current `sweep` interval, and during the previous
-   * one. Readers may not cache these keys again yet.
+   * The hashes of recently written keys, which members may not put into their near caches again yet. The first set
+   * covers the time since the last `sweep`, and the second set the interval before it.
    */
   #written = [new Set<number>(), new Set<number>()] as const;
   #lastId = 0;

@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import { Timers } from "../model/timers.js";
 import { Eviction } from "./eviction.js";
 
-test("an evicting store sorts several small shards into LRU order in one step, but pauses after sorting a large shard", () => {
+test("an evicting store sorts several small shards into LRU order without a break, but yields to other work after sorting a large shard", () => {
   const timers = new Timers();
   const context = {
     timers,

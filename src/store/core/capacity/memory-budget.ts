@@ -57,10 +57,11 @@ export class MemoryBudget {
   #reservedBytes = 0;
   #holderCount = 0;
   /**
-   * After a holder leaves or fails, the memory limit is computed for at least `count` holders until the time `untilMs`.
+   * Keeps the store's memory limit from changing as soon as a holder leaves or fails. Until `untilMs`, the limit is
+   * computed as if there were at least `count` holders.
    */
   #assumedHolders = { count: 0, untilMs: 0 };
-  /** The estimated maximum number of copies that one member may have to keep. */
+  /** An estimate of the maximum number of shard copies that one member may have to keep. */
   #mostCopies: number;
   #evictionsLeft = 0;
 
@@ -92,8 +93,8 @@ export class MemoryBudget {
   }
 
   /**
-   * Recomputes this holder's memory limit from the number of holders. The limit leaves space for taking over a dead
-   * member's copies, so it need not shrink when one member leaves or fails.
+   * Recomputes this holder's memory limit from the number of holders. The limit reserves space for taking over one dead
+   * member's copies, so the limit need not shrink when one member leaves or fails.
    */
   countHolders(now: number): void {
     const { directory, shardCount } = this.#context;
@@ -106,7 +107,8 @@ export class MemoryBudget {
       now < this.#assumedHolders.untilMs ? this.#assumedHolders.count : 0,
     );
     const usual = (2 * shardCount) / Math.max(1, count - 1);
-    // The margin covers an uneven distribution of copies: two standard deviations of a random placement.
+    // Add a margin of two standard deviations of a random placement, because shard copies are not spread evenly over
+    // the members.
     this.#mostCopies = Math.min(shardCount, usual + 2 * Math.sqrt(usual) + 1);
   }
 
@@ -194,8 +196,8 @@ export class MemoryBudget {
   }
 
   /**
-   * True if at least two members have enough memory for the whole store. The copies can then move there instead of
-   * shrinking.
+   * True if at least two members have enough memory for the whole store. A member that is short of memory can then move
+   * its shard copies to them, instead of evicting values.
    */
   get #hasRoomElsewhere(): boolean {
     const { directory } = this.#context;
@@ -206,7 +208,8 @@ export class MemoryBudget {
 
   #evict(shards: readonly OpenShard[], fits: () => boolean, now: number): void {
     if (!this.#context.shortage.evicts) return;
-    // A value that is in use moves to the end of the eviction order, so allow at most two attempts for each value.
+    // Allow at most two eviction attempts for each value. The limit is needed because an attempt on a value that is in
+    // use only moves that value to the end of the eviction order.
     let tries = 2 * sumOver(shards, ({ copy }) => copy.records.valueCount);
     for (; tries > 0 && this.#evictionsLeft > 0 && !fits(); tries -= 1) {
       if (!this.#eviction.evictOne(shards, now)) return;

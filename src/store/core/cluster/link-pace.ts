@@ -37,7 +37,7 @@ export class LinkPace {
     );
   }
 
-  /** Whether the measured rate allows more than the minimum window. */
+  /** Whether the link's measured throughput is high enough for a send window above `MIN_WINDOW_BYTES`. */
   get isFast(): boolean {
     return this.windowBytes > MIN_WINDOW_BYTES;
   }

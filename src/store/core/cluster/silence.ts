@@ -1,5 +1,5 @@
-// Detects members from which an answer is expected but no frame arrives. It counts timer ticks instead of time, so that
-// a stall of this process does not make other members look silent.
+// Detects members that owe this member an answer but send nothing. The wait is counted in timer ticks instead of
+// elapsed time, so that a stall of this process does not make other members look silent.
 
 import type { ReadyLinks } from "../../../mesh/core/ready-links.js";
 import type { Timers } from "../model/timers.js";
@@ -12,7 +12,7 @@ export const TICKS_UNTIL_SILENT = 10;
  */
 export const TICKS = { untilPing: 2, untilDoubt: 5 };
 
-/** A part of the store that waits for other members. */
+/** A component of the store that waits for answers from other members. */
 export interface Waiter {
   /** Called at each tick. Returns the members from which this waiter expects an answer. */
   onTick(now: number): Iterable<string>;
@@ -36,7 +36,8 @@ export class Silence {
   readonly #ticks = new Map<string, number>();
 
   /**
-   * The accumulated fraction of a tick. While timeouts are lengthened for overload, several timer ticks count as one.
+   * Progress towards the next counted tick, from 0 to 1. Under overload, timeouts are lengthened by counting each timer
+   * tick as only a fraction of a tick.
    */
   #tickPart = 0;
 

@@ -7,7 +7,10 @@ import type { Dialect } from "./dialect.js";
 
 const REMEMBERED_MS = 3_600_000;
 
-/** Remembers whether a holder has recently received a call with an unannounced short timeout. */
+/**
+ * Remembers whether a holder has recently received a call with a short timeout while the cluster may include an older
+ * release, which does not announce such timeouts in advance.
+ */
 export class UnannouncedTimeouts {
   #untilMs = Number.NEGATIVE_INFINITY;
 

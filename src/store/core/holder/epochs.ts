@@ -1,33 +1,34 @@
-// Numbers the holder epochs of a shard. An epoch lasts while the shard stays open at one holder. The numbers let a new
-// holder recognise an outdated copy without contacting the member that has it.
+// Assigns numbers to the epochs of a shard. An epoch is the period in which one holder has the shard open. By comparing
+// epoch numbers, a new holder recognises an outdated copy without contacting the member that has it.
 //
-// Invariant: an epoch's number lies just above another epoch's number only if it descends from that epoch. All other
-// numbers are random: those of copies loaded from disk, those of older library versions, and those after a take-over
-// from a failed holder, which may still be running on the other side of a split.
+// Invariant: a number is slightly higher than another only if its epoch is a successor of the other epoch. An epoch
+// without a known predecessor gets a random number. That applies to copies loaded from disk, to older library versions,
+// and to a take-over from a failed holder, which may still be running on the other side of a split.
 
 import type { StoreContext } from "../cluster/store-context.js";
 import { newId } from "../cluster/store-context.js";
 import { isServed, type Listing } from "../cluster/store-directory.js";
 
 /**
- * The maximum increment from one holder's epoch number to the next holder's. The increment is random, so that competing
- * holders get different numbers. Epochs remain comparable across hundreds of increments.
+ * The maximum step from one epoch number (the ID of a holder's tenure of a shard) to the next. The step is random, so
+ * that competing holders get different numbers. It is small enough that two epochs can still be ordered when they are
+ * hundreds of steps apart.
  */
 const MAX_STEP = 2 ** 16;
 const MAX_DISTANCE = 2 ** 24;
 
 /**
- * Whether the holder epoch `epoch` descends from `earlier`, which is the case if its number lies just above. Unrelated
- * epochs have random numbers that are far apart.
+ * Whether `epoch` is a successor of `earlier`. An epoch identifies one holder's tenure of a shard. A successor's number
+ * is slightly higher than its predecessor's, whereas unrelated epochs have random numbers that are far apart.
  */
 export function follows(epoch: number, earlier: number): boolean {
   return epoch > earlier && epoch - earlier < MAX_DISTANCE;
 }
 
 /**
- * Returns the epoch number for a holder that opens the shard. If a blocked member has a copy, the number lies just
- * above that copy's epoch. Otherwise it lies just above a serving holder's epoch. This lets the old and new epochs be
- * ordered. If neither copy exists, the number is random.
+ * Returns the epoch number (the ID of one holder's tenure of a shard) for a holder that opens the shard. The number is
+ * slightly above the epoch of an existing copy, so that the old and new epochs can be ordered. That copy is a blocked
+ * member's if there is one, and otherwise a serving holder's. If neither exists, the number is random.
  */
 export function nextEpoch(
   context: Pick<StoreContext, "mesh" | "directory">,

@@ -47,8 +47,8 @@ interface PendingJob extends Effect {
   /** The write's result, which is stored and replicated to deduplicate retries. Undefined for a read. */
   readonly receipt: Receipt | undefined;
   /**
-   * The key's value before this write, stored as the result of the caller's earlier unanswered reads of the key. If
-   * those reads are retried, they get this value instead of the newer one.
+   * The key's value before this write. It is saved if the same caller has earlier reads of the key that are still
+   * unanswered. If those reads are retried, they get this value, and so do not see a write that was issued after them.
    */
   readonly readReceipt: Receipt | undefined;
   /** For each backup, the frame that replicates this write's result. */
@@ -61,7 +61,10 @@ const UNSENT: readonly Batch[] = [];
 export class ShardJobs implements ShardView, AckListener {
   term: number;
   backups: readonly Channel[] = [];
-  /** Whether the backups have every committed value, so that a touch can be replicated without its value. */
+  /**
+   * Whether the backups have every committed value. If so, a touch (an update of a key's expiry) can be replicated
+   * without the value.
+   */
   #allowsBareTouches = false;
   readonly tokens: LoadTokens;
   readonly #updateTurn = new UpdatePriority();
@@ -113,8 +116,9 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * The copy's digest and version vector, for sending to a backup. `openTerm` and `openStamp` also cover the
-   * unacknowledged writes, because those have already been sent to the backup.
+   * A description of the shard's copy for a backup, with its content hash and version vector. `openTerm` and
+   * `openStamp` identify this holder's latest write, even if it is unacknowledged, because the backup has already been
+   * sent that write.
    */
   get summary(): Summary {
     return { ...this.#copy.summary, openTerm: this.term, openStamp: this.#lastStamp };
@@ -148,9 +152,9 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Moves the queued calls to `successor`, another `ShardJobs` for the same shard. The holder needs this when it
-   * reopens a shard under the same claim but with a different copy. The callers do not resend their calls in that case,
-   * so the calls must not be lost.
+   * Moves the queued calls to `successor`, which replaces this object when the holder reopens the shard with a
+   * different copy of its data. The callers see no change of holder and do not resend their calls, so the calls must be
+   * carried over.
    */
   moveTo(successor: ShardJobs): void {
     successor.#waiting.resume([...this.#waiting]);
@@ -171,8 +175,8 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Answers a local `get` immediately, unless it would have to wait for a queued call, a pending write, the
-   * invalidation of near caches or a lease.
+   * Answers a `get` from this member immediately if it can. Returns undefined if the read must wait: for a queued call,
+   * for a pending write to the key, for near caches to drop the key, or for this holder's lease.
    */
   readAtOnce(operation: Operation, now: number): Answer | undefined {
     const { readers, leases, onUsed } = this.#parts;
@@ -203,9 +207,9 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Rolls back the unacknowledged writes, and requeues their calls. Later writes get a new `term` (their entry in the
-   * version vector). A former backup may still have the rolled-back writes, and with the old term the version vector
-   * would wrongly count them as seen.
+   * Rolls back the unacknowledged writes, and requeues their calls. It also starts a new `term`, so that later writes
+   * are counted under a new entry of the version vector. Otherwise the vector would wrongly cover the rolled-back
+   * writes, which a former backup may still have.
    */
   rollBack(): void {
     assert(this.backups.length === 0, "a shard has no backup during a rollback");
@@ -235,7 +239,9 @@ export class ShardJobs implements ShardView, AckListener {
     return true;
   }
 
-  /** Drops the stored write results that a caller no longer needs for retries, here and at the backups. */
+  /**
+   * Drops the cached write results that a caller no longer needs for retries, both at this holder and at its backups.
+   */
   releaseReceipts(release: Receipt): void {
     if (!this.#copy.receipts.release(release)) return;
     for (const backup of this.backups) backup.addWrite(undefined, release);
@@ -358,8 +364,9 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Whether the write's answer must wait for a backup. A member that is alone in a cluster below `minMembers`
-   * acknowledges no change, but still answers a refused write immediately.
+   * Whether the answer to a write must wait for a backup. A lone member of a cluster that is smaller than `minMembers`
+   * must wait for a backup before it acknowledges any change. A write that it refused changes nothing, and can be
+   * answered immediately.
    */
   #needsBackup({ records }: PendingJob): boolean {
     if (this.backups.length > 0 || this.isAlone) return !this.isAlone;
@@ -447,9 +454,10 @@ function withoutValue(record: StoreRecord): StoreRecord {
 }
 
 /**
- * Prepares rolled-back calls for running again: each read gets the `readId` of the same caller's next write to that
- * key. That write stores the key's old value under the `readId`. If a merge restores the rolled-back write, the earlier
- * reads are then answered with the old value, and do not see the later write.
+ * Prepares rolled-back calls for running again, so that a read cannot see a write that the same caller made after it.
+ * This could happen if merging another copy restores the rolled-back write. Such a write saves the key's old value
+ * under its `readId`. Each read is therefore given the `readId` of the caller's next write to that key, and is answered
+ * with the saved value if there is one.
  */
 function withReadIds(jobs: readonly Job[]): Job[] {
   const readIds = new Map<string, number>();
@@ -458,8 +466,8 @@ function withReadIds(jobs: readonly Job[]): Job[] {
     const callerAndKey = `${job.caller} ${operation.key}`;
     if (readId !== 0) readIds.set(callerAndKey, readId);
     const nextReadId = readIds.get(callerAndKey) ?? 0;
-    // Leave the read unchanged if the write's `readId` is below the read's own id. That write was made before the read,
-    // and is queued behind it only because it was resent over another link.
+    // Leave the read unchanged if the next queued write was actually issued before the read, as shown by a `readId`
+    // below the read's id. Such a write is queued behind the read only because it was resent over another link.
     if (operation.name !== "get" || nextReadId < id) return job;
     return { ...job, call: { ...job.call, readId: nextReadId } };
   });

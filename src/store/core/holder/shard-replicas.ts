@@ -1,10 +1,10 @@
-// Manages the other members' copies of one shard, for as long as the shard stays open at this holder. The holder takes
-// control of (adopts) and merges every copy that the registry lists, resyncs the backups, and then tells the remaining
-// members to drop (release) their copies.
+// Manages the other members' copies of one shard, for as long as the shard stays open at this holder. The holder first
+// takes control of ("adopts") every copy that the registry lists, and merges it into its own copy. It then resyncs the
+// backups. Finally it tells the remaining members to drop ("release") their copies.
 //
-// Invariant: calls run only if two conditions hold. The shard is not waiting for absent journals, and every listed copy
-// is merged, except unneeded copies at unresponsive members. A copy is released only after it is merged, the holder's
-// journal has synced the merge, and the backups are in sync.
+// Invariant: calls run only when every listed copy is merged, and the holder is not waiting for absent members to
+// return with their journals. A copy at an unresponsive member is exempt if it is not needed. A copy is released only
+// after it is merged, the holder's journal has synced the merge, and the backups are in sync.
 
 import { assert } from "../../../base/core/assert.js";
 import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
@@ -39,10 +39,16 @@ export interface ReplicasParts {
   isSilent(address: string): boolean;
   /** Requests a call of {@link ShardReplicas.update} soon. */
   onDue(): void;
-  /** Called when a merge has changed records, possibly before the whole of the other copy has arrived. */
+  /**
+   * Called when merging another member's copy of the shard has changed local records. The rest of that copy may still
+   * be in transit.
+   */
   onChanged(now: number): void;
   onMerged(merge: Merge): void;
-  /** Called when this member starts to serve a shard that existed before. */
+  /**
+   * Called when this member starts to serve a shard that it has taken over with existing data, as opposed to a newly
+   * created shard.
+   */
   onTakenOver(): void;
 }
 
@@ -51,28 +57,31 @@ export type ReplicaFrame = SummaryFrame | RefusalFrame | PageFrame;
 
 /** The holder's view of the other copies of one shard, for as long as the shard stays open at this holder. */
 export class ShardReplicas {
-  /** Whether calls may run. */
+  /** Whether the holder may run calls to this shard. */
   isServing = false;
-  /** The members that placement has chosen as backups. Undefined until the first choice. */
+  /** The members that have been chosen as this shard's backups. Undefined until the first choice is made. */
   #chosen: readonly string[] | undefined;
   readonly #parts: ReplicasParts;
   readonly #shard: number;
   readonly #holderEpoch: number;
   readonly #replicas = new Map<string, Replica>();
   readonly #backups: ShardBackups;
-  /** The registry entries of the copies that were in sync under an earlier holder, and that this holder has merged. */
+  /**
+   * The shard copies that this holder has merged and that were in sync with an earlier holder. Each is identified by
+   * its entry in the registry.
+   */
   readonly #merged = new Set<Listing>();
   /**
-   * The registry entry for the copy of the previous holder, if that holder handed the shard over voluntarily. The
-   * previous holder was serving without the members that are excluded as blocked. So once its copy is merged, the
-   * blocked members' copies are not needed, even if a crash or an older library version has made the copies'
-   * `holderEpoch` numbers incomparable.
+   * The registry entry of the previous holder's copy, if that holder handed the shard over voluntarily. That holder did
+   * not depend on the members that were excluded for being blocked. Once its copy is merged, this holder therefore need
+   * not wait for those members' copies. This works even if `holderEpoch` cannot show which copy is newer, as after a
+   * crash or with an older library version.
    */
   readonly #predecessor: Listing | undefined;
   #latestRound: number;
   /**
-   * Whether the shard waits for absent members' journals: `closed` while it waits, and `open` if it need not. `passed`
-   * means that the shard serves although journals are still absent.
+   * Whether the shard is waiting for absent members to return with their journals. `closed` means that it is waiting,
+   * and `open` that it need not wait. `passed` means that it gave up waiting, and serves without those journals.
    */
   #gate: "open" | "closed" | "passed" = "open";
   /** The number of merges that the journal has not yet synced, and that a power cut could therefore undo. */
@@ -179,8 +188,9 @@ export class ShardReplicas {
     for (const replica of chosen) if (this.#backups.needsAdoption(replica)) this.#restart(replica);
     for (const replica of all) this.#adopt(replica, now);
     const needed = all.filter((replica) => this.#mustWaitFor(replica));
-    // Fetch copies that were loaded from journals only after the wait for absent journals has ended. An earlier fetch
-    // could be wasted, because shards move each time a member returns.
+    // After a restart, the shard may wait for absent members to return with their journals. Until that wait ends, do
+    // not fetch copies that other members loaded from journals. The fetch could be wasted, because shards move each
+    // time a member returns.
     const isGateOpen = needed.every(isUnpulledJournal) && this.#passesGate(now);
     this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
     this.isServing = isGateOpen && needed.length === 0;
@@ -193,8 +203,8 @@ export class ShardReplicas {
   }
 
   /**
-   * Resyncs a backup. If the backup lacks memory, the resync is postponed: the backup still receives writes, and the
-   * other copies are kept.
+   * Resyncs a backup with this holder's copy of the shard. The resync is postponed if the backup lacks memory. Until
+   * then the backup still receives new writes, and no other member is told to drop its copy.
    */
   #resync(replica: Replica, now: number): void {
     const lacksRoom = this.#parts.context.directory.lacksRoom(replica.address, this.#shard);
@@ -208,9 +218,9 @@ export class ShardReplicas {
   }
 
   /**
-   * Removes the backups that placement has stopped choosing. A removed backup must not keep listing its copy as in sync
-   * in the registry. So the holder either tells it to drop the copy, or sends it a new `adopt` frame, which clears the
-   * in-sync state.
+   * Stops replicating to the backups that are not in `chosen`. A removed backup must stop advertising its copy as in
+   * sync. So the holder either tells it to drop the copy, or restarts the replication handshake with it, which clears
+   * the in-sync state.
    */
   #dropOtherBackups(chosen: readonly Replica[]): void {
     const replaced = [...this.#replicas.values()].filter(
@@ -226,8 +236,8 @@ export class ShardReplicas {
   onFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
     const replica = this.#replicas.get(channel.address);
     if (replica?.channel !== channel) return;
-    // Ignore stale frames. A write refusal that arrives while an `adopt` frame is unanswered refers to a write that was
-    // sent before that frame.
+    // Ignore frames from before the latest replication handshake (`adopt`) with this member. Most frames carry the
+    // handshake's number, `round`. A write refusal is stale if it arrives while the handshake is still unanswered.
     const isOfWrite = frame.kind === "write-refused";
     if (isOfWrite ? replica.stage.name === "adopting" : frame.round !== replica.round) return;
     if (isOfWrite || frame.kind === "refusal") this.#onRefusal(replica);
@@ -256,8 +266,9 @@ export class ShardReplicas {
   }
 
   /**
-   * Keeps one `Replica` for each copy that the registry lists, and for each chosen backup. The `Replica` of an
-   * unresponsive holder is kept too, so that this holder notices when that member answers again.
+   * Updates the set of `Replica` objects: one for each other member with a listed copy of the shard, and one for each
+   * chosen backup. An unresponsive holder keeps its `Replica` too, so that this holder notices when that member answers
+   * again.
    */
   #track(now: number): void {
     const { directory, mesh, silence, channelTo } = this.#parts.context;
@@ -298,9 +309,9 @@ export class ShardReplicas {
   }
 
   /**
-   * Stops serving until the other member's copy is merged, because that copy may have writes that this holder lacks. If
-   * the shard has no backup, or that member is a backup, the pending writes are rolled back, because they were made
-   * without that copy's data.
+   * Stops serving the shard until the given member's copy is merged, because that copy may have writes that this holder
+   * lacks. Pending writes were executed without that data. They are rolled back if the shard has no backup, or if the
+   * given member is a backup.
    */
   #expectNewerWrites(replica: Replica): void {
     replica.expectNewerWrites();
@@ -346,16 +357,17 @@ export class ShardReplicas {
     const { summary, receipts, previousRound } = replica.stage.answer;
     if (this.#hasOnlyUndoneWrites(replica) && previousRound === replica.formerListing?.round)
       return replica.onMerged(summary);
-    // If the local copy was loaded from a journal, fetch a running process's copy even if the records are equal. Its
-    // expiry times are more reliable, because those from a journal depend on the wall clock.
+    // Do not skip the fetch if the local copy was loaded from a journal and the other copy was not, even if their
+    // records are equal. The other copy's expiry times are more reliable, because times from a journal depend on the
+    // wall clock.
     if (copy.isRecovered && !summary.isRecovered) return;
     if (receipts === undefined) return;
     const digest = summary.isRecovered && !copy.isRecovered ? undefined : summary.digest;
     const isIncluded = summary.isAllSeen && !copy.isDoubtful && copy.versions.includes(summary);
     if (!isIncluded && !copy.hasDigest(summary.digest)) return;
-    // Merge the other copy's stored write results (receipts), unless that copy is outdated and has no new changes. A
-    // disk does not store the receipts' ages, so a departed member's copy would otherwise restore expired receipts at
-    // every deploy.
+    // Merge the other copy's cached write results (`receipts`), which deduplicate retries. Skip them if that copy is
+    // outdated and has no changes that the local copy lacks. Their ages are not saved on disk, so a departed member's
+    // copy would otherwise bring back expired results at every deploy.
     if (!isIncluded || !summary.isOld || copy.versions.isOld) copy.receipts.merge(receipts, now);
     if (!isIncluded) copy.absorb(summary);
     this.#onMerged(replica, { ...summary, digest });
@@ -380,8 +392,8 @@ export class ShardReplicas {
 
   #onPage(replica: Replica, page: PageFrame, now: number): void {
     if (replica.stage.name !== "pulling") return;
-    // If this member is out of memory, abort the transfer by sending a new `adopt` frame. The local version vector does
-    // not advance, and the sender keeps its copy.
+    // If this member is out of memory, abort the transfer by restarting the handshake with the sender. The local
+    // version vector does not advance, and the sender keeps its copy.
     if (this.#lacksRoom) return this.#restart(replica);
     const { merge } = replica.stage;
     if (page.isLast) this.#rollBackPending();
@@ -421,9 +433,9 @@ export class ShardReplicas {
   }
 
   /**
-   * Whether the holder must stop waiting for absent journals because a waiting call is close to its timeout. This
-   * applies only with the default `recoveryMs`. Calls made before this process started are ignored, because they have
-   * used up their timeout during the outage.
+   * Whether a waiting call is so close to its timeout that the holder must stop waiting for absent members to return
+   * with their journals. Always false if `recoveryMs` is set explicitly. Calls made before this process started are
+   * ignored, because they used up their timeout during the outage.
    */
   #isOverdue(now: number): boolean {
     const { context, jobs } = this.#parts;
@@ -435,8 +447,10 @@ export class ShardReplicas {
   }
 
   /**
-   * Whether calls must wait until the given member's copy is merged. The copy of an unresponsive member is not needed
-   * if this holder already serves, or has merged another copy that is at least as recent.
+   * Whether calls to the shard must wait until this holder has merged the given member's copy, which may have newer
+   * writes. An unresponsive member's copy is not awaited if the local copy is already current, or if a copy that is at
+   * least as recent has been merged. A blocked member's copy is not awaited if the previous holder handed the shard
+   * over and its copy has been merged.
    */
   #mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
     if (!mayHaveNewerWrites) return false;
@@ -457,8 +471,9 @@ export class ShardReplicas {
     if (local.copy.versions.isComplete) this.#parts.onTakenOver();
     losses.onServing(local.copy, this.#gate === "passed", now);
     copies.onServing(local, now);
-    // If an unresponsive former backup can have only writes that its holder rolled back, mark its copy as merged.
-    // Merging those writes later would apply them out of order.
+    // Do not merge the copy of an unresponsive former backup if its only extra writes were never acknowledged, and were
+    // rolled back by its holder. Mark that copy as merged instead, because merging it later would apply those writes
+    // out of order.
     for (const replica of this.#replicas.values())
       if (replica.mayHaveNewerWrites && this.#hasOnlyUndoneWrites(replica))
         replica.skipFormerWrites();

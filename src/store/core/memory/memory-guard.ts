@@ -10,12 +10,12 @@ import { nextTickMs } from "../../../base/core/timing/ticks.js";
 
 const MIB = 1_024 * 1_024;
 /**
- * The size of one step, the unit in which `HEADROOM` measures free memory below the container's limit. A step is the
- * smaller of `ofLimit` times the limit and `ofStores` times the stores' size, clamped between `leastBytes` and
- * `mostBytes`. So small stores need little headroom, however large the container is.
+ * Defines the unit in which `HEADROOM` measures the free memory below the container's limit. The unit is the smaller of
+ * `ofLimit` times that limit and `ofStores` times the stores' size, clamped between `leastBytes` and `mostBytes`. Small
+ * stores therefore need little free memory, however large the container is.
  */
 const STEP = { ofLimit: 0.05, ofStores: 0.25, leastBytes: 8 * MIB, mostBytes: 64 * MIB };
-/** For each reaction to low memory, the headroom below which it starts, in units of `STEP`. */
+/** The thresholds of free memory, in units of `STEP`, below which the memory guard takes each of these measures. */
 const HEADROOM = { announce: 5, evict: 3, refuseWrites: 2, refuseCopies: 1.5, refuseAll: 1 };
 /**
  * The heap counts as nearly full above this fraction of its limit. Beyond that point, V8 aborts the process after a few
@@ -27,7 +27,10 @@ const SHORT_HEAP_SHARE = 0.8;
  * the calls themselves are already on the heap.
  */
 const CALL_RESERVE_SHARE = 0.25;
-/** Amounts below this size cannot endanger a process, so they are never refused. */
+/**
+ * An amount of memory that is too small to endanger the process. A store, queue or cache may use this much even when
+ * memory is short.
+ */
 export const HARMLESS_BYTES = 2 * MIB;
 const CHECK = { everyBytes: MIB, everyMs: 250 };
 /**
@@ -38,7 +41,9 @@ const SLACK = { perBytes: 256 * MIB, most: 8 };
 
 /** How much memory one store may use at this member, as set by the process's memory guard. */
 export interface Allowance {
-  /** The size to which an evicting store's copies may grow, or must shrink. */
+  /**
+   * The maximum size of an evicting store's shard copies at this member. Above this size, the store must evict values.
+   */
   readonly maxBytes: number;
   readonly refusesWrites: boolean;
   readonly refusesCopies: boolean;
@@ -67,7 +72,10 @@ export interface GuardedStore {
 
 interface Limits {
   readonly own: MemoryLimit;
-  /** The limit with the least free memory, among the process's own limit and the shared limits. */
+  /**
+   * The memory limit that is closest to being reached: either the process's own limit, or a limit that it shares with
+   * other processes.
+   */
   readonly tightest: MemoryLimit;
 }
 
@@ -205,15 +213,15 @@ function stepOf({ limitBytes }: MemoryLimit, storeBytes: number): number {
  */
 function maxCallBytesOf(heap: HeapUse, freeResidentBytes: number): number {
   const freeBytes = heap.limitBytes - heap.usedBytes;
-  // It is unknown whether the young generation holds live calls or garbage. Allowing half of the free heap is safe in
-  // either case.
+  // Always allow calls to use half of the free heap. That is safe whether V8's young generation holds live calls or
+  // only garbage, which cannot be determined here.
   const inHeap = Math.max(freeBytes / 2, (freeBytes - heap.youngBytes) / CALL_RESERVE_SHARE);
   return Math.max(HARMLESS_BYTES, Math.min(inHeap, freeResidentBytes / 2));
 }
 
 /**
- * Returns a single cap for all the cache `sizes`, chosen so that their total changes by `room` bytes. With one common
- * cap, the largest cache shrinks first.
+ * Returns one size limit for all the caches with the given `sizes`, such that their total size changes by `room` bytes
+ * (negative to shrink). Because the limit is the same for all, the largest cache shrinks first.
  */
 function commonCapOf(sizes: readonly number[], room: number): number {
   const largestFirst = sizes.toSorted((a, b) => b - a);

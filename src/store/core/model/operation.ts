@@ -37,7 +37,7 @@ export type OperationName = keyof typeof OPERATIONS;
 export interface Operation {
   readonly name: OperationName;
   readonly shard: number;
-  /** For `clear` and `keys`, a prefix. */
+  /** The key to operate on. For the `clear` and `keys` operations, it is a key prefix. */
   readonly key: string;
   /** The hash of the key. */
   readonly hash: number;
@@ -54,13 +54,16 @@ export interface Operation {
    */
   readonly ifVersion: number | undefined;
   /**
-   * The maximum age of a near-cache entry that may answer this read. An older entry may report an outdated expiry time,
-   * because a conditional touch can extend a key's lifetime without invalidating near caches.
+   * The maximum age of a near-cache entry that may answer this read. The limit is needed because a cached expiry time
+   * can be outdated: a conditional `touch` extends a key's lifetime without invalidating near caches.
    */
   expiryLagMs?: number;
-  /** The time since `update` was called. Present only on the `set` of an `update`, which keeps the key's expiry. */
+  /**
+   * Set only on the write that an `update()` call makes, which keeps the key's expiry time. It is the time since
+   * `update()` was called.
+   */
   readonly updateAgeMs?: number | undefined;
-  /** The `update` to which this read or write belongs. Used only at the caller. */
+  /** The `update()` call that issued this read or write. The field is used only on the calling member. */
   readonly partOf?: Operation;
 }
 

@@ -1,11 +1,11 @@
-// The facts about a member that placement uses.
+// The facts about a member that are used to decide where a store's shard copies are placed.
 
 import type { Room } from "./holder-notice.js";
 
 /** A holder of a store, seen as a possible location for copies. */
 export interface Site {
   readonly address: string;
-  /** A tie-breaker that is the same at every member. */
+  /** A hash that breaks ties between equally loaded holders. Every member computes the same value for this holder. */
   readonly hash: number;
   readonly zone: string | undefined;
   readonly machine: string;
@@ -17,7 +17,7 @@ export interface Site {
   readonly status: "starting" | "working" | "idle" | "leaving";
   /** Whether the holder is willing to claim a shard. */
   readonly mayHold: boolean;
-  /** Whether this holder has stopped answering the member that computes the plan. */
+  /** Whether this holder has stopped answering the member that plans the placement of shards. */
   readonly isSilent: boolean;
   /** The addresses of the members that are not answering this holder. */
   readonly unreachable: readonly string[];

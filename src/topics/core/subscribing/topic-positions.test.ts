@@ -4,7 +4,7 @@ import { MAX_POSITIONS, TopicPositions } from "./topic-positions.js";
 const TOPIC = { name: "t", isPattern: false };
 const PATTERN = { name: ">", isPattern: true };
 
-it("a subscriber evicts its position for the least recently active publisher when it tracks more than MAX_POSITIONS publishers", () => {
+it("a subscriber remembers its read position for at most MAX_POSITIONS publishers, and evicts the least recently active publisher", () => {
   const positions = new TopicPositions(TOPIC);
   const logOf = (publisher: number) => ({ topic: "t", origin: `a:${publisher}`, generation: 1 });
   const hear = (publisher: number) => positions.moveTo({ log: logOf(publisher), next: 2 });
@@ -15,7 +15,7 @@ it("a subscriber evicts its position for the least recently active publisher whe
   expect([1, 2, MAX_POSITIONS, MAX_POSITIONS + 1].map(isKnown)).toEqual([true, false, true, true]);
 });
 
-it("a subscriber keeps its positions for only the latest four generations of a publisher", () => {
+it("a subscriber remembers its read position for only the latest four process instances of a publisher", () => {
   const positions = new TopicPositions(TOPIC);
   const logs = [1, 2, 3, 4, 5].map((generation) => ({ topic: "t", origin: "a:1", generation }));
   for (const log of logs) positions.moveTo({ log, next: 2 });
@@ -31,7 +31,7 @@ it("a pattern subscription's cursor survives serializing and parsing, even if to
   expect(parsed.all()).toEqual(positions.all());
 });
 
-it("the cursor parser accepts a cursor of release 070bc21, and rejects a malformed cursor or a cursor from another topic", () => {
+it("the cursor parser accepts a cursor written by an older release (070bc21), and rejects a malformed cursor or another topic's cursor", () => {
   const parsed = TopicPositions.parse("10.0.0.1:7946@a~z", TOPIC) as TopicPositions;
   expect(parsed.all()).toEqual([
     { log: { topic: "t", origin: "10.0.0.1:7946", generation: 10 }, next: 35 },

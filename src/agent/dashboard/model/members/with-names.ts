@@ -1,4 +1,4 @@
-// Replaces addresses with names, because people know their machines by name.
+// Replaces member addresses in a text with member names, because people know their machines by name.
 
 /** Matches text that looks like an address: a host or a bracketed IPv6 address, followed by a port. */
 const ADDRESS = /(?:\[[\da-fA-F:.%]+\]|[\w.-]+):\d{1,5}(?!\d)/g;
