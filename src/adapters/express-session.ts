@@ -53,8 +53,8 @@ export interface SessionStoreOptions extends StoreAdapterOptions {
   readonly backing?: BackingStore | undefined;
   /**
    * Where sessions are read from when `backing` is set. `"both"` reads from the cluster, and falls back to the backing
-   * store. `"backing"` and `"cluster"` are the first and last steps of a migration: move by one step in each deploy.
-   * Default: `"both"`.
+   * store. To migrate sessions into the cluster, go from `"backing"` to `"both"` to `"cluster"`, with one deploy for
+   * each step. Default: `"both"`.
    */
   readonly readFrom?: ReadFrom | undefined;
 }
@@ -103,8 +103,8 @@ export class SessionStore extends EventEmitter {
   }
 
   /**
-   * Calls {@link Store.ready} on the underlying store. Await it before your server listens, so that a deploy logs
-   * nobody out.
+   * Waits until the underlying store is ready (see {@link Store.ready}). Await it before your server listens, so that
+   * no user is logged out during a deploy.
    */
   ready(options?: WaitOptions): Promise<void> {
     return this.store.ready(options);
@@ -261,9 +261,9 @@ export class SessionStore extends EventEmitter {
 
   #defer(id: string, session: HostObject): boolean {
     const read = this.#reads.get(session);
-    // Do not defer the touch if the session was not read from this store under this ID, or has been saved since. Nor
-    // defer it if the application passes a result of `get` directly to `touch`, because the application may rely on the
-    // new lifetime being stored.
+    // Write the touch immediately, instead of deferring it, in these cases:
+    // - The session was not read from this store under this ID, or has been saved since.
+    // - The application passed a result of `get` directly to `touch`, and so may rely on the new lifetime being stored.
     if (read === undefined || read.key !== id || read.entry.value === session) return false;
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
     const backed = this.#backed;
@@ -281,17 +281,18 @@ export class SessionStore extends EventEmitter {
     if (this.#backed?.readFrom === "backing") await forwarded;
     const [entry] = await Promise.all([this.store.entry(key), this.store.touch(key, ttlMs)]);
     if (entry === undefined || !changesMaxAge(entry.value, session)) return;
-    // This touch changes the cookie's `maxAge`, so write the session again instead of only extending its lifetime. The
-    // write gives the entry a new version and expiry. That invalidates the touches that members have deferred, which
-    // would otherwise restore the previous lifetime.
+    // This touch changes the cookie's `maxAge`, so write the whole session again instead of only extending its
+    // lifetime. The write gives the entry a new version and expiry, which invalidates any delayed touches that members
+    // have not sent yet. Those touches would otherwise restore the previous lifetime.
     await this.store.set(key, entry.value, { ttlMs, ifVersion: entry.version }).catch((error) => {
       if (error.code !== "STORE_FULL") throw error;
     });
   }
 
   /**
-   * Saves a session, and keeps any extra lifetime that earlier calls of `touch` added. The write is sent together with
-   * the read of the stored expiry, not after it, because a delayed write could undo a later logout.
+   * Saves a session, and keeps any extra lifetime that earlier calls of `touch` added. To find that lifetime, it reads
+   * the stored expiry time. The write does not wait for that read, because a delayed write could undo a logout that
+   * happens in between.
    */
   async #saveKeepingTouches(id: string, session: HostObject): Promise<void> {
     const key = toStoreKey(id);
@@ -304,8 +305,9 @@ export class SessionStore extends EventEmitter {
   }
 
   /**
-   * Saves a session whose cookie has expired. The session can still be alive only if `touch` extended it, so the stored
-   * expiry is read before the write. A later save of the same session cancels this save.
+   * Saves a session whose cookie has expired. Such a session is still valid only if `touch` has extended it, so this
+   * first reads the stored expiry time. It deletes the session if it was not extended. A later save of the same session
+   * cancels this save.
    */
   async #saveExpired(id: string, session: HostObject): Promise<void> {
     const key = toStoreKey(id);

@@ -29,7 +29,10 @@ export interface MetricDefinition {
   readonly type: "counter" | "gauge";
   readonly help: string;
   readonly labels: readonly string[];
-  /** Whether the stores' holders must be asked how full they are before this metric is read. */
+  /**
+   * Whether this metric reports how full a store is. If so, the members that hold the store's shards must be queried
+   * before the metric is read.
+   */
   readonly needsHolders?: boolean;
   read(peer: MeasuredPeer): readonly Sample[];
 }

@@ -28,8 +28,8 @@ function rig() {
   };
   const skipped = new SkippedMembers(context, directory, (_, clients) => missed.push(...clients));
   /**
-   * Answers all of the subscriber's pending queries with the reply that the subscriber last missed a message at
-   * `missedAtMs`. Returns the clients that were notified of a gap.
+   * Answers each of the subscriber's pending queries about missed messages. The answer is that the latest missed
+   * message was published at `missedAtMs`. Returns the clients that were notified of a loss.
    */
   const answer = async (missedAtMs) => {
     for (await clock.advance(0); requests.length > 0; await clock.advance(0))
@@ -43,14 +43,14 @@ function rig() {
   return { clock, member, directory, skipped, requests, add, answer, subscribeAt };
 }
 
-test("when a publisher reports a missed message, only the pub/sub clients that had subscribed by the time of that message get a gap", async () => {
+test("when a publisher reports an undelivered message, only the pub/sub clients that had subscribed when it was published are notified of the loss", async () => {
   const { subscribeAt, answer, requests } = rig();
   for (const atMs of [100, 200, 300]) subscribeAt(atMs, `at ${atMs}`);
   expect(requests, "one request at a time").toHaveLength(1);
   expect(await answer(200)).toEqual(["at 100", "at 200"]);
 });
 
-test("a pub/sub client gets a gap for a message that it missed between its first and its second subscription", async () => {
+test("a pub/sub client is notified of a message that it missed between its first and its second subscription", async () => {
   const { subscribeAt, answer } = rig();
   subscribeAt(0, "keeps the request open");
   subscribeAt(100, "client");
@@ -58,7 +58,7 @@ test("a pub/sub client gets a gap for a message that it missed between its first
   expect(await answer(200)).toContain("client");
 });
 
-test("a pub/sub client gets a gap for a message that it missed during the publisher's absence, even if it subscribed again afterwards", async () => {
+test("a pub/sub client is notified of a message that it missed while the publisher was absent, even if the client has since subscribed again", async () => {
   const { skipped, subscribeAt, answer } = rig();
   subscribeAt(50, "keeps the request open");
   subscribeAt(100, "client", []);
@@ -80,7 +80,7 @@ test.each([
   [{ hasClient: false, link: {} }, 1],
   [{ hasClient: false }, 0],
 ])(
-  "a subscriber sends a query for missed messages to an unresponsive member only if it has a pub/sub client or a link (%j: %i queries)",
+  "a subscriber asks an unresponsive member about missed messages only if that member has a pub/sub client or is already linked (%j: %i queries)",
   (state, count) => {
     const { member, subscribeAt, requests } = rig();
     Object.assign(member, state);
@@ -94,7 +94,7 @@ test.each([
   [false, true, ["client"]],
   [false, false, []],
 ])(
-  "a failed query for missed messages causes a gap only if the queried member had a pub/sub client (before: %s, afterwards: %s, gap for: %j)",
+  "a failed query about missed messages is reported as message loss only if the queried member had a pub/sub client (before the query: %s, after it: %s, clients notified: %j)",
   async (before, after, told) => {
     const { member, subscribeAt, requests, answer } = rig();
     Object.assign(member, { hasClient: before, link: {} });
@@ -105,7 +105,7 @@ test.each([
   },
 );
 
-test("a pub/sub client that subscribed during a publisher's failure gets a gap for its missed messages when the publisher returns", async () => {
+test("when a failed publisher returns, the pub/sub clients that subscribed during its absence are notified that they missed messages", async () => {
   const { clock, skipped, subscribeAt, answer } = rig();
   for (const client of ["before", "twice"]) subscribeAt(50, client, []);
   clock.nowMs = 100;
@@ -113,11 +113,12 @@ test("a pub/sub client that subscribed during a publisher's failure gets a gap f
   for (const client of ["during", "twice", "closed"]) subscribeAt(300, client, []);
   skipped.onClosed("closed");
   skipped.onJoined(MEMBER);
-  // The second subscription of "twice" must not hide a loss that affects its first subscription.
+  // The client named "twice" subscribed both before and after the missed message. Its later subscription must not hide
+  // the loss.
   expect(await answer(200)).toEqual(["twice", "during"]);
 });
 
-test("a subscriber does not query a returning member for missed messages while its subscriptions are still unacknowledged", async () => {
+test("a subscriber does not ask a rejoining publisher about missed messages until its own subscriptions have been acknowledged", async () => {
   const { clock, directory, skipped, subscribeAt, requests } = rig();
   directory.confirmed = () => new Promise(() => {});
   subscribeAt(100, "client", []);
@@ -130,7 +131,7 @@ test.each([
   [-2_000, ["client"]],
   [-1_999, []],
 ])(
-  "a newly listed publisher causes a gap only if it started at least 2 s before the subscribing peer (started at %i ms, gap for: %j)",
+  "a publisher that joins causes a gap (a notice of lost messages) only if it started at least 2 s before the subscriber (start time: %i ms, clients notified: %j)",
   async (atMs, told) => {
     const { member, skipped, subscribeAt, answer } = rig();
     member.startedAtMs = atMs;
@@ -140,7 +141,7 @@ test.each([
   },
 );
 
-test("a publisher answers a query for missed messages with the age of the latest message that the querying member missed", () => {
+test("a publisher tells a subscriber that asks about missed messages how long ago the latest missed message was published", () => {
   const { clock, add } = rig();
   const [[, , handler]] = add.mock.calls;
   clock.nowMs = 100;

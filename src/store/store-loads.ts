@@ -1,6 +1,6 @@
-// Implements `getOrSet`. This process's calls for a key queue up, and ask the holder for a token, which is the
-// permission to load the key. Only one loader runs at a time until a loader fails. A loader's error is not shared with
-// the waiting calls, so after a failure they run their own loaders.
+// Implements `getOrSet`. Concurrent calls for the same key wait in a queue. Before a call runs its loader, it must get
+// permission (a token) from the key's holder. Normally only one loader runs at a time, but more may run after a loader
+// has failed. A loader's error is not shared with the waiting calls: they run their own loaders instead.
 
 import { LinkedQueue } from "../base/core/collections/linked-queue.js";
 import { GossipError, stopped } from "../base/core/errors.js";
@@ -14,7 +14,10 @@ import type { StoreCaller } from "./store-caller.js";
 import type { StoreState } from "./store-state.js";
 import type { StoreValues } from "./store-values.js";
 
-/** While another member loads the key, the holder is polled again after this fraction of the time waited so far. */
+/**
+ * How often a `getOrSet` call polls the key's holder while another member loads the key. The delay is `leastMs` plus
+ * the fraction `share` of the time waited so far, and at most `mostMs`.
+ */
 const ASK_AGAIN = { share: 0.2, leastMs: 2, mostMs: 100 };
 /**
  * Limits how long a `getOrSet` call waits for other calls' loaders. The limit is this number times the call's load
@@ -32,7 +35,7 @@ export interface Loaded {
 
 /** The result of a `getOrSet` call. */
 export interface LoadResult {
-  /** Undefined if the value does not exist. */
+  /** The encoded value, or undefined if there is none. */
   readonly text: string | undefined;
   /** Whether the call's own loader ran, and its value was stored. */
   readonly isStored: boolean;
@@ -40,7 +43,7 @@ export interface LoadResult {
 
 /** A `getOrSet` call that did not find a value. */
 export interface Load {
-  /** The key, and the lifetime of its value. */
+  /** The store operation that carries the key, and the lifetime to give the loaded value. */
   readonly operation: Operation;
   readonly timeoutMs: number;
   /** The caller's schema and codec. */
@@ -54,7 +57,7 @@ export interface Load {
 }
 
 interface Waiter extends Load {
-  /** The call's sequence number, which increases with each `getOrSet` call that finds no value. */
+  /** The call's sequence number. Only `getOrSet` calls that found no stored value are numbered. */
   readonly id: number;
   readonly deadlineMs: number;
   /**
@@ -79,16 +82,16 @@ interface KeyCalls {
 
 /** A call's permission to load, with the operations that complete the load. */
 interface LoadPermit {
-  /** Stores the loaded value. */
+  /** The operation that stores the loaded value. */
   readonly write: Operation;
   /**
-   * A `fill` operation without a value, which tells the holder that this call gives up its permission to load.
-   * Undefined if the holder's library version grants no such permissions.
+   * The operation that tells the key's holder that this call gives up its permission to load the key. It is a `fill`
+   * without a value. Undefined if the holder runs an older library version, which grants no such permissions.
    */
   readonly release: Operation | undefined;
   /**
-   * True if the write replaces an entry that failed validation. Such a write does not end the permission to load, so
-   * `release` must be sent too.
+   * True if `write` replaces an entry that failed validation. Such a write does not release this call's permission to
+   * load the key, so `release` must be sent too.
    */
   readonly isReplacing: boolean;
 }
@@ -110,8 +113,9 @@ export class StoreLoads {
   }
 
   /**
-   * Whether entries that fail validation are reloaded. That is safe only if all holders evict. In any other store, an
-   * entry that this member cannot decode may be the only copy of the data.
+   * Whether `getOrSet` reloads and replaces a stored entry that fails validation. That is safe only if the store is a
+   * cache, that is, if all its holders evict entries. In any other store, an entry that this member cannot decode may
+   * be the only copy of the data.
    */
   get replacesInvalid(): boolean {
     return this.#store.core.shortage.evicts;
@@ -150,9 +154,9 @@ export class StoreLoads {
   }
 
   /**
-   * Serves the `getOrSet` calls that wait for one key. As long as the holder tells no call to wait, each round asks the
-   * holder for twice as many calls in parallel as the round before. This keeps the round-trip time from limiting the
-   * rate of calls.
+   * Serves the `getOrSet` calls that wait for one key, in batches. The calls of a batch query the key's holder in
+   * parallel. The batch size starts at 1 and doubles, so that the round-trip time does not limit throughput. It drops
+   * back to 1 when the holder tells a call to wait.
    */
   async #serve(calls: KeyCalls): Promise<void> {
     if (calls.isAsking) return;
@@ -177,7 +181,10 @@ export class StoreLoads {
     return pause(this.#environment, pauseMs, this.#stopped.signal);
   }
 
-  /** Completes the call, or starts its load. Returns false if the call must keep waiting. */
+  /**
+   * Asks the key's holder on behalf of one `getOrSet` call, and then either completes the call or starts its loader.
+   * Returns false if the call must keep waiting.
+   */
   async #ask(waiter: Waiter, calls: KeyCalls): Promise<boolean> {
     try {
       if (this.#environment.now() >= waiter.deadlineMs)
@@ -194,7 +201,10 @@ export class StoreLoads {
     return true;
   }
 
-  /** Returns the key's value, or the permission to load it. Returns undefined if the call must ask again. */
+  /**
+   * Asks the key's holder for the value. Returns the value if there is one, or else the permission to run this call's
+   * loader. Returns undefined if the holder does not grant that permission yet, so that the call must ask again.
+   */
   async #reserve(waiter: Waiter): Promise<string | LoadPermit | undefined> {
     const { operation } = waiter;
     const [reserved, release] = await this.#askForToken(operation, waiter.timeoutMs);
@@ -229,8 +239,9 @@ export class StoreLoads {
   }
 
   /**
-   * Asks the holder for permission (a token) to load the key. Returns the holder's answer and the `fill` operation that
-   * releases the token, or an empty array if a holder runs library version 0.3.0, which has no tokens.
+   * Asks the key's holder for a token, which permits this call to load the key. Returns the holder's answer, and the
+   * `fill` operation with which the token can be released. Returns an empty array if a holder runs library version
+   * 0.3.0, which has no tokens.
    */
   async #askForToken(operation: Operation, timeoutMs: number): Promise<[Answer, Operation] | []> {
     const fill = { ...operation, name: "fill", ifVersion: this.#environment.uniqueId() } as const;
@@ -248,16 +259,17 @@ export class StoreLoads {
   }
 
   /**
-   * Whether the `getOrSet` call should complete with this stored value. If the store does not reload entries that fail
-   * validation, such a value is accepted here, and the call then rejects.
+   * Returns false if the stored value fails the `getOrSet` call's validation and should be reloaded. In a store that
+   * does not reload invalid entries, this always returns true, and the call later rejects on an invalid value.
    */
   #accepts({ values }: Waiter, text: string): boolean {
     return !this.replacesInvalid || values.decodeQuietly(text).type === "set";
   }
 
   /**
-   * Resolves the call, and gives the same result to the waiting calls whose id is at most `lastId`. Calls with a higher
-   * id started after the value was last known to be current, so the value might be stale for them.
+   * Resolves the `getOrSet` call `waiter`, and shares the result with the other waiting calls that accept it and whose
+   * id is at most `lastId`. Calls with a higher id started after the value was last known to be current, so the value
+   * might be stale for them.
    */
   #share(result: LoadResult, waiter: Waiter, calls: KeyCalls, lastId: number): void {
     const { text } = result;
@@ -292,10 +304,11 @@ export class StoreLoads {
       const lastIdAfter = this.#lastId;
       if (loaded === undefined) this.#release(release);
       const isStored = loaded !== undefined && (await this.#write(write, loaded, calls));
-      // Reset the failure count only if no other loader is running. After a reset, only one loader may run at a time,
-      // so another loader that hangs would block all waiting calls.
+      // Reset the failure count only if no other loader is running for this key. With a count of 0, only one loader may
+      // run at a time. If the other loader then hung, it would block all waiting calls.
       if (calls.runningLoads === 1) calls.failures = 0;
-      // If a concurrent write prevented storing the value, share it only with the calls that started before the load.
+      // Share the loaded value with the other waiting calls. If it was not stored, for example because of a concurrent
+      // write, share it only with the calls that started before the load.
       this.#share(
         { text: loaded?.text, isStored },
         waiter,
@@ -322,7 +335,8 @@ export class StoreLoads {
     try {
       return (await this.#send({ ...write, value: text, ttlMs }))?.outcome === "done";
     } catch (error) {
-      // Reject the calls that would have shared the value too. They would otherwise load it only to be refused as well.
+      // If the store is full, also reject the other `getOrSet` calls that were waiting for this value. Otherwise each
+      // would run its own loader, and the store would refuse that value too.
       if (error instanceof GossipError && error.code === "STORE_FULL")
         for (const other of takeUpTo(calls, lastId)) other.reject(error);
       throw error;
@@ -367,8 +381,8 @@ export class StoreLoads {
 }
 
 /**
- * Removes and returns the oldest waiting `getOrSet` calls. It takes at most `most` calls, and no more than the number
- * of additional loaders that may run now.
+ * Removes the oldest waiting `getOrSet` calls from a key's queue, and returns them. Their number is limited by `most`,
+ * and by how many more loaders may run concurrently for the key.
  */
 function takeAskers({ waiters, failures, runningLoads }: KeyCalls, most: number): Waiter[] {
   const length = Math.min(most, parallelLoadsAfter(failures) - runningLoads);

@@ -49,8 +49,8 @@ export class StoreMember implements StoreState {
   readonly waits: Waits;
   readonly faults: StoreFaults;
   /**
-   * A `holder` may hold shards, and a `caller` only makes calls. An `heir` has not opened the store: it only keeps
-   * copies until a holder takes them over.
+   * This member's role in the store. A `holder` may hold shards. A `caller` only makes calls. An `heir` is a member
+   * whose application has not opened the store: it only keeps shard copies until a holder takes them over.
    */
   role: "heir" | "caller" | "holder" = "heir";
   stage: StoreState["stage"] = "running";
@@ -203,7 +203,10 @@ export class StoreMember implements StoreState {
     this.waits.checkSoon();
   }
 
-  /** Called when a member's holder entry, or one of its copies, disappears from the registry. */
+  /**
+   * Called when the registry stops listing a member as a holder of this store, or stops listing one of that member's
+   * shard copies.
+   */
   onUnlisted(address: string, now: number): void {
     const status = this.#context.mesh.context.membership.statusOf(address);
     if (status !== "live" && status !== "left") this.core.missing.onFailed(address, now);
@@ -258,7 +261,9 @@ export class StoreMember implements StoreState {
     await this.#host.retire();
   }
 
-  /** The last step of a leave: sends the remaining copies to other members. */
+  /**
+   * Sends the shard copies that this member still has to other members. This is the last step when the member leaves.
+   */
   flush(stores: readonly StoreState[]): Promise<void> {
     this.stage = "flushing";
     return giveCopiesAway(this, { ...this.#context, stores });

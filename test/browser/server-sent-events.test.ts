@@ -38,7 +38,7 @@ async function startBalancer(target: string) {
   return balancer;
 }
 
-test("a browser receives each event from the server-sent events guide's program exactly once, through a deploy and a server crash", async () => {
+test("the example program in the server-sent events guide delivers each event to a browser exactly once, despite a deploy and a server crash", async () => {
   const replicas = await newReplicas();
   await replicas.startBoth();
   const balancer = await startBalancer(replicas.urls[0]);

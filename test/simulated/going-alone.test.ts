@@ -33,7 +33,7 @@ test("a peer starts alone after aloneAfterMs, warns that work may run twice, and
   expect(peer.health().warnings).toBeUndefined();
 });
 
-test("minMembers keeps a peer from starting alone after aloneAfterMs", async () => {
+test("a peer with minMembers: 2 keeps looking for other members after aloneAfterMs, instead of starting alone", async () => {
   const { sim, start } = twoHosts({ minMembers: 2 });
   const peer = start(0);
   await sim.runForAsync(30_000);
@@ -41,7 +41,7 @@ test("minMembers keeps a peer from starting alone after aloneAfterMs", async () 
   expect(peer.health().reason).toContain("because minMembers is 2");
 });
 
-test("the aloneAfterMs countdown to starting alone does not run while another member is up and rejects the peer's link", async () => {
+test("time during which a running member refuses a peer's connections does not count towards that peer's aloneAfterMs timeout", async () => {
   const { sim, start } = twoHosts({ allow: () => false });
   start(1);
   const peer = start(0);
@@ -56,7 +56,7 @@ test.each([
   ["was the last to leave", [1, 0]],
   ["was the first to leave", [0, 1]],
 ])(
-  "a store holder that %s still waits for recoveryMs before it serves reads, even after aloneAfterMs has let it start alone",
+  "a restarted store holder that %s serves no reads until recoveryMs has passed, even if aloneAfterMs is shorter",
   async (_, order) => {
     const { sim, start } = twoHosts();
     const open = (index: number) =>

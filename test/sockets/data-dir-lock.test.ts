@@ -33,7 +33,7 @@ describe.each(["linux", "darwin"] as const)(
       return { dir, short };
     }
 
-    test("a data directory's lock excludes an earlier release, and vice versa, even if one uses a very long path and the other a short path to the directory", async () => {
+    test("the current and an earlier release respect each other's lock on a data directory, even if only the current release uses a very long path", async () => {
       const { dir, short } = setUp();
       const earlier = await holdSocket(join(short, "lock"));
       expect([await isLocked(dir), await lockDataDir(dir)]).toEqual([true, undefined]);

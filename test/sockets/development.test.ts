@@ -66,7 +66,7 @@ test("with GOSSIP_DEV, peers of one project folder that start together form a cl
   await eventually(() => expect(peers.map((peer) => peer.members().size)).toEqual([2, 2, 1]));
 });
 
-test("with GOSSIP_DEV, a script that is configured with the running server's address joins that server, and the server only warns when the script crashes", async () => {
+test("with GOSSIP_DEV, a script joins a running server that has the script's listen address, and the server only logs the script's crash", async () => {
   const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const project = newProject();
   const server = await startPeer(optionsIn(project));

@@ -16,7 +16,7 @@ const SAMPLE = new URL("../released/maps-1.bin", import.meta.url);
 const flags = (peer, options = {}) => peer.map("flags", { schema: v.string(), ...options });
 const code = (expected) => expect.objectContaining({ code: expected });
 
-test("a map write is readable at its own member immediately, and at all members once its promise resolves if it has seenBy: all", async () => {
+test("a map write is readable locally at once, and with seenBy: all it is readable at every member when its promise resolves", async () => {
   const [a, b, c] = await startCluster(3);
   flags(a).set("__proto__", "1");
   expect(flags(a).get("__proto__")).toBe("1");
@@ -61,7 +61,7 @@ test("map.watch() yields the existing keys, and then later changes and expiries"
   await eventually(() => expect(b.stats().mapKeys + a.stats().mapKeys).toBe(0));
 });
 
-test("leave() hands over the map writes that no other member has, even if it is called before the peer has joined", async () => {
+test("leave() sends unreplicated map writes to another member, even if it is called before the peer has joined", async () => {
   const stayer = await startPeer();
   const leaver = await startPeer({ seeds: [stayer.address], leaveTimeoutMs: 30_000 });
   const map = flags(leaver);
@@ -95,7 +95,7 @@ test("map values written with the json() codec can be read through a schema, and
   expect(() => peer.topic("t", { schema: {} })).toThrow("must be a Standard Schema");
 });
 
-test("opening a map with a second, different expireAfterMs throws if both calls are on one peer, and logs a warning if they are on different peers", async () => {
+test("opening a map again with a different expireAfterMs throws on the same peer, and logs a warning on another peer", async () => {
   const logger = new RecordingLogger();
   const [a, b] = await startCluster(2, { logger });
   await flags(a).set("k", "kept", ALL);
@@ -160,7 +160,7 @@ test("a cluster that was stopped completely restores its maps from disk, and del
   await eventually(() => expect(flags(first).entries()).toEqual([["kept", "1"]]));
 });
 
-test("map.ready() on a peer that restarted without seeds resolves only after the peer has synced with a member that it remembers from its data directory", async () => {
+test("after a restart without seeds, map.ready() waits until the peer has synced with a member whose address was saved on disk", async () => {
   const dataDir = testFolder();
   const first = await startPeer({ dataDir });
   const other = await startPeer({ seeds: [first.address] });

@@ -101,7 +101,7 @@ async function runSuddenEnd(): Promise<void> {
   await Promise.all(all.map((peer, index) => (index % 2 === 0 ? leave(peer) : stop(peer))));
 }
 
-/** Ends peers immediately after they have started. */
+/** Starts peers, and calls `stop` or `leave` on each immediately. */
 async function runImmediateStops(): Promise<void> {
   const seeds = ["127.0.0.1:1", "localhost:1"];
   for (const end of [stop, leave]) {

@@ -30,7 +30,7 @@ export interface CpuTime {
 
 /** The durations measured in each stage of the scenario, in milliseconds. */
 export interface Times {
-  /** The time from the start of all peers except the seed until every peer lists all peers. */
+  /** How long the join takes: from starting the non-seed peers until every peer lists all peers. */
   readonly join: readonly number[];
   /** For each name change, the time until every peer has received it. */
   readonly update: readonly number[];

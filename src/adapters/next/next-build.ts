@@ -6,9 +6,9 @@ import { builtinModule } from "../../base/system/builtin-module.js";
 const BUILD_FILES = ["BUILD_ID", "required-server-files.json", "build-manifest.json"];
 
 /**
- * Returns a hash that identifies the build. `BUILD_ID` is not enough, because two builds can share an ID through
- * `generateBuildId` or `deploymentId`. So the hash includes the server's scripts, whose manifests name the browser's
- * scripts.
+ * Returns a hash that identifies the Next.js build. `BUILD_ID` is not enough, because two builds can share an ID
+ * through `generateBuildId` or `deploymentId`. So the hash also covers the server's scripts. These include the
+ * manifests that list the browser's scripts.
  */
 export async function buildOf(serverDistDir: string): Promise<string> {
   // Load `fs` indirectly: a bundler that sees these calls would trace every file of the project.

@@ -49,7 +49,7 @@ export function decodeHeaders(bytes: Uint8Array | undefined): MessageHeaders {
   try {
     headers = JSON.parse(FROM_UTF8.decode(bytes));
   } catch {
-    // Invalid JSON leaves `headers` undefined, which throws the error below.
+    // Ignore the parse error. `headers` stays undefined, so the check below throws INVALID_VALUE.
   }
   if (isHeaders(headers)) return Object.freeze(headers);
   throw new GossipError("INVALID_VALUE", "the headers are not a JSON object of strings");

@@ -19,7 +19,7 @@ import { checkName } from "./value-options.js";
 
 /** Selects the keys of a map or presence set by prefix. */
 export interface KeyFilter {
-  /** Only the keys that begin with this text. Default: all. */
+  /** Selects only the keys that begin with this text. Default: all. */
   readonly prefix?: string | undefined;
 }
 

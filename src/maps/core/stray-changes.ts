@@ -1,13 +1,13 @@
-// Recovers the changes from a map journal whose map file is missing or has been replaced. The journal's version vectors
-// also cover earlier writes that were stored only in the lost file. Those vectors must be discarded, or this peer would
-// never fetch the lost writes from other members.
+// Recovers the changes from a map's journal when the snapshot file that the journal extends is missing or has been
+// replaced. The journal's version vectors must be discarded, because they also cover earlier writes that were stored
+// only in the lost file. Otherwise this peer would never fetch those writes from other members.
 
 import { type MapDelta, mapIdKey } from "./map-frames.js";
 
 /**
- * Returns those of the journal's `changes` that the loaded maps (`held`) lack. The changes are renumbered as writes of
- * a new writer id, `writer`, so that the version vector covers no lost writes. Each change keeps its timestamp, and
- * therefore its order relative to other writes.
+ * Returns the journal's `changes` that are missing from the loaded maps (`held`). The returned changes are renumbered
+ * under a new writer id, `writer`. Under their original ids, the version vector would also cover earlier writes that
+ * were lost. Each change keeps its timestamp, and therefore its order relative to other writes.
  */
 export function adoptedChanges(
   changes: readonly MapDelta[],

@@ -73,7 +73,8 @@ export class NativeRecordCache {
   }
 
   /**
-   * Reads one record of `size` bytes into `into`. Malformed and excess records are left out and added to `rejections`.
+   * Reads one member record of `size` bytes, and appends it to `into`. A record that is malformed or exceeds the
+   * frame's record limit is skipped and counted in `rejections`.
    */
   read(reader: ByteReader, size: number, into: ReadRecords, rejections: RejectionCounter): void {
     const start = reader.position;

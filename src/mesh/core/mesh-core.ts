@@ -32,20 +32,22 @@ interface Runner {
   readonly nextAtMs: (() => number) | undefined;
   /** The service's next deadline, as of the last time it was queried. */
   atMs: number;
-  /** Whether the service has received an input since its deadline was last queried. */
+  /** Whether the service has received an input since its `nextAtMs` was last called, so that it needs an update. */
   isConcerned: boolean;
 }
 
 /** Combines the mesh services of one peer, such as requests and topics, into one state machine without I/O. */
 export class MeshCore {
   readonly context: ServiceContext;
-  /** Whether an input has affected all services since the last call of {@link nextTimeoutMs}. */
+  /**
+   * Whether all services need an update, because of an input that arrived since the last call of {@link nextTimeoutMs}.
+   */
   concernsAll = false;
   readonly #all: Runner[] = [];
   readonly #runners = new Map<AnyService | undefined, Runner>();
   /**
-   * The earliest deadline that requires an update of all services. It excludes the deadlines of services with
-   * `timesOutAlone`.
+   * The next time at which all services must be updated. It is the earliest deadline of any service, ignoring services
+   * with `timesOutAlone`, whose deadlines wake only themselves.
    */
   #dueAtMs = Number.POSITIVE_INFINITY;
   readonly #routes = new Map<string, FrameRoute>();
@@ -154,7 +156,7 @@ export class MeshCore {
 
   /** When {@link onTimeout} must next be called, or undefined if never. */
   nextTimeoutMs(): number | undefined {
-    // Always query the links' deadline, because any service may have requested a link.
+    // Always recompute the link table's next deadline, because any service may have requested a link.
     let atMs = this.context.links.nextAtMs();
     this.#dueAtMs = atMs;
     for (const runner of this.#all) {
@@ -179,7 +181,8 @@ export class MeshCore {
     if (now >= this.#dueAtMs) this.concern();
     const { concernsAll } = this;
     for (const runner of this.#all) {
-      // Also update services whose deadline has passed, so that shards detect a stall before a request reaches them.
+      // Also update the services whose deadline has passed. This lets the shard service notice that the process has
+      // stalled before it handles a request.
       runner.isConcerned ||= now >= runner.atMs;
       if (concernsAll || runner.isConcerned) runner.update?.(now, !concernsAll);
     }

@@ -29,8 +29,8 @@ export class GoingAlone {
   readonly #context: Context;
   readonly #timer: WakeUpTimer;
   /**
-   * The start of the current period in which no seed has answered. Undefined if the peer is not waiting for its seeds
-   * to lead to a first member.
+   * Since when no seed has answered. Undefined if the peer is not currently waiting to find its first member through
+   * the seeds.
    */
   #absentSinceMs: number | undefined;
   #wrongKeyCount = 0;

@@ -22,9 +22,9 @@ export interface CandidateContext {
   readonly registry: Pick<Registry, "set" | "delete" | "confirm">;
   readonly directory: ShardView;
   readonly placement?: Placement | undefined;
-  /** Whether the application has provided a `merge` function. */
+  /** Whether the application has provided a `merge` function, which combines two conflicting copies of a shard. */
   readonly isMerging: boolean;
-  /** Called when a confirmation has completed, to request a call of `update`. */
+  /** Requests a call of `update`. Called when the other members have acknowledged this member's registry entries. */
   wake(): void;
   /**
    * Called when the member at `address` uses a different shard count, and that count takes precedence. This member
@@ -45,7 +45,7 @@ export interface Standing {
   /** Whether the member may open a shard with empty state, when no other member hands that shard over. */
   readonly mayTakeOver: boolean;
   readonly id?: string | undefined;
-  /** The member's relative weight in the distribution of shards; 0 while it takes no work. */
+  /** The member's relative weight in the distribution of shards. It is 0 while the member accepts no work. */
   readonly weight: number;
   /**
    * Whether the application's callbacks for this group of shards keep failing at this member, so that other members
@@ -55,15 +55,15 @@ export interface Standing {
 }
 
 /**
- * The part of the claim protocol that concerns a whole group of shards instead of a single shard: whether this member
- * may claim shards, and which member should hold each.
+ * Makes the decisions that concern a whole group of shards: whether this member may claim shards at all, and which
+ * member should hold each shard.
  */
 export class ShardCandidate {
   readonly #context: CandidateContext;
   /**
-   * The numbers of the latest registry confirmations (rounds) that were requested, started and completed. In a
-   * confirmation, all members acknowledge this member's claims. Confirmations run one at a time, and each serves all
-   * shards that are waiting for one.
+   * Sequence numbers of confirmation rounds: the latest that was requested, the latest started, and the latest
+   * completed. In a round, all members acknowledge this member's shard claims. Rounds run one at a time, and one round
+   * covers all shards that are waiting for a confirmation.
    */
   readonly #rounds = { needed: 0, started: 0, confirmed: 0 };
   #cancelRound = (): void => {};
@@ -71,7 +71,10 @@ export class ShardCandidate {
   #stallRound: number | undefined;
   #isAdmitted = false;
   #isOutvoted = false;
-  /** The members' announcements from which `#owners` was built. They are kept to detect a change. */
+  /**
+   * The members' offers to hold shards, as they were when `#owners` was built. They are kept to detect when `#owners`
+   * must be rebuilt.
+   */
   #candidacies: readonly Candidacy[] = [];
   #owners = new OwnerSet([]);
   readonly #targets = new Map<number, string | undefined>();
@@ -86,8 +89,8 @@ export class ShardCandidate {
   }
 
   /**
-   * Whether another member uses a different shard count for this group, and its count takes precedence. This member
-   * then holds no shards.
+   * True if another member has configured a different number of shards for this group, and that member's setting takes
+   * precedence. This member then holds no shards.
    */
   get isOutvoted(): boolean {
     return this.#isOutvoted;
@@ -102,8 +105,9 @@ export class ShardCandidate {
   }
 
   /**
-   * Requests a registry confirmation that starts after all writes of the current update, so that the other members
-   * acknowledge those writes. Returns the confirmation's number, to be compared with `confirmedRound`.
+   * Requests a new confirmation round, in which the other members acknowledge this member's registry writes. The round
+   * starts after all writes of the current update. Returns the round's number: the round is complete once
+   * `confirmedRound` has reached it.
    */
   nextRound(): number {
     this.#rounds.needed = this.#rounds.started + 1;
@@ -111,16 +115,17 @@ export class ShardCandidate {
   }
 
   /**
-   * Requests a registry confirmation to revalidate this member's claims after a stall. A second stall does not restart
-   * that confirmation, because a busy process would otherwise never serve its shards again.
+   * Called after this process has stalled. Asks the other members to acknowledge this member's shard claims again. A
+   * second stall does not restart a pending request, because a busy process would otherwise never serve its shards
+   * again.
    */
   onStall(): void {
     this.#stallRound ??= this.nextRound();
   }
 
   /**
-   * If the registry confirmation that was requested after a stall has completed, clears the stalled state and returns
-   * true.
+   * Ends this member's stalled state if the other members have acknowledged its shard claims since the stall. Returns
+   * whether it ended the state.
    */
   endStall(): boolean {
     if (this.#stallRound === undefined || this.#stallRound > this.#rounds.confirmed) return false;
@@ -129,16 +134,17 @@ export class ShardCandidate {
   }
 
   /**
-   * Reads which members can hold this group's shards, and publishes this member's own candidacy in the registry. The
-   * candidacy stays published while this member has claims, because other members need it to evaluate those claims.
+   * Reads which members can hold this group's shards, and announces in the registry whether this member can. The
+   * announcement stays published while this member has claims to shards, because other members need it to evaluate
+   * those claims.
    */
   update(standing: Standing, hasClaims: boolean, now: number): void {
     const { count, isMerging, directory, group } = this.#context;
     const { isJoined, isListening = false, id, isBroken = false } = standing;
-    // A member that has just started (`isListening`) waits for older members to find it before it claims shards. During
-    // the wait it announces only a fallback weight (`reserveWeight`), so that callers and a leaving holder know that it
-    // exists. The wait ends early when another member has opened a shard of the group, because it cannot prevent a
-    // conflict after that.
+    // A member that has just started (`isListening`) claims no shards yet, to give an existing cluster time to find it.
+    // During this wait it announces only a fallback weight (`reserveWeight`), so that callers and a leaving holder know
+    // that it exists. The wait ends as soon as another member has opened a shard of the group, because waiting longer
+    // could not prevent a conflict.
     const isWaiting = isListening && !directory.hasOpened(group);
     const isUncontested = this.#checkCounts();
     if (!hasClaims && (!(isJoined || isListening) || this.#isOutvoted)) {
@@ -172,7 +178,7 @@ export class ShardCandidate {
     this.#cancelRound();
   }
 
-  /** Returns the member that should hold the shard, or undefined if none of the members that can hold it takes work. */
+  /** Returns the member that should hold the shard, or undefined if no eligible member currently accepts work. */
   targetOf(shard: number): string | undefined {
     const { directory, group, placement } = this.#context;
     const placed = placement?.targetOf(shard);
@@ -201,9 +207,9 @@ export class ShardCandidate {
   }
 
   /**
-   * Whether this member loses the conflict with `rival`, which holds the same shard, and must close its copy. If
-   * `compareCopies` reports a tie, the rule of release 0.2.0 applies: a stalled holder loses, and otherwise rendezvous
-   * hashing decides.
+   * Whether this member must close its copy of a shard, because `rival` holds the same shard and wins the conflict.
+   * `compareCopies` decides. On a tie, a stalled holder loses, and otherwise rendezvous hashing picks the winner, as in
+   * release 0.2.0.
    */
   yieldsTo(rival: string, shard: number, wasStalled: boolean): boolean {
     const { directory, group, address } = this.#context;
@@ -227,8 +233,8 @@ export class ShardCandidate {
   }
 
   /**
-   * Whether any member's candidacy has changed since `#owners` was built. Comparing by identity is enough, because the
-   * directory creates a new object for each change.
+   * Whether any member's announcement that it can hold shards (its candidacy) has changed since `#owners` was built.
+   * Comparing by identity is enough, because the directory creates a new object for each change.
    */
   #haveCandidaciesChanged(): boolean {
     let index = 0;
@@ -263,9 +269,9 @@ export class ShardCandidate {
   }
 
   /**
-   * Compares this member's shard count with those of the group's other candidates, and updates `isOutvoted`. Returns
-   * true if all counts are equal. When two counts differ, the count of a member that may already claim shards
-   * (`isAdmitted`) wins. If both or neither may, the lower count wins.
+   * Checks that all members that can hold this group's shards have configured the same number of shards, and returns
+   * true if so. If another member's number takes precedence, sets `isOutvoted`. A member that may already claim shards
+   * (`isAdmitted`) takes precedence over a member that may not. Otherwise the lower number takes precedence.
    */
   #checkCounts(): boolean {
     const { count } = this.#context;

@@ -84,7 +84,7 @@ export class ShardDirectory {
     return this.#groups;
   }
 
-  /** The number of moves in all groups since this peer started. */
+  /** How often a shard of any group has moved to another member since this peer started. */
   get moves(): number {
     return this.#moves;
   }

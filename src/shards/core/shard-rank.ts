@@ -1,5 +1,6 @@
-// Decides which of two copies of a shard survives a conflict. The decision uses the time and conditions under which
-// each copy was first opened with empty state. That record moves with the shard, so both holders reach the same result.
+// Decides which of two copies of a shard survives a conflict. The decision depends on each copy's origin: when, and
+// under which conditions, the copy was first opened with empty state. The origin is passed on whenever the shard moves,
+// so both holders reach the same decision.
 
 import type { Candidacy, Claim } from "./shard-entries.js";
 
@@ -10,11 +11,12 @@ export interface Copy {
 }
 
 /**
- * Returns a positive number if `a` wins, a negative number if `b` wins, and 0 for a tie.
+ * Decides a conflict between two copies of a shard. Returns a positive number if `a` wins, a negative number if `b`
+ * wins, and 0 for a tie.
  *
- * The newer copy was opened empty while the older one still existed. It wins only if that takeover was justified: the
- * older holder had stalled, or was on the smaller side of a split. A member that started alone therefore loses to the
- * cluster that it failed to find.
+ * A conflict arises when a member opens the shard with empty state while an older copy still exists. The newer copy
+ * wins only if that takeover was justified: the older copy's holder had stalled, or was on the smaller side of a split.
+ * A member that started alone therefore loses to the cluster that it failed to find.
  */
 export function compareCopies(a: Copy, b: Copy): number {
   const [first, second] = [a.claim.origin, b.claim.origin];

@@ -16,12 +16,12 @@ export type PromisedAct = "update" | "crash" | "vanish" | "pause" | "leave" | "j
 /** Tombstones expire at multiples of this, so that all peers drop them at the same time. */
 export const EXPIRY_STEP_MINUTES = 10;
 /**
- * A process must detect its own stall if the stall lasts this much longer than two ping periods. It must count the
- * stall within this time after it resumes.
+ * Used for two limits on stall detection. A process must detect every stall that lasts at least two ping periods plus
+ * this time. After it resumes, it must count the stall within this time.
  */
 export const NOTICED_STALL_MS = 1_000;
 
-/** The members on an overloaded machine must be on all lists again within this time after its last pause. */
+/** After a machine's overload has ended, every peer must list that machine's members again within this time. */
 export const OVERLOAD_ENDS_MS = 60_000;
 
 /** The longest interval between two dials of a seed that answers. */
@@ -36,11 +36,11 @@ export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
       // The change is pushed immediately, and crosses a few links in sequence.
       return 100 + 6 * roundTripMs;
     case "join":
-      // A seed answers, and the new member's record is then pushed like an update.
+      // A join takes the time for a seed to answer, plus the time to push the new member's record to all peers.
       return 1_000 + 12 * roundTripMs;
     case "crash":
-      // A crash is detected by its broken links and closed port. The ping period allows for a cluster of two, where no
-      // other watcher can confirm it.
+      // A crashed member is detected quickly, because its links break and its port is closed. One ping period is added
+      // for a cluster of two, where no third member can confirm the crash.
       return 1_000 + pingPeriodMs + 12 * roundTripMs;
     case "vanish":
     case "pause":

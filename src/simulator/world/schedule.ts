@@ -97,8 +97,9 @@ export class Schedule {
   }
 
   /**
-   * Moves the empty slot at the root down to a leaf, and returns the leaf's index. The item that fills the slot came
-   * from the bottom of the heap and usually belongs there, so comparing it on the way down would be wasted work.
+   * Moves the empty slot at the heap's root down to a leaf, and returns the leaf's index. The caller then fills the
+   * slot with the heap's last item. That item usually belongs near the bottom, so comparing it at each level on the way
+   * down would be wasted work.
    */
   #siftDownHole(): number {
     const heap = this.#heap;

@@ -133,7 +133,7 @@ describe("faults of a process", () => {
     expect(sim.running).toHaveLength(4);
   });
 
-  test("a host that vanishes after its process crashed can be started again", () => {
+  test("a simulated peer can be restarted after its process has crashed and its host has then been killed", () => {
     const sim = cluster(3);
     sim.crash(sim.peer(2));
     sim.expectAgreement({ withinMs: 10_000 });
@@ -189,7 +189,7 @@ describe("faults of a process", () => {
     expect(namesSeenBy(sim.peer(2))).toHaveLength(3);
   });
 
-  test("a slow peer is charged more CPU for the same work", () => {
+  test("a simulated peer that is slowed down uses more CPU time for the same work", () => {
     const sim = cluster(2);
     const spentMs = (): number => {
       const before = sim.peer(1).host.counters.cpuMs;
@@ -211,7 +211,7 @@ describe("faults of a process", () => {
     expect(namesSeenBy(sim.peer(0))).toContain("an hour younger");
   });
 
-  test("a simulated peer whose clock runs twice as fast starts twice as many exchanges", () => {
+  test("a simulated peer whose clock runs twice as fast starts twice as many member list exchanges", () => {
     const sim = cluster(2, LEGACY_PROTOCOL);
     sim.driftClock(sim.peer(1), 2);
     const [before0, before1] = sim.peers.map(({ peer }) => peer.stats().exchangesStarted);
@@ -325,7 +325,7 @@ describe("faults of the network", () => {
     expect(after[1]?.exchangesServed).toBe(before[1]?.exchangesServed);
   });
 
-  test("a peer stays in the cluster although a firewall refuses one member's dials to it, even after the peer restarts", () => {
+  test("a peer stays in the cluster even if a firewall refuses one member's connections to it and the peer then restarts", () => {
     const sim = cluster(3);
     sim.refuse([sim.peer(0)], [sim.peer(2)]);
     sim.runFor(10_000);
@@ -335,14 +335,14 @@ describe("faults of the network", () => {
     expect(sim.agrees).toBe(true);
   });
 
-  test("with the legacy protocol, a member removes a peer that refuses its dials only after a restart of that peer has closed their connection", () => {
+  test("with the legacy protocol, a peer whose firewall refuses a member's new connections stays in that member's list until the peer restarts", () => {
     const sim = cluster(3, LEGACY_PROTOCOL);
     sim.refuse([sim.peer(0)], [sim.peer(2)]);
     sim.runFor(10_000);
     expect(sim.agrees).toBe(true);
     sim.restart(sim.peer(2));
     msUntilRemoved(sim, 0, 2);
-    // Peer 2 still dials peer 0.
+    // Peer 2 can still dial peer 0, so it keeps peer 0 in its list, although peer 0 has removed peer 2.
     sim.runFor(10_000);
     expect(namesSeenBy(sim.peer(2))).toContain("peer-0");
     expect(namesSeenBy(sim.peer(0))).not.toContain("peer-2");
@@ -448,7 +448,7 @@ describe("application code in a simulation", () => {
     void (async () => {
       for await (const event of peer.events()) {
         if (event.type !== "member-failed") continue;
-        // A chain of promises, as is typical of application code.
+        // Await several nested promises, as application code typically does. They must take no virtual time.
         await Promise.all([Promise.resolve(), (async () => await Promise.resolve())()]);
         peer.updateInfo({ name: `saw ${event.member.info.name} fail` });
         acted.push([sim.nowMs, event.member.info.name]);

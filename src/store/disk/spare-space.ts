@@ -1,9 +1,9 @@
-// A file that reserves disk space, and is removed when its journal fails. It is used to distinguish two kinds of full
-// disk.
+// Diagnoses a full disk. A spare file reserves some disk space, and is deleted when a write to the store's journal
+// fails. The freed space is then tested with a write.
 //
-// If the freed space can be written again, then removing the journal's outdated files would help too. If it cannot,
-// another program is taking all freed space, or has filled the blocks reserved for root. Removing the outdated files
-// would then gain nothing, and would lose their keys.
+// If that write succeeds, deleting the journal's outdated files would help too. If it fails, another program is taking
+// all freed space, or has filled the blocks reserved for root. Deleting the outdated files would then gain nothing, and
+// would lose their keys.
 
 import { createHash } from "node:crypto";
 import type { AppendOnlyFile, Disk } from "../../base/system/disk.js";
@@ -38,7 +38,7 @@ export class SpareSpace {
     this.#bytes = 0;
   }
 
-  /** Tests whether the freed space can be written. Call it after {@link release}. */
+  /** Tests whether the disk space that {@link release} has just freed can be used, by writing a temporary file. */
   canBeWritten(): boolean {
     const isWritten = this.#add(CHUNK_BYTES / 2);
     this.release();

@@ -38,8 +38,8 @@ export class OutboundLink implements Link, Holder {
   #state: "open" | "closing" | "ended" = "open";
   #hasHeard = false;
   /**
-   * The running timer. At first it is the timeout for the remote peer's first frame. Once the link is closing, it is
-   * the time limit for the close.
+   * The link's only timer. While the link opens, it limits the wait for the remote peer's first frame. While the link
+   * closes, it limits the wait for the close to complete.
    */
   #timer: NodeJS.Timeout | undefined;
   holder: TlsIdentity | undefined;
@@ -106,7 +106,10 @@ export class OutboundLink implements Link, Holder {
     this.#timer = setTimeout(() => this.abandon(), LINGER_MS);
   }
 
-  /** Ends this link, to free the memory of its incomplete incoming frame for other connections. */
+  /**
+   * Closes this link to reclaim the memory that its partly received frame uses, so that other connections can use that
+   * memory.
+   */
   letGo(): void {
     const details = "the peer sent too many bytes of incomplete messages";
     this.#end(this.#endBy({ code: STATUS.RESOURCE_EXHAUSTED, details }));
@@ -141,8 +144,8 @@ export class OutboundLink implements Link, Holder {
         const onRead = (): void => {
           if (this.#state === "open" && !this.#hasHeard) onTimeout();
         };
-        // Timers fire before pending I/O is read. Defer the timeout by one immediate, so that a frame that has arrived
-        // is seen first.
+        // Node runs timers before it reads pending I/O. Handle the timeout in `setImmediate`, so that a frame that has
+        // already arrived is read first.
         this.#timer = setTimeout(() => setImmediate(onRead), delayMs);
         return () => clearTimeout(this.#timer);
       },

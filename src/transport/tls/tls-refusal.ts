@@ -115,8 +115,8 @@ export function tlsDecision(
 }
 
 /**
- * Classifies a handshake error for a peer that uses shared keys. Unlike `tlsDecision`, its advice does not mention our
- * certificate.
+ * Classifies a TLS handshake error for a peer that authenticates with shared keys. Unlike with `tlsDecision`, the
+ * resulting message does not suggest a problem with this peer's certificate.
  */
 export function keysDecision(error: Error & { code?: string | undefined }): TlsDecision {
   const decision = tlsDecision(error);

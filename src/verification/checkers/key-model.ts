@@ -16,7 +16,8 @@ export interface Outcome {
 }
 
 /**
- * One store operation with its arguments, modelled by the outcomes that it can have for each current value of the key.
+ * The model of one store operation with its arguments. Given the key's current value, it lists the operation's possible
+ * outcomes.
  */
 export interface KeyOperation {
   readonly text: string;

@@ -67,7 +67,10 @@ interface ColdStart {
    * `ONE_WITHIN_MS`.
    */
   readonly oneAfterMs: number | undefined;
-  /** The number of warnings about another cluster. All are false, since there is only one cluster. */
+  /**
+   * The number of warnings that a peer belongs to a different cluster. Each is a false alarm, because the experiment
+   * has only one cluster.
+   */
   readonly falselyWarned: number;
 }
 

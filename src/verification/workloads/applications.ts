@@ -176,8 +176,8 @@ export class Applications implements StepObserver {
     }
     this.#owners.checkAgreement(peers);
     this.#state.beginRest(peers);
-    // The check of the chat rooms runs for longer than any question's timeout, so all questions must have ended
-    // afterwards.
+    // Check the chat rooms first. That takes longer than any question's timeout, so all questions must have completed
+    // by the time of `checkEnded`.
     await this.#chat.checkAtRest(peers);
     this.#questions.checkEnded();
     await this.#state.checkAtRest(() => this.#present.map((each) => each.sim));
@@ -321,8 +321,9 @@ export class Applications implements StepObserver {
     this.#asked += 1;
     const number = this.#asked;
     this.#questions.onAsked(number, address, members);
-    // For every third question, subscribe first, to check that the subscription reaches the asked members before the
-    // question does. Only some questions do this, to limit the load in the final check, when all processes ask at once.
+    // Before every third question (a request to many members), subscribe to a topic, to check that the subscription
+    // reaches those members first. Doing so for every question would add too much load in the final check, when all
+    // processes ask at once.
     if (number % 3 === 0) this.#order.subscribe(peer, `question-${number}`);
     const giving = new AbortController();
     if (givesUpInMs !== undefined) sim.after(givesUpInMs, () => giving.abort());
@@ -337,7 +338,8 @@ export class Applications implements StepObserver {
     } catch (error) {
       if (!asker.isOver && !giving.signal.aborted) throw error;
     }
-    // Expect no more replies, in case the asker's process has ended or it has cancelled the question.
+    // Tell the checker to expect no more replies. This matters if the asking process has exited or has cancelled the
+    // question.
     this.#questions.onGivenUp(number);
   }
 
@@ -371,7 +373,10 @@ export class Applications implements StepObserver {
     });
   }
 
-  /** Makes several processes call `peer.report` about the given process's address, mostly with the outcome `failed`. */
+  /**
+   * Makes several processes report the outcome of a call to the given process, using `peer.report`. Most report
+   * `failed`.
+   */
   #reportCalls({ sim: { advertised } }: Application): void {
     for (const { sim: caller } of this.#present.slice(0, MOST_AT_ONCE)) {
       caller.peer.report(advertised, this.#context.random() < 0.7 ? "failed" : "ok");

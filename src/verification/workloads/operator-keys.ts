@@ -78,9 +78,9 @@ export class OperatorKeys {
   }
 
   /**
-   * Checks that a graceful stop loses no more than a kill. `afterStop` and `afterKill` were started from a member's
-   * disk as each kind of stop left it. Every key that has its latest value in `afterKill` must also have that value in
-   * `afterStop`.
+   * Checks that a graceful stop loses no more data than a kill. `afterStop` is a cluster started from a member's disk
+   * after a graceful stop, and `afterKill` is one started from the disk after a kill. Every key that has its latest
+   * value in `afterKill` must also have that value in `afterStop`.
    */
   async expectNoLess(afterStop: StoreCluster, afterKill: StoreCluster): Promise<void> {
     const [stopped, killed] = [await readAll(afterStop), await readAll(afterKill)];

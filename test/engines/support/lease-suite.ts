@@ -10,7 +10,7 @@ import { startPeer } from "../../support/peers.js";
 interface Engine {
   readonly server: { hang(): void; resume(): void; restart(): Promise<void> };
   readonly lease: Lease;
-  /** The connection settings from which runner.ts creates its own lease. */
+  /** The connection settings of the lease store. Each child process (runner.ts) uses them to create its own `Lease`. */
   readonly store: object;
 }
 

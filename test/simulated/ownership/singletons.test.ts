@@ -5,7 +5,7 @@ import { memoryLease } from "../../support/memory-lease.js";
 import { settle } from "../support/settle.js";
 import { fail, never, startScene } from "./scene.js";
 
-test("a singleton does not move or rerun its finished function when a member with a higher placement weight becomes a candidate", async () => {
+test("a singleton job that has finished is not moved or run again when a member that would be preferred for it registers the job", async () => {
   const scene = await startScene(2);
   await scene.runJob(1);
   await scene.runJob(0);
@@ -17,7 +17,7 @@ test.each([
   ["has returned", 2_000, 2_000],
   ["has ignored its abort signal for timeoutMs", 60_000, 5_000],
 ])(
-  "a stopped singleton starts at the next member only after the old member's function %s",
+  "after `stop`, a singleton job starts at the next member only when the job's function at the old member %s",
   async (_, runsMs, waitMs) => {
     const scene = await startScene(2);
     const job = await scene.runJob(0, () => scene.delay(runsMs), { timeoutMs: 5_000 });
@@ -46,7 +46,7 @@ test("a singleton restarts a throwing function with increasing backoff, and `sha
   expect(listedFault()).toBeUndefined();
 });
 
-test("a singleton's paused holder is replaced without a grace period, and its function is aborted soon after it resumes", async () => {
+test("a singleton job moves from a paused member within 5 s, and is aborted at that member soon after the member resumes", async () => {
   const scene = await startScene(3);
   for (const index of [0, 1]) await scene.runJob(index);
   scene.pause(scene.peer(0));
@@ -146,7 +146,7 @@ describe("a singleton with a lease of the default 15 s", () => {
     expect(jobs.filter(({ isRunning }) => isRunning)).toHaveLength(1);
   });
 
-  test("a singleton moves to another member about a quarter of the lease duration after an unreachable lease store made its holder abort the function", async () => {
+  test("after an unreachable lease store aborts a singleton job, another member starts the job about a quarter of the lease duration later", async () => {
     const { scene, gates } = await leased();
     gates[0] = fail;
     await scene.timeUntil("0 is aborted");

@@ -84,8 +84,8 @@ async function play(seed) {
   }
 
   /**
-   * Extends a session's lifetime as Fastify does, by saving the data that it has read. That may overwrite a concurrent
-   * save.
+   * Extends a session's lifetime as Fastify does, by saving the previously read session data again. This write may
+   * overwrite a concurrent save.
    */
   function extend(adapter, id, { stamp }) {
     const call = () => adapter.compareAndSet(id, id, sessionWith({ stamp }));
@@ -118,7 +118,7 @@ async function play(seed) {
   });
   const lossAt = steps.includes("cluster") ? -1 : Math.floor(random() * REQUESTS);
   for (const index of range(REQUESTS)) {
-    // Pick from a window of session IDs that advances with the request number, because each session is eventually
+    // Pick from a sliding window of session IDs, so that later requests use new sessions. Each session is eventually
     // logged out.
     const id = `${Math.floor((index / REQUESTS) * (SESSIONS - 1) + 2 * random())}`;
     if (histories.has(id)) request(pick(adapters), id).catch(() => {});
@@ -128,8 +128,8 @@ async function play(seed) {
     await loseCluster();
   }
 
-  // Restore the database and make each replica call it. A replica repairs the rows of its failed writes only after its
-  // next successful database call.
+  // Make the database reliable again, and have each server process write to it once. A process repairs the rows of its
+  // failed writes only after its next successful database call.
   database.planOf = () => ({});
   await sim.runForAsync(4 * TIMEOUT_MS);
   await run(
@@ -149,6 +149,6 @@ async function play(seed) {
 }
 
 test.each(range(SEEDS))(
-  "the cluster and a failing backing database converge on every session under random requests, with no stale reads (seed %i)",
+  "under random requests, the session store serves no stale reads and ends up consistent with its unreliable backing database (seed %i)",
   play,
 );

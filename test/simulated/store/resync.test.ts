@@ -101,7 +101,7 @@ class Pair {
   }
 }
 
-test("a holder that resyncs a backup sends the version vector entries of the shard's earlier holders only in the last frame", () => {
+test("a resync sends a backup the version vector entries of the shard's previous holders only in its last frame", () => {
   const pair = new Pair(["a"]);
   pair.holder.commit(pair.next("b"));
   pair.resync();
@@ -109,7 +109,7 @@ test("a holder that resyncs a backup sends the version vector entries of the sha
   expect(terms).toEqual([[OPEN_TERM], undefined, [1, OPEN_TERM]]);
 });
 
-test("a resync sends a returning backup only the records that it missed, and removes the backup's records that the holder does not have", () => {
+test("a resync sends a returning backup only the records that it missed, and deletes records that exist only at the backup", () => {
   const pair = new Pair(Array.from({ length: MAX_NAMES + 10 }, (_, index) => `${index}`));
   const { holder, backup } = pair;
   holder.commit(pair.next("new"));
@@ -138,7 +138,7 @@ test.each([
   ["expired by the backup's own clock", ({ backup }) => backup.records.expire(IN_AN_HOUR)],
   ["been dropped", ({ backup }) => backup.forget(backup.records.get("a"))],
 ])(
-  "a resync makes a backup's copy equal to the holder's even if a record that the backup had already received has %s",
+  "a resync repairs a backup's copy of a shard in which a replicated record has %s",
   (_, damage) => {
     const pair = new Pair(["a", "b"]);
     damage(pair);
@@ -157,7 +157,7 @@ test("if a value has expired at the backup but not at the holder, a resync sends
 });
 
 test.each(["onLoaded", "onClockStepped"])(
-  "a backup adopts the holder's expiry times in a resync and writes them to its journal, after %s() was called on the backup's copy",
+  "after %s() has made a backup's expiry times unreliable, a resync replaces them with the holder's and writes them to the backup's journal",
   (event) => {
     const pair = new Pair(["named"]);
     const journaled = [];

@@ -317,7 +317,7 @@ test("without the servers option, shutDownOnSignal lets a running HTTP request f
   await expect(stream.text()).rejects.toThrow();
 });
 
-test("shutDownOnSignal without the servers option hands a store's keys from its last holder to another member, even if an HTTP request never ends", async () => {
+test("shutDownOnSignal without the servers option transfers a store's only copy to another member, even if an HTTP request never ends", async () => {
   needsPosix("signals");
   const heir = await startPeer();
   const argv = ["--input-type=module", "--eval", HIDDEN_SERVER, heir.address];
@@ -353,7 +353,7 @@ test.each([
   ["a promise of the shared peer in development mode", "true", "", "2\n"],
   ["the shared peer in production mode", "false", "await", "2\n1\n0\n"],
 ])(
-  "a repeated shutDownOnSignal call for a sharedPeer() replaces the earlier call only in development mode (argument: %s)",
+  "for a sharedPeer(), a second shutDownOnSignal call replaces the first only in development mode (called with %s)",
   async (_, dev, wait, stdout) => {
     needsPosix("signals");
     const program = `

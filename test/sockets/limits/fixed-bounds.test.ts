@@ -92,8 +92,8 @@ function linesOf(count: number, happens: (logger: RecordingLogger) => () => void
 }
 
 /**
- * Returns whether the remote side can send `count` more frames on an inbound link that this peer has closed, without
- * this peer destroying the connection.
+ * Closes an inbound link, and then delivers `count` more frames on it. Returns true if the link tolerates them, and
+ * false if it destroys the connection.
  */
 function toleratesLateFrames(count: number): boolean {
   let isCut = false;
@@ -250,8 +250,8 @@ function opensLinksForAskLinks(count: number): boolean {
 }
 
 /**
- * Records that `count` members were declared failed, each by a different peer. Returns whether the first declaration is
- * still remembered when the first member refutes it.
+ * Has `count` peers each report a different member as failed. Then the first member refutes its report. Returns whether
+ * that report was still remembered, so that it counts against its sender.
  */
 function remembersDeclarations(count: number): boolean {
   const trust = new ReporterTrust(1, TRUST_TIMING);
@@ -263,13 +263,13 @@ function remembersDeclarations(count: number): boolean {
 }
 
 /**
- * Records a failure declaration from each of `count` peers, and refutes each declaration. Returns whether the first of
- * these peers is still remembered as having been wrong.
+ * Has `count` peers each report a member as failed, and has each of those members refute the report. Returns whether
+ * the first peer is still remembered as the sender of a false report.
  */
 function remembersReporters(count: number): boolean {
   const trust = new ReporterTrust(1, TRUST_TIMING);
-  // Record a missed probe first. After that, each refuted declaration uses one entry of the bounded table instead of
-  // two.
+  // Record a missed probe first. This makes each refuted failure report use one entry of the size-limited table instead
+  // of two, so that the test measures the table's limit.
   trust.onMissed(0);
   for (let index = 0; index < count; index += 1) {
     trust.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`, 0);
@@ -321,8 +321,8 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Characters of the token of the admin service": [
     fixed(1_024, (length) => isTaken(() => resolveAdminOptions({ token: "t".repeat(length) }))),
-    // Tests the token's minimum length of 16. The tested amount is the number of characters by which the token is too
-    // short.
+    // Tests the token's minimum length of 16. The bound is expressed as the number of missing characters, of which 0
+    // are allowed.
     fixed(0, (missing) => isTaken(() => resolveAdminOptions({ token: "t".repeat(16 - missing) }))),
   ],
   "Bytes of a file that a command reads: settings, a certificate, a key, a token": [

@@ -121,7 +121,7 @@ test.each([
   },
 );
 
-test("a rate limiter that is the only one of its kind uses the same store keys as release 0.3.0", async () => {
+test("rate limiters whose store keys do not collide keep the keys that release 0.3.0 used", async () => {
   const peer = await startPeer();
   await expressLimiter(peer, {})();
   await fastifyLimiter(peer, { max: 3 })();
@@ -145,7 +145,7 @@ test.each([`${HOUR_MS}`, NaN, Infinity])(
   },
 );
 
-test("the Nest throttler admits only as many calls of a burst as its limit, and restarts its count after the block", async () => {
+test("the Nest throttler admits only `limit` calls of a burst, and restarts its count when the block duration has passed", async () => {
   const storage = nestThrottlerStorage(await startPeer());
   const hit = () => storage.increment("ada", HOUR_MS, 3, 300, "default");
   const burst = await Promise.all(Array.from({ length: 20 }, hit));
@@ -153,7 +153,7 @@ test("the Nest throttler admits only as many calls of a burst as its limit, and 
   await expect.poll(hit).toMatchObject({ isBlocked: false, totalHits: 1 });
 });
 
-test("a rate limiter's decrement that fails is reported to onError, and does not reject", async () => {
+test("a failed decrement() of the Express rate limiter's store is reported to onError, and its promise does not reject", async () => {
   const peer = await startPeer();
   const codes = [];
   const store = expressRateLimitStore(peer, { onError: ({ code }) => codes.push(code) });
@@ -269,7 +269,7 @@ test("without onError, a repeated failure of the Keyv store is logged once", asy
   expect(log.mock.calls.join().match(/a write to the store/g)).toHaveLength(1);
 });
 
-test("the Express rate limiter's calls run in order, both before and after its peer has started", async () => {
+test("calls to the Express rate limiter's store run in the order in which they were made, even before the peer has started", async () => {
   const store = expressRateLimitStore(startPeer());
   store.init({ windowMs: HOUR_MS, limit: 3 });
   for (const key of ["before", "after"]) {

@@ -60,7 +60,7 @@ describe("a caller that does not finish its request", () => {
     const address = await startServer(echo, { receiveTimeoutMs: 300 });
     const caller = new Http2Caller(address);
     const call = caller.begin().read().send("one");
-    // Once this call is answered, the server has begun the earlier call too.
+    // Complete a second call, to be sure that the server has started processing the first call.
     expect(await caller.begin({ ":path": UNARY }).read().end().status()).toBe("0 OK");
     blockThread(800);
     call.send("two").end();
@@ -304,7 +304,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("the gRPC server does not start an HTTP/2 session for a silent connection if many connections are already open, and still serves a real caller", async () => {
+  test("with many connections open, the gRPC server starts no HTTP/2 session for a client that sends nothing, and still serves other clients", async () => {
     const address = await startServer(echo);
     for (let count = 0; count < EAGER_SESSIONS; count += 1) await RawCaller.connect(address);
     const silent = await RawCaller.connect(address);
@@ -357,7 +357,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("the gRPC server lets a connection reset a burst of 200 calls, and closes it at the next reset", async () => {
+  test("the gRPC server tolerates a burst of 200 cancelled calls (RST_STREAM) on a connection, and closes the connection at the next cancellation", async () => {
     const clock = vi.spyOn(platformTimers, "monotonicMs").mockReturnValue(5_000);
     onTestFinished(() => clock.mockRestore());
     const cut: string[] = [];

@@ -91,7 +91,9 @@ test.each([
   expect(found(state)).toEqual([]);
 });
 
-/** Self-reports in which no member can dial `a:1` or `b:1`, but both can dial the agent `c:1`. */
+/**
+ * The members' reports for a cluster in which nobody can dial `a:1` or `b:1`, but those two can dial the agent `c:1`.
+ */
 const UNDIALABLE = {
   report: { unreachable: ["b:1"], warnings: ["a:1 cannot reach b:1, though c:1 can: check"] },
   other: { unreachable: ["a:1"] },

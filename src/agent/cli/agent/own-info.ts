@@ -3,7 +3,7 @@
 import type { PeerInfo } from "gossip/internal/peer.js";
 import type { FullSettings } from "./agent-settings.js";
 
-/** The settings that define the info. */
+/** The agent settings that define the peer's name and metadata. */
 export type InfoSettings = Pick<FullSettings, "name" | "metadata">;
 
 /**

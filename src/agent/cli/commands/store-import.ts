@@ -76,7 +76,7 @@ async function forEachBatch(
       newerKeys = new Set(batch.map(({ key }) => key));
       newer.catch(() => {
         hasFailed = true;
-        // Stop reading immediately, because the next line may take a long time to arrive.
+        // A write has failed, so close the input now. Waiting for the next line could take a long time.
         input.destroy();
       });
     }

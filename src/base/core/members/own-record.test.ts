@@ -162,7 +162,7 @@ describe("when a legacy peer does not list this peer", () => {
     expect(own.record).toEqual(claim(102, "me"));
   });
 
-  test("a peer doubles its version increment while it stays missing from a legacy peer's member list, and resets the increment once it is listed", () => {
+  test("a peer doubles the increment of its record's version each time a legacy peer still omits it, and resets the increment once it is listed", () => {
     const own = ownRecord(100);
     const deletedAt = 100 + 86_400;
     let answers = 0;
@@ -176,14 +176,14 @@ describe("when a legacy peer does not list this peer", () => {
     expect(own.record.version).toBe(version + 2);
   });
 
-  test("a peer that is missing from a legacy peer's member list keeps its version if that version is newer than the one that it sent", () => {
+  test("a peer does not raise its record's version when a legacy peer ignores an outdated version of that record", () => {
     const own = ownRecord(100);
     own.updateInfo({ name: "new" });
     expect(own.onUnlisted(LEGACY, 100, START_MS)).toBe(true);
     expect(own.record).toEqual(claim(101, "new"));
   });
 
-  test("a peer that stays missing from a legacy peer's member list stops raising its version at maxVersionLead above the clock-derived version", () => {
+  test("a peer that a legacy peer keeps ignoring raises its record's version at most maxVersionLead above the version derived from its clock", () => {
     const own = ownRecord(100, { maxVersionLead: 16 });
     const unlist = (now: number) => own.onUnlisted(LEGACY, own.record.version, now);
     expect([unlist(START_MS), unlist(START_MS), unlist(START_MS)]).toEqual([true, true, true]);
@@ -194,7 +194,7 @@ describe("when a legacy peer does not list this peer", () => {
     expect(own.record.version).toBe(130);
   });
 
-  test("a peer that is missing from a legacy peer's member list never raises its version beyond the int32 maximum", () => {
+  test("a peer never raises its record's version beyond the int32 maximum, even if a legacy peer does not list it", () => {
     const own = ownRecord(MAX_INT32 - 1);
     expect(own.onUnlisted(LEGACY, MAX_INT32 - 1, START_MS)).toBe(false);
     expect(own.record.version).toBe(MAX_INT32 - 1);

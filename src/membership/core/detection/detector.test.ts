@@ -10,7 +10,7 @@ import {
   loneParts,
 } from "../../../../test/support/lone-parts.js";
 
-test("a probe that is lost on a broken link counts as late in a connection quality check that another watcher requested", () => {
+test("a peer that measures a member's connection quality for another peer reports probes that are lost on a broken link as late", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   linkedMember(parts, BOB);
@@ -40,7 +40,7 @@ test("a member's history records that a suspicion was cleared because the member
   expect(parts.history.of(ALICE).at(-1)).toMatchObject({ type: "cleared", reason: "it answered" });
 });
 
-test("a peer answers an indirect probe of a member that has just left by sending the leave record, even after dropping the tombstone", () => {
+test("a peer that is asked to probe a departed member replies that the member has left, even after the member's tombstone has expired", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   const left = forged(BOB, { status: "left" });

@@ -169,7 +169,7 @@ describe("a stall of the process", () => {
     expect(probes.takeMissed(4_500)).toEqual([probe]);
   });
 
-  test("only the first eight process stalls add an extra grace period to a pending probe's deadline", () => {
+  test("a pending probe's deadline gets an extra grace period for each of the first eight process stalls, but not for later stalls", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     for (let stall = 0; stall < 10; stall += 1) probes.onStall(200, 500);

@@ -57,7 +57,7 @@ test("a peer remembers a limited number of former cluster ids, but never evicts 
   expect(cluster.all).not.toContain(1_999);
 });
 
-test("two peers whose combined cluster ids exceed the limit converge after one exchange, to sets that differ in at most one id", () => {
+test("two peers with more cluster ids than they can store agree on all ids but one after a single exchange", () => {
   const idsFrom = (first: number) => Array.from({ length: 200 }, (_, step) => first + 2 * step);
   const [a, b] = [new ClusterIds(idsFrom(1)), new ClusterIds(idsFrom(2))];
   expect(a.merge(b.all)).toBe(true);

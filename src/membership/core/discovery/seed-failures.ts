@@ -1,6 +1,9 @@
 // Classifies the error messages, from Node or the simulator, that explain why the dial of a seed failed.
 
-/** What the dial of an address found: this peer, a closed port, no answer, or any other program. */
+/**
+ * The outcome of dialling a seed's address. `self`: the dial reached this peer itself. `closed`: the port is closed.
+ * `unanswered`: nothing answered. `other`: some other program answered.
+ */
 export type SeedFinding = "self" | "closed" | "unanswered" | "other";
 
 const PORT_CLOSED = /^(\S+: )?(connect ECONNREFUSED|connection refused)\b/;

@@ -89,7 +89,7 @@ describe("after a seed's dial fails", () => {
     ["soonest", 0, [125, 250, 500, 1_000, 2_000, 2_500, 2_500]],
     ["latest", ALMOST_ONE, [250, 500, 1_000, 2_000, 4_000, 5_000, 5_000]],
   ])(
-    "a failing seed's retry delay doubles up to its cap, with jitter fixed at the %s retry time",
+    "a failing seed's retry delay doubles up to its cap (with the jitter that gives the %s retry)",
     (_, chance, waitsMs) => {
       const seeds = seedList(() => chance);
       seeds.add("a", NOW);
@@ -123,7 +123,7 @@ describe("after a seed answers", () => {
     ["soonest", 0, 0.75],
     ["latest", ALMOST_ONE, 1.25],
   ])(
-    "a seed that has answered is dialled again after seedPeriodMs, plus or minus a quarter (%s possible time)",
+    "a seed that has answered is dialled again after 0.75 to 1.25 times seedPeriodMs (with the jitter that gives the %s dial)",
     (_, chance, periods) => {
       const seeds = seedList(() => chance);
       seeds.add("a", NOW);
@@ -197,7 +197,7 @@ describe("a seed with several addresses", () => {
     expect(seeds.nextAtMs()).toBe(NOW + 187.5);
   });
 
-  test("a seed with several addresses is retried only after all its dials have finished, and answers from the earlier attempt do not count for the retry", () => {
+  test("a seed with several addresses is dialled again only after all its dials have finished, and each attempt has its own outcome", () => {
     const seeds = resolved();
     for (let dial = 0; dial < 3; dial += 1) {
       expect(seeds.takeDue(NOW + 60_000)).toEqual([]);
@@ -210,7 +210,7 @@ describe("a seed with several addresses", () => {
 });
 
 describe("when a member is lost", () => {
-  test("every seed becomes due for a dial within the maximum back-off when SeedSchedule.hurry reports a member's death", () => {
+  test("after SeedSchedule.hurry is called, every seed is due to be dialled within the maximum back-off", () => {
     const seeds = seedList(seededRandom(5));
     for (const seed of ["a", "b"]) {
       seeds.add(seed, NOW);

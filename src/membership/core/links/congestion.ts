@@ -1,8 +1,9 @@
-// Detects congestion and throttles dials. A missed ack triggers dials, and one dial costs its target as much as many
-// frames. Without throttling, the dials of healthy members would therefore keep an overloaded machine from recovering.
+// Detects congestion, and throttles this peer's dials while it lasts. A missed probe ack makes peers dial the silent
+// member, and accepting a connection costs far more than handling a frame. Without throttling, these dials would keep
+// an overloaded machine from recovering.
 //
-// Only late answers count as evidence, so a member that has crashed, vanished or paused is never mistaken for
-// congestion. After a pause a member answers late once, and its next timely ack clears its slow mark.
+// Only answers that arrive late count as evidence of congestion, so a member that has crashed, vanished or paused never
+// does. A member that resumes after a pause answers late once, and stops counting as slow at its next timely ack.
 
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import { backoffMs } from "../../../base/core/random.js";
@@ -18,8 +19,9 @@ import type { ModuleContext } from "./module.js";
 const SLOW_MEMBERS = 2;
 const PATIENCE_FACTOR = 6;
 /**
- * For `STRAINED_MS` after a member answers later than the probe timeout but within the link timeout, at most this many
- * dials may be in flight. Otherwise dials would pile up before congestion is detected.
+ * The limit on concurrent dials when there are early signs of congestion. It applies for `STRAINED_MS` after a member
+ * has answered slightly late: after the probe timeout, but within the link timeout. Without it, dials would pile up
+ * before congestion is detected.
  */
 const STRAINED_DIALS = 4;
 const STRAINED_MS = 10_000;
@@ -29,7 +31,7 @@ const STRAINED_MS = 10_000;
  */
 const OVERDUE_BACKOFF: BackoffRange = { baseMs: 5_000, maxMs: 60_000 };
 
-/** The latest answer of a slow member. */
+/** When a slow member last answered a probe or a dial, and how long that answer took. */
 interface SlowAnswer {
   atMs: number;
   readonly tookMs: number;
@@ -46,12 +48,12 @@ export class Congestion {
   readonly #overdue = new Set<LinkState>();
   /** The latest answer of each slow member, oldest first. */
   readonly #slow = new Map<string, SlowAnswer>();
-  /** When the last slightly late answer arrived: after the probe timeout, but within the link timeout. */
+  /** When a member last answered slightly late, that is, later than the probe timeout but within the link timeout. */
   #shortDelayAtMs = Number.NEGATIVE_INFINITY;
   /**
-   * When we last received an answer that took at least a link timeout. A member's status as slow expires relative to
-   * this time, even if it has answered slightly late since. Otherwise distant members, which are always slightly late,
-   * would prolong congestion indefinitely.
+   * When any member last answered very late, that is, after at least the link timeout. A member's slow status expires
+   * relative to this time, and answers that are only slightly late do not extend it. Otherwise distant members, which
+   * always answer slightly late, would make this peer assume congestion forever.
    */
   #longDelayAtMs = Number.NEGATIVE_INFINITY;
   /**
@@ -81,8 +83,8 @@ export class Congestion {
 
   get isSeen(): boolean {
     if (this.#slow.size < SLOW_MEMBERS) return false;
-    // Do not report congestion if other members declared this peer failed although it had not stalled. The cause is
-    // then this peer's own network connection, and a congestion warning would hide that.
+    // Do not report congestion if the other members have declared this peer failed, unless this process has stalled.
+    // Without a stall, the cause is this peer's own network connection, and a congestion warning would hide that.
     return !this.#context.table.isDeclaredFailed || Number.isFinite(this.#throttleDialsUntilMs);
   }
 
@@ -91,8 +93,8 @@ export class Congestion {
    * that has shown no sign of overload.
    */
   extraWaitMsFor(address: string): number {
-    // A member that is slowly recovering from a failure gets extra time even without general congestion. Otherwise its
-    // backlog would get it declared failed again.
+    // A member that was declared failed and is now answering slowly gets extra time, even if there is no general
+    // congestion. Otherwise it would be declared failed again while it works through its backlog.
     const isOverloaded = this.isSeen
       ? this.isSlow(address) || this.#hasJustRefuted(address)
       : this.#slow.get(address)?.isReturning;
@@ -148,8 +150,8 @@ export class Congestion {
     if (dials.some((link) => !this.#overdue.has(link))) return againAtMs;
     const latest = dials.at(-1);
     if (latest === undefined) return now;
-    // Every watcher of a failed member dials that member, so include the other watchers' dials in the backoff. Our own
-    // number of neighbours serves as an estimate of the number of watchers.
+    // A failed member is dialled by all peers that monitor it (its watchers), so lengthen the backoff as if their dials
+    // were ours. Estimate their number by this peer's own number of neighbours.
     const ofOthers = table.live(address) === undefined ? table.neighbours().size : 0;
     const pauseMs = backoffMs(this.#overdue.size + ofOthers, OVERDUE_BACKOFF);
     return now < latest.openedAtMs + pauseMs ? againAtMs : now;
@@ -197,8 +199,8 @@ export class Congestion {
   }
 
   /**
-   * Shifts the recorded times by the length of the stall, because no answer could be received during it. A long stall
-   * also throttles our dials.
+   * Called after this process has stalled. Moves the timestamps of slow answers forward by the stall's length, because
+   * no answer could be received during the stall. After a long stall, this peer also throttles its dials.
    */
   onStall(durationMs: number, now: number): void {
     const { probeTimeoutMs, linkTimeoutMs } = this.#context.timing;

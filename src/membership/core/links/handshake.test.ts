@@ -36,7 +36,7 @@ test("a peer that knows no legacy peers sends an empty list of legacy peers in i
   expect(parts.control.hello(readyLink(parts, ALICE), 0).originals).toEqual([]);
 });
 
-test("a peer gives up its address only if it dials that address and another process answers", () => {
+test("a peer concedes an address conflict only if it dials its own address and a different process answers", () => {
   const parts = loneParts();
   const hello = { ...olderHello(parts.address, GENERATION + 1), process: 2 };
   parts.dispatcher.onFrame(parts.links.addOutbound(ALICE, 0), hello, 0);

@@ -30,7 +30,10 @@ export class NewcomerClaims {
     return this.#claims.has(address);
   }
 
-  /** The number of unexpired entries for members that the peer `reporter` has introduced. */
+  /**
+   * Returns how many members the peer `reporter` has recently introduced, that is, how many of its entries have not
+   * expired.
+   */
   of(reporter: string): number {
     return this.#counts.get(reporter) ?? 0;
   }

@@ -7,16 +7,20 @@ import { RUMOR_FLUSH_MS, RUMOR_QUIET_MS } from "../../../base/core/timing/native
 import type { SentRecord } from "../table/member-record.js";
 
 /**
- * When only one forwarded rumor is queued, this many neighbours receive it before the others do. With a value of 1, the
- * rumor would travel around a ring hop by hop.
+ * When the queue holds a single rumor from another peer, it is first sent to only this many neighbours, and to the
+ * remaining neighbours later. The number is above 1, because the rumor would otherwise travel around the ring of peers
+ * one hop at a time.
  */
 const AHEAD_COUNT = 2;
 
 /** The flags that apply to all rumors in a frame. Only rumors with the same flags can share a frame. */
 export interface RumorKind {
-  /** The rumors originate here. */
+  /** True if this peer is the origin of the rumors, and false if it forwards them. */
   readonly first: boolean;
-  /** The failure declarations are unconfirmed, so the accused members still have time to refute them. */
+  /**
+   * True if the rumors report failures that are not confirmed yet, so that the accused members still have time to
+   * refute them.
+   */
   readonly unconfirmed: boolean;
 }
 
@@ -60,9 +64,9 @@ export class RumorQueue {
   }
 
   /**
-   * Queues a change that came from the neighbour `from`, or originated here if `from` is undefined. If the queue is
-   * full, the oldest rumor is dropped, and exchanges repair the loss. The rumor is sent `pauseMs` after the last flush,
-   * or earlier together with a more urgent rumor.
+   * Queues a changed member record as a rumor. `from` is the neighbour that sent it, or undefined if the change
+   * originated here. If the queue is full, the oldest rumor is dropped, and the periodic anti-entropy exchanges repair
+   * the loss. The rumor is sent `pauseMs` after the last flush, or earlier together with a more urgent rumor.
    */
   add(
     record: SentRecord,
@@ -87,7 +91,7 @@ export class RumorQueue {
     for (const { record } of this.#rumors.values()) yield record;
   }
 
-  /** The queued record of a member. */
+  /** Returns the record about the member at `address` that is waiting to be gossiped, if there is one. */
   waiting(address: string): SentRecord | undefined {
     return this.#rumors.get(address)?.record;
   }
@@ -107,8 +111,9 @@ export class RumorQueue {
   }
 
   /**
-   * True if the queue holds a single forwarded rumor that is due now, after a quiet period. Only such a rumor is sent
-   * early to a few neighbours (see `takeAhead`). Under load, batching rumors into frames saves more.
+   * True if the queue holds exactly one rumor, which came from another peer and is due now, and nothing was sent
+   * recently. Only in that case is a rumor sent early to a few neighbours (see `takeAhead`). Under load, it is more
+   * efficient to batch rumors into frames.
    */
   isLone(now: number): boolean {
     if (this.flushAtMs !== now || this.#rumors.size > 1) return false;
@@ -117,8 +122,9 @@ export class RumorQueue {
   }
 
   /**
-   * Yields the only queued rumor for the first `AHEAD_COUNT` neighbours that lack it. The rumor stays queued for the
-   * remaining neighbours, with no flush scheduled.
+   * Sends a rumor early to a few neighbours, when it is the only rumor in the queue. Yields a batch for each of the
+   * first `AHEAD_COUNT` neighbours that lack the rumor. The rumor stays queued for the remaining neighbours, but no
+   * flush is scheduled.
    */
   *takeAhead(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch]> {
     const rumors = [...this.#rumors.values()];

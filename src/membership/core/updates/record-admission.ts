@@ -23,9 +23,9 @@ export class RecordAdmission {
   admits(record: MemberRecord, from: string, now: number): boolean {
     const { table, newcomers, rejections, wallClock } = this.#context;
     const { address } = record;
-    // If the record comes from the member itself, allow its start time to lie a little further in the future. A member
-    // may have had to raise its generation above a claim that was just within the limit, and we must accept that
-    // refutation.
+    // If the member sent the record itself, allow its generation (start time) to lie a little further in the future. To
+    // refute a false record whose generation was just within the limit, the member has to use a higher generation. That
+    // refutation must be accepted.
     let fault = wallClock.faultOf(record, now + (from === address ? OWN_WORD_SLACK_MS : 0));
     if (fault === undefined) {
       if (record.status !== "live" && record.expiresAt <= wallClock.minutes(now)) return false;
@@ -48,8 +48,9 @@ export class RecordAdmission {
     if (status !== "live") return;
     const reason = this.#rejectionOf(record, fault, now);
     const isFirstHand = from === address;
-    // A third party's record may be invented, so keep it out of the history, unless it is a listed member's record that
-    // exceeded the metadata budget.
+    // Add the rejection to the member's history only if the member sent the record itself, because a relayed record may
+    // be forged. The exception is a relayed record that exceeded the metadata limit and describes a member that is
+    // already listed.
     const isKept =
       isFirstHand || (fault === "metadata-full" && this.#context.table.live(address) !== undefined);
     if (isKept && this.#context.history.of(address).at(-1)?.type !== "rejected") {
@@ -59,7 +60,8 @@ export class RecordAdmission {
       const message = `${reason}: members that exceed their share are not listed, and changes that need more are rejected`;
       this.#context.warnings.raise("metadata-full", "", message, now);
     }
-    // Warn only if the record came from the member itself. If a third party relayed it, that peer raises the warning.
+    // Warn about a wrong clock only if the member sent its record directly. If another peer relayed the record, that
+    // peer raises the warning.
     if (fault !== "generation-out-of-range" || !isFirstHand) return;
     const message = `${address} is not listed, since ${reason}`;
     this.#context.warnings.raise("clock-wrong", address, message, now);

@@ -31,8 +31,8 @@ const RELEASED_AT_ONCE_BYTES = 4 * 1_024 * 1_024;
 /** The heap overhead of a call in addition to its operation: its promise, callbacks and queue nodes. */
 export const CALL_BYTES = 800;
 /**
- * The number of hash buckets in which pending writes are counted by key. A collision is harmless: a few more reads go
- * to the holder instead of being answered locally.
+ * Pending writes are counted per key hash, in this many buckets, so that a read of a key with a pending write is not
+ * answered locally. A collision is harmless: it only sends a few more reads to the holder.
  */
 const WRITE_COUNTS = 1_024;
 
@@ -120,8 +120,8 @@ export class Calls {
   /** For each key, the pending reads that no write has followed yet. */
   readonly #reads = new BusyMap<string, Reads>();
   /**
-   * For each holder's channel, the size of the call results that the holder still stores to deduplicate this member's
-   * retries. The count restarts whenever this member checks whether to let the holders discard those results.
+   * For each holder, the bytes of call results that it still stores to deduplicate this member's retries.
+   * `#releaseReceipts` tells the holders with large counts to discard those results, and resets all counts.
    */
   readonly #receiptBytes = new Map<Channel, number>();
   readonly #routes = new Map<number, Route | undefined>();
@@ -273,8 +273,8 @@ export class Calls {
   }
 
   /**
-   * Completes earlier pending reads of the key with this answer. Otherwise an earlier read could return a newer value
-   * than this later read.
+   * Called when a read is answered ahead of earlier pending reads of the same key. Completes those reads with the same
+   * answer, because they could otherwise return a newer value than this later read did.
    */
   #endEarlierReads({ key }: Operation, answer: Answer, now: number): void {
     for (const id of [...(this.#reads.get(key)?.ids ?? [])]) {
@@ -363,8 +363,9 @@ export class Calls {
     const { id, operation } = pending;
     assert(id > route.lastPostedId, "a route gets its calls once, and in their order");
     route.lastPostedId = id;
-    // Ask for permission to cache the answer only on the call's first attempt. On a retry, a late answer to the first
-    // attempt could carry a permission from before the shard's claims changed.
+    // Ask the holder for permission to cache the answer only on the call's first attempt. If a retry asked too, a late
+    // answer to the first attempt could be mistaken for its answer. That answer's permission could date from before the
+    // shard's claims changed.
     if (isCacheable(operation) && !channel.isOwn && !pending.wasPosted)
       pending.grantRequest = this.#cache.request(operation, channel, now);
     else pending.grantRequest = undefined;

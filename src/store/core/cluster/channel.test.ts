@@ -12,7 +12,7 @@ test.each([
   ["a read is answered", (channel) => channel.addAnswer({ id: 3 }, undefined), [1, 3]],
   ["the batching delay ends", (channel) => channel.stopLingering(), [1]],
 ])(
-  "a holder holds back its answer to the first of two concurrent writes for batching, until %s",
+  "a shard's holder delays its answer to the first of two concurrent writes, in order to batch answers, until %s",
   (_, happen, ids) => {
     const frames = [];
     const send = ({ answers }) => frames.push(answers.map(({ id }) => id));

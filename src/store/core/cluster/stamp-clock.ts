@@ -1,6 +1,6 @@
-// The hybrid logical clock that timestamps a member's writes. Seeing a timestamp ahead of the wall clock advances this
-// clock for the whole store. So a clock that was wrong in the past cannot make a later write look older than an earlier
-// write.
+// The hybrid logical clock that timestamps a member's writes. When the member sees a timestamp that is ahead of its
+// wall clock, this clock jumps forward, for all shards of the store. A new write therefore never looks older than an
+// earlier write that was stamped by a wrong clock.
 
 import type { Membership } from "../../../mesh/core/member-lookup.js";
 
@@ -15,8 +15,8 @@ const MAX_LEAD_MS = 365 * 86_400_000;
 export class StampClock {
   readonly #membership: Pick<Membership, "wallMs">;
   /**
-   * The largest difference so far between a write's timestamp and the local monotonic clock at the time when that write
-   * was seen.
+   * The largest offset seen so far of any write's timestamp from the local monotonic clock. Adding it to the monotonic
+   * clock gives a time that is never behind those timestamps.
    */
   #seenOffsetMs = Number.NEGATIVE_INFINITY;
 

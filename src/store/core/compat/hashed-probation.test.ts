@@ -67,7 +67,7 @@ test.each([
   expect(written).toEqual([expected]);
 });
 
-test("a new member may decline shards only while no holder reports that the store is too large for one member", () => {
+test("in a cluster with version 0.4.0, a new member may refuse shards unless a holder reports that the whole store exceeds its capacity", () => {
   const directories = [[], ["declines"], ["declines", "too-large"]].map(directoryWith);
   expect(directories.map((each) => declinesOnProbation(each, 0))).toEqual([false, true, false]);
 });

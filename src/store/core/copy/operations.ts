@@ -1,7 +1,7 @@
 // Executes each operation on a shard, and returns its answer and the records to write.
 //
-// Invariant: every record that an operation writes has a new, increasing timestamp, and carries the current `term`,
-// which identifies this holder's run of writes.
+// Invariant: every record that an operation writes has a new, increasing timestamp. It also carries the current `term`,
+// the ID under which version vectors track this holder's writes.
 
 import { assert, isAsserting } from "../../../base/core/assert.js";
 import { fieldsIn, fieldsText } from "../../../base/core/json-fields.js";
@@ -117,7 +117,10 @@ function get({ id, operation }: Call, view: ShardView, now: number): Effect {
   return unchanged(read(id, operation.key, view, now));
 }
 
-/** Stores a loaded value unless the key already has a value. A call without a value means that the load failed. */
+/**
+ * Completes a `getOrSet` load: stores the loaded value, unless the key already has a value. If the call carries no
+ * value, the load produced none, and nothing is stored.
+ */
 function fill(call: Call, view: ShardView, now: number): Effect {
   const { key, value } = call.operation;
   const found = view.read(key, clockAt(now));
@@ -202,12 +205,12 @@ function put(
 }
 
 /**
- * Returns the write's `guessedSince`, which is nonzero if the write depends on data that may be wrong. Such data is a
- * value that an outdated copy had before it began to serve, or a key's absence in a copy that opened empty. A merge may
- * undo such a write.
+ * Computes a write's `guessedSince`. It is nonzero if the write depends on data that may be wrong, so that a later
+ * merge may undo the write. Two kinds of data may be wrong: a value that an outdated copy of the shard had before it
+ * began to serve, and the absence of a key from a copy that started empty.
  *
- * Even an unconditional write counts if it overwrites such a value. For example, saving a session must not undo a
- * logout that the outdated copy missed.
+ * A write depends on such a value even if it overwrites the value unconditionally. For example, saving a session must
+ * not undo a logout that the outdated copy missed.
  */
 function guessOf(
   found: StoreRecord | undefined,
@@ -222,8 +225,8 @@ function guessOf(
 }
 
 /**
- * Deletes all keys with a prefix. An additional tombstone for the prefix itself covers keys that only other copies
- * have.
+ * Deletes all keys that start with a prefix. It also writes a tombstone for the prefix itself, which deletes matching
+ * keys that exist only in other copies of the shard.
  */
 function clear({ id, operation }: Call, view: ShardView, now: number): Effect {
   const { shard, key: prefix } = operation;

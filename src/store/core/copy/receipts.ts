@@ -44,8 +44,8 @@ export class Receipts {
   /** The stored write results and call ids of each caller, by caller ID. */
   readonly #accounts = new Map<number, Account>();
   /**
-   * For each idle caller, the call id below which all its calls have completed. It is kept because a duplicate of a
-   * completed call may still arrive over a link that was stalled.
+   * For each idle caller, a call id: all of the caller's calls with a lower id have completed. This detects a duplicate
+   * of a completed call, which may still arrive over a link that was stalled.
    */
   readonly #idle = new Map<number, number>();
 
@@ -63,9 +63,10 @@ export class Receipts {
   }
 
   /**
-   * Called when a call arrives whose id is already marked as completed for an idle caller. Makes that mark expire after
-   * one maximum call timeout, because a stalled link delivers all its duplicates within that time. If such calls arrive
-   * for longer, the caller is alive and the mark came from forged write results.
+   * Handles a call from an idle caller that is already recorded as completed, and so appears to be a delayed duplicate.
+   * The caller's record of completed calls is then set to expire after the maximum call timeout. A stalled link
+   * delivers all its duplicates within that time. If such calls keep arriving for longer, they are new calls, and the
+   * record came from forged data.
    */
   onDelayedDuplicate(caller: number, now: number): void {
     const oldestId = this.#idle.get(caller);
@@ -109,8 +110,9 @@ export class Receipts {
     if (answer.id < account.oldestId || this.bytes > MAX_SHARD_BYTES) return;
     const old = account.byId.get(answer.id);
     this.#accounts.set(caller, account);
-    // A transferred result's age backdates the expiry of all of this caller's results. Ignore the age if this copy has
-    // a result of a later call, because that result would expire too early.
+    // All stored results of one caller expire together, counted from `usedAtMs`. A result that another member sent
+    // carries its age, so backdate `usedAtMs` by that age. Do not backdate if this copy has the result of a later call,
+    // because that result would expire too early.
     if (ageMs === undefined) account.usedAtMs = now;
     else if (answer.id + 1 >= account.nextId) account.usedAtMs = now - ageMs;
     account.nextId = Math.max(account.nextId, answer.id + 1);
@@ -119,8 +121,8 @@ export class Receipts {
   }
 
   /**
-   * Adds the stored write results (receipts) of another copy. Existing receipts are kept, because the other copy's
-   * receipts may belong to writes that were rolled back.
+   * Adds the stored write results (receipts) of another copy of the shard. If both copies have a result for the same
+   * call, this copy's result is kept, because the other copy's write may have been rolled back.
    */
   merge(receipts: readonly Receipt[], now: number): void {
     for (const receipt of receipts) {

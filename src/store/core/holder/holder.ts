@@ -1,8 +1,8 @@
-// Manages the shards of one store that this member holds. It opens and closes them according to this member's claims,
-// which the shard protocol decides.
+// Manages the shards of one store that this member holds. The shard protocol decides which shards this member claims,
+// and this module opens and closes them accordingly.
 //
-// Invariant: a call runs only if the claim that it names is open, all required copies are merged, and this process has
-// not stalled since it last confirmed that it is still the holder.
+// Invariant: a call runs only if three conditions hold. The claim that the call names is open. All required copies of
+// the shard have been merged. This process has not stalled since it last confirmed that it is still the holder.
 
 import type { LocalCopies } from "../backup/local-copies.js";
 import type { Leases } from "../cache/leases.js";
@@ -33,7 +33,7 @@ interface HeldShard {
   readonly copy: Copy;
   readonly claimId: number;
   readonly jobs: ShardJobs;
-  /** Undefined while the shard is closed. */
+  /** The state of the shard's replication to its backups. Undefined while the shard is closed. */
   replicas: ShardReplicas | undefined;
 }
 
@@ -118,8 +118,8 @@ export class Holder implements Waiter {
     this.readers.revokeShard(shard, now);
     if (held !== undefined && (claim?.state !== "open" || claim.id !== held.claimId)) {
       this.#close(shard, held, now);
-      // Drop the waiting calls only if the claim id has changed. Otherwise the shard may open again under the same
-      // claim, and callers that did not see it close would not resend their calls.
+      // Drop the shard's waiting calls only if this member's claim to the shard has ended or has a new id. Under the
+      // same claim the shard may reopen, and callers that did not notice the closure would never resend dropped calls.
       if (claim?.id !== held.claimId) {
         held.jobs.dropTimedOut(Infinity);
         this.#held.delete(shard);
@@ -187,8 +187,9 @@ export class Holder implements Waiter {
   }
 
   /**
-   * Answers a lease request. A member that has stalled, or is excluded as blocked, grants no lease, because a new
-   * holder may have taken over a shard without this member's confirmation.
+   * Answers another member's request for a read lease. This member grants no lease if it has stalled, or if the other
+   * members have excluded it as blocked. In both cases a new holder may have taken over a shard without this member's
+   * confirmation.
    */
   onRenew(channel: Channel, id: number, now: number): void {
     const { directory, mesh, isStalled } = this.#context;
@@ -200,14 +201,17 @@ export class Holder implements Waiter {
   }
 
   /**
-   * Whether near caches may still have entries of the shard. The shard's next holder would not know about those
-   * entries.
+   * Whether callers may still have keys of this shard in their near caches. If the shard moved now, its next holder
+   * would not know about those cached keys.
    */
   awaitsReaders(shard: number): boolean {
     return this.readers.isRevokingIn(shard) || this.succession.awaitsCallers(shard);
   }
 
-  /** Retries the deferred calls of all shards. Called when a lease has arrived or capacity has been freed. */
+  /**
+   * Retries the deferred calls of all shards. Called when this holder has been granted a lease, or when capacity has
+   * been freed.
+   */
   resumeAll(): void {
     for (const shard of this.#busy)
       if (this.#open.get(shard)?.jobs.hasParked) this.#resumed.add(shard);

@@ -53,16 +53,17 @@ export class Losses {
   }
 
   /**
-   * Called when the holder has merged all available copies and starts to serve. Records whether the shard opens empty
-   * or from an outdated copy. `isUnsure` is true if members with a journal have not returned.
+   * Called when the holder has merged all available copies of a shard and starts to serve it. Records a data loss if
+   * the shard opens empty or from an outdated copy. `isUnsure` is true if some members that have the shard's data on
+   * disk are still absent.
    */
   onServing(copy: Copy, isUnsure: boolean, now: number): void {
     const { isComplete, isOld } = copy.versions;
     this.#context.stamps.see(copy.highestStamp, now);
     if (!isComplete) return this.#beginEmpty(copy, now);
-    // Mark the copy as a fork only if it is known to be outdated, because a later merge may undo a fork's writes. Any
-    // other copy probably has all acknowledged writes, so its new writes must not lose to an unacknowledged write that
-    // another copy brings back.
+    // Mark the copy as a fork only if it is known to be outdated. Writes to a fork are provisional: a later merge may
+    // undo them. A copy that is not known to be outdated probably has all acknowledged writes. Its new writes must
+    // therefore win against any unacknowledged write that another copy brings back.
     if (!isOld) return;
     if (!isUnsure) this.#onCopyMissing("old", now);
     copy.raiseStamp(copy.highestStamp + 1);
@@ -71,7 +72,8 @@ export class Losses {
   }
 
   /**
-   * Records a possible data loss, because the shard starts to serve although members with a journal have not returned.
+   * Records a possible data loss: the shard starts to serve while some members that have its data on disk are still
+   * absent.
    */
   onUnsure(shard: number, now: number): void {
     this.#existing.add(shard);

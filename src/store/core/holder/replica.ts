@@ -1,9 +1,11 @@
-// The holder's state machine for another member's copy of a shard. The holder takes control of the copy (adopts it),
-// fetches (pulls) and merges it if it differs, and releases it when it is no longer needed:
+// The state machine with which a shard's holder tracks another member's copy of that shard. The holder first takes
+// control of the copy (adopts it). If the copy differs from its own, the holder fetches (pulls) and merges it. It
+// releases the copy when that is no longer needed.
 //
 // unadopted → adopting → differing → pulling → merged → released
 //
-// An equal or empty copy skips to `merged`. A new link, a refusal, or an adoption by another holder resets the state.
+// An equal or empty copy skips to `merged`. The state is reset by a new link, by a refusal, or when another holder
+// adopts the copy.
 //
 // Invariant: a merged copy refuses all other holders, and has no acknowledged write that the holder lacks.
 
@@ -15,13 +17,16 @@ import type { AdoptFrame, Summary, SummaryFrame } from "../model/store-frames.js
 
 type Stage =
   /**
-   * The stages that need no fields besides their name. `refused` becomes `unadopted` at the next timer tick, so that
-   * the holder retries.
+   * The stages that carry no data. In `refused`, the member with the copy has refused this holder. The next timer tick
+   * resets that stage to `unadopted`, so that the holder tries again to take control of the copy.
    */
   | { readonly name: "refused" | "unadopted" | "adopting" | "released" }
   | { readonly name: "differing"; readonly answer: SummaryFrame }
   | { readonly name: "pulling"; readonly merge: Merge }
-  /** `summary` is the copy's digest and version vector at the time when this holder took control of it. */
+  /**
+   * The member's copy of the shard has been merged. `summary` holds the checksum and version vector that the copy had
+   * when this holder took control of it.
+   */
   | { readonly name: "merged"; readonly summary: Summary };
 
 /** A member that has a copy of the shard, or is about to receive one. */
@@ -32,13 +37,14 @@ export class Replica {
   /** The sequence number of the latest `adopt` frame, with which this holder took control of the copy. */
   round = 0;
   /**
-   * The sequence number (`round`) of the `adopt` frame under which this holder last merged the copy. If the copy has
-   * accepted no other `adopt` frame since, it has nothing new to merge.
+   * The value that `round` had when this holder last merged the copy. Each `adopt` frame, with which a holder takes
+   * control of a copy, has such a number. If the copy has accepted no other `adopt` frame since, it has no new writes
+   * to merge.
    */
   mergedRound: number | undefined;
   /** True if the copy may have writes that the holder lacks. Calls wait until such a copy is merged. */
   mayHaveNewerWrites = false;
-  /** The copy's last registry entry from before this holder took control of it. */
+  /** The registry entry that described this copy of the shard before this holder took control of the copy. */
   formerListing: Listing | undefined;
   #listedEpoch: number | undefined;
 
@@ -51,8 +57,8 @@ export class Replica {
   }
 
   /**
-   * Records the copy's registry entry. Returns true if another holder has taken control of the copy since the previous
-   * entry.
+   * Records the latest registry entry that describes this copy of the shard. Returns true if the entry shows that
+   * another holder has taken control of the copy since the previous entry.
    */
   onListing(listing: Listing | undefined, ownEpoch: number): boolean {
     const hasChanged = listing?.holderEpoch !== this.#listedEpoch;
@@ -72,16 +78,16 @@ export class Replica {
   }
 
   /**
-   * Whether no holder has taken control of the copy since this holder last merged it. If so, the copy has no new
-   * writes.
+   * Whether this copy of the shard is unchanged since this holder last merged it. That is the case if no holder has
+   * taken control of the copy in between.
    */
   isUnchanged({ previousRound }: SummaryFrame): boolean {
     return previousRound !== undefined && previousRound === this.mergedRound;
   }
 
   /**
-   * Marks the writes that the copy received from its former holder as already merged, so that this holder never fetches
-   * them.
+   * Makes this holder ignore the writes that this copy of the shard received from the previous holder. They are marked
+   * as already merged, so they are never fetched.
    */
   skipFormerWrites(): void {
     this.mergedRound = this.formerListing?.round;

@@ -3,7 +3,10 @@
 
 import { fieldsIn, fieldsText } from "../../../base/core/json-fields.js";
 
-/** How many copies a member can keep, as limited by its memory and by `maxBytes`. */
+/**
+ * How many shard copies a member can keep. `inMemory` is the limit that its memory imposes, and `inMaxBytes` is the
+ * limit that the `maxBytes` option imposes.
+ */
 export interface Room {
   readonly inMemory: number;
   readonly inMaxBytes: number;
@@ -12,7 +15,10 @@ export interface Room {
 export interface HolderNotice {
   /** Whether the holder has been running for less than three minutes (`PROBATION_MS`), by its own clock. */
   readonly isNew: boolean;
-  /** Whether the holder is new, and an older holder has left or failed since it started. */
+  /**
+   * Whether this holder appears to replace an older holder: it has started recently (`isNew`), and an older holder has
+   * left or failed since then.
+   */
   readonly isReplacement: boolean;
   readonly room: Room;
   /** The addresses of other holders that are not answering this holder. */

@@ -2,7 +2,7 @@
 
 /** The memory overhead that is counted for each record, call or stored result, in addition to its key and value. */
 export const ITEM_BYTES = 100;
-/** How long a delete's tombstone is kept while no member with a copy is absent. */
+/** How long the tombstone of a deleted key is kept, provided that all members with a copy of the shard are present. */
 export const TOMBSTONE_MS = 600_000;
 /**
  * The first character in the key of the tombstone that `clear` writes for its prefix. It is a lone surrogate, which no
@@ -27,21 +27,25 @@ export interface StoreRecord {
    */
   readonly stamp: number;
   /**
-   * The timestamp of the latest `touch`, or 0. It only orders records that have the same `stamp`, so a touch cannot
-   * undo a delete.
+   * The timestamp of the record's latest `touch` (a change of its lifetime), or 0. It is only a tie-breaker between
+   * records with the same `stamp`, so a touch cannot undo a later delete.
    */
   readonly touched: number;
-  /** In an evicting store, the timestamp of the latest use if that is after the last change. Otherwise 0. */
+  /**
+   * The timestamp at which the key was last used, for choosing which keys to evict. It is 0 if the key has not been
+   * used since its last change, or if the store does not evict.
+   */
   readonly used: number;
   /**
-   * The ID of the holder's run of writes in which the record was last written or touched. It is the record's key in
-   * version vectors.
+   * The record's key in version vectors. It identifies the period of one holder's writes to the shard in which this
+   * record was last written or touched.
    */
   readonly term: number;
   /**
-   * Nonzero if the write relied on data that may be wrong, in which case a merge may undo the write. If the write
-   * replaced a value in an outdated copy, this is the timestamp at which that copy began to serve. If the write relied
-   * on the key's absence, this is the timestamp at which its copy opened empty.
+   * Nonzero if the write was based on data that may be wrong, so that a later merge of copies may undo the write. There
+   * are two cases. If the write replaced a value in an outdated copy of the shard, this is the timestamp at which that
+   * copy began to serve. If the write assumed that the key was absent from a copy that started empty, this is the
+   * timestamp at which that copy was opened.
    */
   readonly guessedSince: number;
   /** The value's bytes as a Latin-1 string. The first byte identifies the encoding. Set only if the kind is `value`. */

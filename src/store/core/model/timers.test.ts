@@ -17,7 +17,7 @@ test("a store's due timers fire exactly once, in the order in which their names 
   expect([fired, timers.nextAtMs]).toEqual([["linger", "sweep"], 9]);
 });
 
-test("setIfEarlier never postpones a timer, and a handler may set its own timer again", () => {
+test("Timers.setIfEarlier never postpones a timer, and a timer's handler may set that timer again", () => {
   const timers = new Timers();
   timers.on("tick", (now) => timers.setIfEarlier("tick", now + 50));
   for (const atMs of [20, 10, 30]) timers.setIfEarlier("tick", atMs);

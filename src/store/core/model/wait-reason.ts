@@ -6,7 +6,8 @@ export const WAIT_REASONS = [
   "holder",
   // The link between the caller and the holder is missing or congested.
   "link",
-  // Earlier calls fill the flow-control window to the holder, or are waiting for the holder's backups.
+  // The call is queued behind earlier calls. They have filled the flow-control window to the holder, or are waiting for
+  // the holder's backups.
   "queue",
   // The next three reasons mean that the holder lacks the shard's data. `transfer`: the data is still being
   // transferred. `journals`: it is on the disks of absent members. `memory`: it does not fit in the holder's memory.
@@ -15,7 +16,7 @@ export const WAIT_REASONS = [
   "memory",
   // The holder cannot yet be sure that it is the shard's only holder.
   "lease",
-  // Near caches still have the key.
+  // The call is waiting until the callers' near caches have dropped the key.
   "readers",
   // The results of earlier writes, which are stored to deduplicate retries, use too much memory.
   "receipts",
@@ -23,7 +24,7 @@ export const WAIT_REASONS = [
   // reach `minMembers`.
   "backup",
   "members",
-  // The caller has sent the call and is waiting for the answer, but does not know why the holder is delayed.
+  // The call has been sent to the holder and is not answered yet. The caller does not know the cause of the delay.
   "answer",
 ] as const;
 

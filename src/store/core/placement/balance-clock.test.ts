@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { BalanceClock } from "./balance-clock.js";
 
-test("constantly changing holders postpone rebalancing by at most five minutes", () => {
+test("a store's rebalancing is postponed by at most five minutes, even if the set of holders keeps changing", () => {
   const clock = new BalanceClock();
   const dueAfterChangeAt = (seconds) => {
     clock.onSites([{ address: `member ${seconds}`, unreachable: [] }], 1_000 * seconds);
@@ -26,7 +26,7 @@ test.each([
   expect([dueMs - 1, dueMs].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
 });
 
-test("rebalancing is not postponed when the holders are merely listed in another order, or when a holder stays silent", () => {
+test("a store's rebalancing is not postponed by a reordered list of the same holders, or by a holder that stays unresponsive", () => {
   const clock = new BalanceClock();
   const sites = Array.from({ length: 9 }, (_, address) => ({ address, unreachable: [0] }));
   clock.onSites(sites, 0);
@@ -37,7 +37,7 @@ test("rebalancing is not postponed when the holders are merely listed in another
   expect([299_999, 300_000].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
 });
 
-test("the copies of a large store are not rebalanced while a deploy may be about to kill its older holders", () => {
+test("a large store postpones rebalancing its shard copies while a deploy may be about to kill the older members", () => {
   const clock = new BalanceClock();
   clock.onSites([{ address: 0, unreachable: [], isOutgoing: true }], 0);
   expect([false, true].map((isEager) => clock.scopeAt(60_000, isEager))).toEqual([

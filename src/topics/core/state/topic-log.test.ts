@@ -39,7 +39,7 @@ test.each([
   [{ messages: 3, bytes: 1_000 }, [8, 9, 10]],
   [{ messages: 100, bytes: 69 }, [5, 6, 7, 8, 9, 10]],
 ])(
-  "a topic log applies the retention %o exactly, even if the limit falls inside a batch",
+  "a topic log keeps exactly the messages that the retention limit %o allows, even if the limit falls inside a batch",
   (retention, expected) => {
     const log = new TopicLog();
     log.retention = { ...retention, forMs: 60_000 };

@@ -5,14 +5,14 @@ import type { LogId } from "../model/topic-frames.js";
 import type { Position, TopicPositions } from "./topic-positions.js";
 
 /**
- * The minimum number of position changes that are recorded before they are folded into a new snapshot. Folding is
- * needed because computing a cursor replays all changes since the last snapshot.
+ * A subscriber's position changes are logged on top of a snapshot, and computing a cursor replays them all. To limit
+ * that cost, a new snapshot is taken, but only after at least this many changes.
  */
 const MIN_MOVES = 256;
 
 /**
- * A subscriber must read at least this many consecutive messages from one log before its cursors are serialized from a
- * template. The template is the cursor text with a placeholder for that log's sequence number.
+ * After a subscriber has read this many consecutive messages from one log, its cursors are serialized with a faster
+ * method. That method reuses the cursor's text as a template, and fills in only the log's sequence number.
  */
 const MIN_RUN = 32;
 const DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz";
@@ -20,7 +20,10 @@ const DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz";
 /** Serializes cursors that differ only in one log's sequence number, at the cost of one string concatenation each. */
 class CursorTemplate {
   readonly #before: string;
-  /** For each possible last digit of the sequence number: that digit followed by the rest of the cursor text. */
+  /**
+   * The precomputed endings of the cursor text, one for each base-36 digit. Each consists of the sequence number's last
+   * digit and the text that follows it.
+   */
   readonly #ends: string[];
   #high = -1;
   #start = "";
@@ -50,8 +53,8 @@ interface Stretch {
 }
 
 /**
- * A subscriber's positions in all logs at one moment. The positions are computed only on demand, because there is one
- * for every publisher.
+ * A snapshot of how far a subscriber has read in each publisher's log. The positions are computed only on demand,
+ * because there can be many publishers.
  */
 export class Cursor {
   readonly #stretch: Stretch;

@@ -78,10 +78,13 @@ export interface ReaderStart {
    * Whether to report these lost messages as a gap. Called only for a log in which the subscriber has no position yet.
    */
   isOfConcern(lost: LostMessages): boolean;
-  /** The time from which all publishers are assumed to know of the subscription, even without their confirmation. */
+  /**
+   * Returns the time after which all publishers are assumed to know of this subscription, even if they have not
+   * confirmed it.
+   */
   knownFromMs(): number;
   readonly positions: TopicPositions<QueuedPosition>;
-  /** The highest generation that is plausible for the publisher at this time. */
+  /** Returns the highest generation (process start time) that the publisher `origin` can plausibly have at `now`. */
   latestGeneration(origin: string, now: number): number;
 }
 
@@ -95,8 +98,8 @@ export interface ReaderLimits {
 interface Dropped {
   readonly gap: GapItem;
   /**
-   * The subscriber's positions in this publisher's earlier generations, if messages of those generations were dropped
-   * too. The cursor advances to these positions when the subscriber reads the gap.
+   * If messages from earlier processes (generations) of this publisher were dropped too, the positions after those
+   * messages. The cursor advances to these positions when the subscriber reads the gap.
    */
   readonly earlier: readonly Position[];
 }
@@ -130,9 +133,9 @@ export class SubscriberQueue {
   #bytes = 0;
   #dropped: Map<string, Dropped> | undefined;
   /**
-   * The most recent activity time among the logs whose positions this subscriber has forgotten through expiry. A log
-   * that was last active at or before this time may have been read already, even though the subscriber has no position
-   * in it.
+   * When this subscriber's position in a log expires, the position is forgotten. This is the latest time at which any
+   * such forgotten log was active. The subscriber may therefore have read a log that has been idle since this time,
+   * even though it has no position in that log.
    */
   #forgottenUpToMs = Number.NEGATIVE_INFINITY;
 
@@ -149,14 +152,17 @@ export class SubscriberQueue {
     return this.#read.cursor;
   }
 
-  /** Like `cursor`, but already serialized if that is cheap. */
+  /**
+   * The reader's current position, like `cursor`. It is returned as serialized text if that is cheap to produce, and
+   * otherwise as a `Cursor`.
+   */
   get place(): Cursor | string {
     return this.#read.place;
   }
 
   /**
-   * Called when the wall clock is set back. Forgets the positions in logs whose publisher generation now lies in the
-   * future, because that generation was accepted while a clock was wrong.
+   * Called when the wall clock is set back. Forgets the position in each log whose generation (the publisher's start
+   * time) now lies in the future. Such a generation can only have been accepted while a clock was wrong.
    */
   onClockBack(now: number): void {
     for (const { log } of this.positions.all()) this.#forgetIfFuture(log, now);
@@ -194,13 +200,14 @@ export class SubscriberQueue {
     this.#addGap({ type: "gap", log, next, missed: 0, countUnknown: true, reason });
   }
 
-  /** Removes the positions in logs that have expired. */
+  /** Expires this subscriber's read position in each publisher's log for which `isExpired` returns true. */
   expire(isExpired: (position: QueuedPosition) => boolean): void {
     const expired = this.positions.all().filter((each) => each.atMs < Infinity && isExpired(each));
     for (const position of expired) {
       this.#read.moveTo(position.log, 0);
-      // A pattern subscriber forgets its position in the expired log entirely. A subscriber to a single topic has few
-      // publishers, so it keeps the position, which it needs to detect and report a restart of the publisher.
+      // A subscriber to a topic pattern forgets its position in the expired log entirely. A subscriber to a single
+      // topic keeps the position, in order to detect and report a restart of the publisher. That is affordable, because
+      // a single topic has few publishers.
       if (this.positions.selector.isPattern)
         this.#forgottenUpToMs = Math.max(this.#forgottenUpToMs, position.atMs);
       const next = this.positions.selector.isPattern ? 0 : position.next;
@@ -257,8 +264,9 @@ export class SubscriberQueue {
   }
 
   /**
-   * Handles a report of the latest sequence number of a log from which this subscriber has received nothing. If the log
-   * has messages that were published after the subscription took effect, the subscriber has missed them and gets a gap.
+   * Called when a publisher's log reports its latest sequence number, but this subscriber has received nothing from
+   * that log. If any of the log's messages was published after the subscription took effect, a gap is queued to report
+   * the missed messages.
    */
   #onUnreadLog(log: LogId, position: LostMessages, now: number): void {
     const { first, publishedAtMs = now, bornAtMs } = position;
@@ -273,8 +281,9 @@ export class SubscriberQueue {
     const next = lost.first + lost.count;
     const missed = next - (known?.next ?? lost.first);
     const isFollowed = known?.isFollowed === true;
-    // No message was missed. Still replace the position object with a copy, to signal that the log exists: the code
-    // that resumes a subscription from a cursor reports a gap for each log whose position object is never replaced.
+    // Even if no message was missed, replace the position object with a copy. The new object signals that the log still
+    // exists. When a subscription resumes from a cursor, a gap is reported for each log whose position object is never
+    // replaced.
     if (missed === 0 && known !== undefined) this.positions.moveTo({ ...known });
     if (missed <= 0) return;
     const isLate = this.#begin(log, now);
@@ -296,8 +305,9 @@ export class SubscriberQueue {
   }
 
   /**
-   * Compares the log's generation with the latest generation that the subscriber has seen from the same publisher. If
-   * the log is newer, queues a `publisher-restarted` gap. Returns true if the log is older.
+   * Detects a restart of the publisher, by comparing the log's generation (process start time) with the latest one that
+   * the subscriber has seen from that publisher. If the log is newer, queues a `publisher-restarted` gap. Returns true
+   * if the log is older, and so comes from an earlier process.
    */
   #begin(log: LogId, now: number): boolean {
     for (const each of this.positions.generationsOf(log)) this.#forgetIfFuture(each.log, now);
@@ -335,8 +345,8 @@ export class SubscriberQueue {
   }
 
   /**
-   * Drops up to `most` messages from the batch at the front of the full queue, or drops the gap at the front, and
-   * records the loss.
+   * Makes space in the full queue by dropping its oldest item, and records the loss. If that item is a batch, at most
+   * `most` of its messages are dropped. The item can also be a gap (a report of lost messages).
    */
   #dropOldest(most: number): void {
     const item = this.#items[this.#front];
@@ -368,8 +378,7 @@ export class SubscriberQueue {
   }
 
   /**
-   * Called after a message or gap was taken or dropped from the front of the queue. Moves on to the next slot of the
-   * queue if the front slot has nothing left.
+   * Removes the queue's first entry if it is used up. Called after a message or gap of that entry was read or dropped.
    */
   #advance(item: ReaderItem): void {
     if (item.type === "gap" || countOf(item) === 0) this.#bytes -= bytesOf(item);

@@ -12,7 +12,7 @@ interface StoreCardProps extends Polled<ListStoresResponse> {
   readonly shown?: string | undefined;
 }
 
-/** One row for each store. */
+/** A card with a table of the cluster's stores, one row for each store. */
 export function StoreCard({ answer, placeholder, shown }: StoreCardProps) {
   const { stores = [], unanswered = 0 } = answer ?? {};
   return (
