@@ -66,7 +66,8 @@ test("the log throttle limits a flood of distinct messages without suppressing a
     }
     clock.nowMs += 1_000;
   }
-  // The bound allows, for each minute and each tracked message, the first few repeats and a summary of the rest.
+  // The expected maximum allows a few lines per minute for each message that the throttle tracks: its first repeats,
+  // and one summary of the suppressed repeats.
   expect(logger.lines.length).toBeLessThan(minutes * MAX_REPEATING * (REPEATS_WRITTEN + 2));
   log.info({ type: "member-failed" }, "member 999 failed");
   expect(logger.messages.at(-1)).toBe("member 999 failed");

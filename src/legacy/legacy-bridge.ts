@@ -42,8 +42,8 @@ export class LegacyBridge implements BridgeHooks {
   readonly #transport: LegacyTransport;
   readonly #isSeedDialectOff: boolean;
   /**
-   * The deadline of the search for a native member among the addresses that legacy peers list. It is set once the first
-   * legacy peer has joined our member list.
+   * When this peer stops searching the addresses that legacy peers list for a member that speaks the native protocol.
+   * It is set when the first legacy peer joins our member list.
    */
   #searchUntilMs: number | undefined;
   #wasSearching = false;
@@ -80,8 +80,8 @@ export class LegacyBridge implements BridgeHooks {
     const now = this.#environment.now();
     this.#searchUntilMs ??= now + MAX_SEARCH_MS;
     if (now >= this.#searchUntilMs) return false;
-    // Keep searching while a native link is open, too. The peer at its other end is listed as a member only after the
-    // first exchange on that link has completed.
+    // Also count the search as ongoing while a link of the native protocol is open. The peer at its other end becomes a
+    // member only after the first member-list exchange on that link has completed.
     return this.core.isDialling || this.#native.sizes.links > 0;
   }
 
@@ -90,8 +90,9 @@ export class LegacyBridge implements BridgeHooks {
   }
 
   /**
-   * Whether a legacy member appears in the combined member list. If both protocols have an entry for the address, the
-   * native entry wins, unless it is dead and the legacy entry is live.
+   * Whether an entry of the legacy protocol's member list appears in the combined list of both protocols. If the native
+   * protocol also has an entry for the address, the legacy entry appears only if it is live and the native entry is
+   * dead.
    */
   isShown({ address, status }: Member): boolean {
     if (address === this.core.address || this.#native.lists(address)) return false;
@@ -129,8 +130,8 @@ export class LegacyBridge implements BridgeHooks {
   }
 
   /**
-   * Called when a native member has died. Starts sending its tombstone to legacy peers, which might otherwise list it
-   * for ever.
+   * Called when a member that speaks the native protocol has died. Starts sending its tombstone to legacy peers, which
+   * might otherwise keep the dead member in their lists for ever.
    */
   onNativeDead(): void {
     if (this.core.liveCount === 1) return;
@@ -159,8 +160,8 @@ export class LegacyBridge implements BridgeHooks {
           this.#drainNative();
         }
         listener.onCoreChanged();
-        // The search for native members among the addresses that legacy peers list has just finished. Run the native
-        // core, because the join's progress is re-evaluated only after that core has run.
+        // If the search for native-protocol members among the legacy peers' addresses has just finished, run the native
+        // protocol's state machine. Whether this peer has joined is re-evaluated only after that state machine has run.
         const wasSearching = this.#wasSearching;
         this.#wasSearching = this.isSearching;
         if (wasSearching && !this.#wasSearching) this.#drainNative();
@@ -181,8 +182,8 @@ export class LegacyBridge implements BridgeHooks {
   }
 
   /**
-   * Forwards a legacy member event. If this peer has found a legacy peer failed, it asks the other native members to
-   * check that peer at once.
+   * Passes a member event of the legacy protocol to `listener`. If the event is the failure of a legacy peer, also asks
+   * the other members that speak the native protocol to check that legacy peer at once.
    */
   #onMemberEvent(event: MemberEvent, listener: EngineListener): void {
     listener.onMemberEvent(event);

@@ -47,7 +47,10 @@ export class HoldersFullness {
     this.#peer = peer;
   }
 
-  /** The statistics of the peer's stores, combined with the latest answers from their holders. */
+  /**
+   * Returns the statistics of the peer's stores. For a store that this peer does not hold, it adds how full the fullest
+   * holder last reported itself to be.
+   */
   stores(): MeasuredStore[] {
     return this.#peer.storeStats().map((store) => {
       if (store.holders.includes(this.#peer.address)) return store;
@@ -88,7 +91,7 @@ export class HoldersFullness {
         if (reply.type === "answered") this.#answers.set(reply.from, reply.value);
       }
     } catch {
-      // A stopping peer cannot send queries, but must still serve its other metrics.
+      // Ignore the error. A stopping peer cannot send queries, but must still serve its other metrics.
     }
   }
 }

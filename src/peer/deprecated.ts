@@ -8,7 +8,7 @@ import type { FrameCounts as CurrentFrameCounts } from "../membership/driver/fra
 import type { PeerStats as CurrentStats } from "./engine/stats.js";
 import { withAliases } from "./options/deprecated-options.js";
 
-// Statistics.
+// The deprecated names of statistics, and their current names.
 
 const RENAMED_STATS = {
   goneMembers: "deadMembers",
@@ -84,7 +84,7 @@ export type EvidenceHeard = IndirectProbeAnswered;
 /** @deprecated Use {@link ProbeResult}, which has the value `reachable` instead of `answered`. */
 export type Finding = "answered" | "silent" | "refused";
 
-/** A watcher sent us the result of an indirect probe. */
+/** An event in a member's history: another peer has probed the member on our behalf, and has sent us the result. */
 export interface IndirectProbeAnswered extends history.IndirectProbeAnswered {
   /** @deprecated Use `result`. */
   readonly finding: Finding;

@@ -17,7 +17,10 @@ import type { StoresContext } from "../store/stores-context.js";
 import type { PeerTopicsContext } from "../topics/peer-topics.js";
 import { PeerTopics } from "../topics/peer-topics.js";
 
-/** What individual features need from their peer, in addition to the `FeatureContext` that all of them get. */
+/**
+ * Everything that the peer must provide to construct its features, such as topics and stores: the common
+ * `FeatureContext`, plus the dependencies of individual features.
+ */
 export interface FeatureHost
   extends FeatureContext,
     Pick<HandlersContext, "refusalOf">,

@@ -75,8 +75,8 @@ export class ProjectPorts {
 }
 
 /**
- * Returns a seed source that lists a project's processes, for a peer that has no folder of its own in the project's
- * data directory.
+ * Returns a seed source that lists the addresses of the running processes that share the data directory `sharedDir`. It
+ * is for a peer that has no folder of its own in that directory.
  */
 export function observedProject(sharedDir: string): SeedSource {
   return namedSource(OBSERVED_PROJECT_SOURCE, () => addressesIn(sharedDir));

@@ -156,8 +156,8 @@ async function longestBlockMs(signal: AbortSignal): Promise<number> {
 }
 
 /**
- * Returns the members that the member at `address` dials to test reachability: those nearest to it in the ring of
- * sorted addresses. If A dials B, then B also dials A.
+ * Returns the members that the member at `address` dials to test reachability. They are its nearest neighbours when the
+ * sorted addresses are arranged in a ring. If A dials B, then B also dials A.
  */
 export function dialPartners(address: string, sorted: readonly string[]): string[] {
   const own = sorted.indexOf(address);

@@ -1,10 +1,11 @@
 // Distinguishes a holder that has crashed from a holder that is only unreachable, and may still be answering reads.
 //
-// A crash closes the holder's links before the holder is declared failed, and also closes its port. The port is probed
-// as soon as the links close, so the result is ready before the take-over needs it.
+// A crash closes the holder's port, and closes its links before the holder is declared failed. The port is probed as
+// soon as the links close, so the result is ready when another member takes over the holder's shards.
 //
-// Mistaking a live holder for a crashed one would allow a stale read. So this file does not use the longer port probe
-// of the shards feature: a live TLS server also closes that probe's connection, and would look crashed.
+// Mistaking a live holder for a crashed one would allow a stale read. That is why this file does not reuse the port
+// probe of the shards feature, which keeps its connection open for longer. A live TLS server would close that
+// connection, and so would look crashed.
 
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import { FIRST_TUNNEL_ID } from "../mesh/core/ready-links.js";
@@ -40,8 +41,8 @@ export class CrashedHolders {
   }
 
   /**
-   * Called when a member is declared dead. If a link to the member is still open, records that the member has not
-   * crashed. If its port later appears closed, the cause can then only be a firewall.
+   * Called when a member is declared dead. If we still have an open link to that member, records that it has not
+   * crashed. A later probe that finds its port closed then indicates a firewall, and not a crash.
    */
   onDead(address: string, now: number): void {
     if (this.#context.mesh.context.links.to(address) !== undefined) this.#note(address, now);

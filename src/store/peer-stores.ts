@@ -120,8 +120,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       this.#context.blockedMembers.onLinkOver(link.address);
       this.#onLinkChanged(link);
     },
-    // Also notify the holders of this peer's stores of the dead member. The cluster may have dropped below
-    // `minMembers`, which forbids writes without a backup.
+    // When a member dies, also notify the holder logic of each store at this peer. The cluster may now be smaller than
+    // `minMembers`, in which case writes without a backup are forbidden.
     "member-dead": ({ address }, now) => {
       this.#context.blockedMembers.unwatch(address, now);
       this.#context.crashedHolders.onDead(address, now);
@@ -183,8 +183,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     context.registry.core.observe(JOURNALS_TABLE, (name, owner, value, now) => {
       const member = this.members.get(name);
       member?.core.gate.onAnnouncement(owner, now);
-      // If this member only keeps copies of a store that it has not opened, it starts its own journal when another
-      // member's journal disappears from the registry. That other member may have had the only copies on disk.
+      // Another member's journal has disappeared from the registry, and it may have had the only copies on disk. So if
+      // this member keeps copies of the store without having opened it (the role `heir`), start journaling them here.
       if (value === undefined && member?.role === "heir" && hasShare(member)) void member.load();
       void this.#offerJournal(name);
     });
@@ -230,8 +230,9 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   /**
-   * Returns a store handle for the admin service. It uses the holders' default lifetime, and does not change this
-   * member's role or options. Returns undefined if no member holds the store.
+   * Returns a store handle for the admin service, or undefined if no member holds the store. Writes through the handle
+   * use the default TTL that the holders announce. Unlike `open`, this does not change this member's role in the store
+   * or its options.
    */
   visit(name: string): Store | undefined {
     const [rules] = this.#directoryOf(name).holders.values();
@@ -297,8 +298,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   /**
-   * Returns the members from which calls made at or before `atMs` are awaiting an answer. If exactly one member has not
-   * yet confirmed this peer's shard claims, that member is included too.
+   * Returns the addresses of the members that have not yet answered a store call made at or before `atMs`. If this peer
+   * is also waiting for exactly one member to confirm its shard claims, that member is included too.
    */
   #awaitedSince(atMs: number): string[] {
     if (this.#oldestCallAtMs > atMs) return [];
@@ -346,8 +347,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   /**
-   * Loads a store's journal even if the application has not opened the store. The application may open the store only
-   * when it first uses it, but other members may be waiting for the journal now.
+   * Loads a store's journal from disk even if the application has not opened that store yet. The application might not
+   * open it until its first use, but other members may already be waiting for the journal's data.
    */
   async #offerJournal(name: string): Promise<void> {
     const { storeFolder } = this.#context;
@@ -368,8 +369,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   /**
-   * Returns the current registry view of a store (its holders and copies), whether or not this peer has opened the
-   * store.
+   * Returns a store's holders and shard copies, as the registry currently lists them. This works even if this peer has
+   * not opened the store.
    */
   #viewOf(name: string): StoreDirectory {
     const member = this.members.get(name);
@@ -434,7 +435,10 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 }
 
-/** Whether the application has opened the store, or this member keeps copies of it for other members. */
+/**
+ * Whether this member takes part in the store: either its application has opened the store, or it keeps shard copies
+ * for other members.
+ */
 function hasShare({ role, core }: StoreMember): boolean {
   return role !== "heir" || core.copies.all.size > 0;
 }

@@ -239,7 +239,7 @@ it("the topic codec caps an excessive message age at 2^40 ms when decoding", () 
   });
 });
 
-it("the topic codec writes messages individually and without headers in the format of release 070bc21, and reads that format back as batches", () => {
+it("the topic codec can write the unbatched, headerless message format of an earlier release (070bc21), and decodes that format into batches", () => {
   const sent = {
     ageMs: 0,
     encoding: "json",

@@ -162,7 +162,10 @@ export function topicDetail(logs: readonly HeldLog[], now: number): TopicDetail 
   return { publishers: publishersOf(logs, now), latest };
 }
 
-/** Sums the logs by publisher, since a publisher has one log for each of its generations. */
+/**
+ * Returns the message counts of each publisher. They are summed over the publisher's logs, because a publisher has a
+ * separate log for each of its generations.
+ */
 function publishersOf(logs: readonly HeldLog[], now: number): TopicPublisher[] {
   const publishers = new Map<string, TopicPublisher>();
   for (const held of logs) {

@@ -30,7 +30,7 @@ export interface KubernetesOptions {
   readonly serviceAccountDir?: string | undefined;
 }
 
-/** The names of {@link KubernetesOptions}, for `knownOptions`. */
+/** The property names of {@link KubernetesOptions}. They are passed to `knownOptions` to detect unknown options. */
 export const KUBERNETES_OPTIONS: readonly string[] = ["namespace", "server", "serviceAccountDir"];
 
 /** One request to the Kubernetes API, for a resource in the client's namespace. */

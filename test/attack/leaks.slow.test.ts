@@ -15,7 +15,7 @@ const HEAP_GROWTH = 1.1;
 const RESIDENT_GROWTH = 1.5;
 const SETTLE_BOUND_MS = 60_000;
 
-test("an agent keeps its members during attacks with malformed HTTP/2, and does not leak memory", async () => {
+test("an agent keeps its member list and leaks no memory under attacks with malformed HTTP/2", async () => {
   const program = await buildAgent(ROOT);
   const agent = await Agents.start(program, 1);
   onTestFinished(() => agent.kill());

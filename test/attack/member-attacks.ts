@@ -73,7 +73,7 @@ function repeats(
 
 const declarations: readonly RecordStatus[] = ["failed", "left", "forgotten"];
 
-/** The attacks by a lying member, by name. */
+/** The attacks in which a cluster member sends false information, keyed by the attack's name. */
 export const MEMBER_ATTACKS = {
   "false declarations on all, five times a second": repeats((one, { target }, step) => {
     const status = declarations[step % declarations.length] ?? "failed";
@@ -260,8 +260,8 @@ export const MEMBER_ATTACKS = {
   },
   "malformed and oversized messages of features": repeats(
     (one, { random }, step) => {
-      // These protobuf tags select field 4, 5 or 40 of `Message`, which hold the messages of the registry (including
-      // shard claims), of maps, and of stores.
+      // Start one of three nested messages of the protobuf type `Message`, depending on `step`. Field 4 is for the
+      // registry (including shard claims), field 5 for maps, and field 40 for stores.
       const writer = new ByteWriter();
       const message = writer.open();
       const start = writer.open([0x22, 0x2a, 0x142][step % 3] ?? 0);

@@ -75,8 +75,8 @@ function clockFile(folder: string, { name }: Host): string {
 }
 
 /**
- * Returns the clock offset of the agent on host `by`, in hours. It is derived from the time at which that agent
- * recorded the latest change of the member on host h1.
+ * Returns by how many hours the clock on host `by` differs from real time. It reads the timestamp that the agent on
+ * that host gave to the latest change of member h1.
  */
 async function hoursAtUpdate(cluster: FaultCluster, by: Host): Promise<number> {
   return hoursFromNow((await memberAt(cluster, by, cluster.host(1))).changedAt);

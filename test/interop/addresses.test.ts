@@ -68,7 +68,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("a peer that speaks only the legacy protocol logs one warning when it is given metadata that it cannot send, and clears the warning when the metadata is removed", async () => {
+test("a legacy-only peer logs one warning about metadata that it cannot send, and clears that warning from health() when the metadata is removed", async () => {
   const warnings: string[] = [];
   const logger = {
     debug: () => {},

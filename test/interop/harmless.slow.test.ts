@@ -98,7 +98,8 @@ forEachFailureDetection((kind) => {
   });
 
   test("a legacy peer that starts an exchange every millisecond is not rate limited during 800 exchanges", async () => {
-    // A legacy peer permanently deletes any peer that cuts off one of its calls.
+    // Rate limiting would be harmful here, because a legacy peer permanently deletes any peer that cuts off one of its
+    // calls.
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original", pingPeriodMs: 1 });
     await cluster.startOurs({ name: "ours", seeds: [original.addr] });
@@ -139,7 +140,7 @@ forEachFailureDetection((kind) => {
     },
   );
 
-  test("a peer answers a legacy ShareData call within 2 s even if the call reports 20 unresponsive addresses, and omits those addresses from the answer", async () => {
+  test("a peer answers a legacy ShareData call that lists 20 unresponsive addresses within 2 s, and omits those addresses", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
     const hosts = await Promise.all(Array.from({ length: 20 }, () => startSilentHost()));
 

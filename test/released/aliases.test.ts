@@ -82,7 +82,7 @@ test("statistics, explain() steps, metrics and simulator hooks keep their old na
 });
 
 describe("the command", () => {
-  test("`gossip agent` prefers the deprecated --gone-retention to GOSSIP_DEAD_RETENTION, and that variable to the deprecated GOSSIP_GONE_RETENTION", async () => {
+  test("`gossip agent` ranks the deprecated flag --gone-retention above GOSSIP_DEAD_RETENTION, and GOSSIP_DEAD_RETENTION above the deprecated GOSSIP_GONE_RETENTION", async () => {
     const check = async (argv: string[], env: Record<string, string>) => {
       const { stdout, stderr } = await gossip(["agent", "--check", "--json", ...argv], { env });
       expect(stderr).toBe("");

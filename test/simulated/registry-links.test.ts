@@ -33,7 +33,7 @@ test("a registry change in a cluster of 20 takes one frame per member, and promp
   expect(await write("relayed")).toMatchObject({ readers: 20 });
 });
 
-test("each member announces a frequent registry change to only two others, yet members cut off from the writer get the change within 250 ms", async () => {
+test("a registry write reaches members cut off from the writer within 250 ms, although each member announces frequent writes to only two others", async () => {
   const sim = new Simulator({ seed: 1, peers: 16, start: "converged" });
   const registries = sim.peers.map(({ peer }) => peer.runtime.features.registry);
   const write = (key) => {
@@ -70,7 +70,7 @@ test.each([
   [12, false],
   [64, true],
 ])(
-  "a registry writer in a cluster of 20 keeps direct links to all members only if maxInboundConnections allows it (limit %i, direct links: %s)",
+  "a member that writes to the registry links directly to all 19 others only if maxInboundConnections allows it (limit: %i, direct links: %s)",
   async (limit, isDirect) => {
     const options = { limits: { maxInboundConnections: limit } };
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged", options });

@@ -70,7 +70,7 @@ test.each([
   ["left", false, true],
   ["started and left", true, true],
 ])(
-  "a paused subscriber is notified of a gap after it resumes, if it missed the messages of a publisher that %s during the pause",
+  "a subscriber is notified of a gap after a pause in which it missed messages from a publisher that %s",
   async (_, starts, leaves) => {
     const sim = new Simulator({ seed: 1, peers: 4, start: "converged" });
     const [healthy, publisher, paused] = sim.peers;
@@ -118,7 +118,7 @@ test("a subscriber that stops reading applies backpressure only to the busy topi
   expect([sent, chat]).toEqual([{ feed: 11, bulk: 40, chat: 1 }, [0]]);
 });
 
-test("a subscriber reports no gap for a message published before it subscribed, even if it is paused while the publisher leaves", async () => {
+test("a subscriber that is paused while a publisher leaves reports no gap for a message published before it subscribed", async () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
   const [publisher, subscriber] = sim.peers;
   await sim.runForAsync(6_000);

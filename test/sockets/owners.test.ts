@@ -16,7 +16,8 @@ function ownersBy(peer: Peer): (string | undefined)[] {
 
 test("all peers agree on the owners of keys, and a cordoned member owns no keys but stays a member", async () => {
   const [a, b, c] = await startCluster(3);
-  // Retry, because with `detector: "worker"` the key owners can lag behind the member list that `members()` returns.
+  // Poll until the assertion passes, because with `detector: "worker"` the key owners can lag behind the member list
+  // that `members()` returns.
   await eventually(() => {
     expect(new Set(ownersBy(a)).size).toBe(3);
     expect(ownersBy(b as Peer)).toEqual(ownersBy(a));
@@ -108,7 +109,7 @@ test('a peer with ready: "manual" stays in the joining phase until setReady() is
   expect(first.members().get(second.address)?.info).toEqual(second.info);
 });
 
-test("peer.ready() rejects with the address of a seed that does not answer, or with the reason of its abort signal", async () => {
+test("peer.ready() names the unresponsive seed in its timeout error, and rejects with the abort reason if its signal aborts", async () => {
   const seed = await unusedAddress();
   const peer = await startPeer({ seeds: [seed] });
   await eventually(async () => {
@@ -192,7 +193,7 @@ test("peer.watch() yields members as they start to match its filter, change and 
   await expect(broken.next()).rejects.toThrow("a filter of one's own");
 });
 
-test("a peer retries a health check that hangs, and stays not serving as long as each check passes only after its timeout", async () => {
+test('a peer retries a health check that hangs, and its health stays "not-serving" while the checks pass only after their timeout', async () => {
   const hang = new Promise(() => {});
   let answer: () => unknown = () => hang;
   const peer = await startPeer({
@@ -200,7 +201,7 @@ test("a peer retries a health check that hangs, and stays not serving as long as
   });
   const health = () => peer.members().get(peer.address)?.health;
   await eventually(() => expect(health()).toBe("not-serving"));
-  // Each check passes only when the next check starts, which is after its own timeout.
+  // Make each health check pass only when the next check starts. By then the earlier check has already timed out.
   const seen: unknown[] = [];
   let passPrevious = (): void => {};
   answer = () => {
@@ -226,7 +227,7 @@ test("a peer with the maximum number of metadata keys can be cordoned, and is st
   expect(members.get(full.address)?.reason?.isWellFormed()).toBe(true);
 });
 
-test("ready() and waitFor() reject when the peer stops, and an invalid timeoutMs, epoch option or watch filter is refused", async () => {
+test("ready() and waitFor() reject with STOPPED when the peer stops, and ready(), request() and watch() reject invalid options", async () => {
   const peer = await startPeer({ ready: "manual" });
   const waiting = [peer.ready(), peer.waitFor(() => false)];
   expect(await errorCodeOf(peer.ready({ timeoutMs: Number.NaN }))).toBe("INVALID_OPTION");
@@ -320,7 +321,7 @@ test("a member refuses a request with NOT_OWNER if it loses ownership of the key
   expect(peer.stats().ownerRefusals).toBe(1);
 });
 
-test("a peer with ownsKeys: auto owns keys only if it has registered a handler or if no ordinary key-owning peer is present", async () => {
+test('a peer with ownsKeys: "auto" owns keys only if it has registered a handler or no peer has ownsKeys: "always"', async () => {
   const looker = await startPeer({ ownsKeys: "auto" });
   const seeds = [looker.address];
   const never = await startPeer({ ownsKeys: "never", seeds });
@@ -345,7 +346,7 @@ test("a member with an ownerId owns the same keys after it restarts at another a
   expect(placements[1]).toEqual(placements[0]);
 });
 
-test("requestOwner(), owner(), isOwner() and moves() choose the owner among the members that match a where string, but requestOwner() ignores a where function", async () => {
+test("key ownership methods consider only the members that match a `where` string, and requestOwner() ignores a `where` function", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   b.update({ metadata: { role: "store" } });
   b.handle("name", {}, () => "b");

@@ -160,8 +160,8 @@ class SharedCache {
     const shared = await this.#tags;
     await this.#manifest.revalidate([tags].flat(), durations);
     await shared.publish([tags].flat()).catch((error) => {
-      // An unresponsive member must not fail the request, because the revalidation continues to replicate after this
-      // error.
+      // Do not fail the request if a member has not confirmed the revalidation (NOT_READY). The revalidation continues
+      // to replicate after this error.
       if (error.code !== "NOT_READY") throw error;
       this.#report("a revalidation has not reached all members yet", error);
     });

@@ -122,7 +122,10 @@ export const REJECTION_REASONS = [
 /** One of {@link REJECTION_REASONS}. */
 export type RejectionReason = (typeof REJECTION_REASONS)[number];
 
-/** The number of rejections for one reason within one call, with an example. */
+/**
+ * How often input was rejected for one reason while a single piece of input, such as a message, was handled. Includes
+ * an example.
+ */
 export interface Rejection {
   readonly reason: RejectionReason;
   readonly count: number;

@@ -9,7 +9,10 @@ import { mergeClaims } from "./precedence.js";
 
 export class ThirdPartyRecords {
   readonly #state: LegacyState;
-  /** The newest relayed record of each address that is queued for a dial and is not a live member. */
+  /**
+   * Records that other peers have relayed about addresses that are not live members yet, and that we have queued for a
+   * dial. Only the newest record of each address is kept.
+   */
   readonly #candidates = new Map<string, PeerRecord>();
 
   constructor(state: LegacyState) {
@@ -27,15 +30,15 @@ export class ThirdPartyRecords {
   learn(record: PeerRecord, now: number): void {
     const { own, members, natives, rejections } = this.#state;
     if (record.address === own.record.address) return this.#onOwnRecord(record);
-    // Ignore legacy records about live native members, because the native protocol has more reliable information about
-    // them.
+    // Ignore the legacy record if its member is live and speaks the native protocol, which gives us more reliable
+    // information about that member.
     if (natives?.lists(record.address)) return;
     const entry = members.get(record.address);
     if (entry?.status === "live") this.#onLive(entry, record, now);
     else if (record.deleted) return;
     else if (entry === undefined && members.isFull) rejections.add("members-full", record.address);
-    // Dial the address even if our table has the member as dead. If the dial fails, the received record is stale, and
-    // we send a tombstone to the legacy peers that still list the member.
+    // Dial the address even if our table lists the member as dead. If the dial fails, the received record was stale. We
+    // then send a tombstone to the legacy peers that still list the member.
     else this.#addCandidate(record, now);
   }
 
@@ -46,7 +49,10 @@ export class ThirdPartyRecords {
     this.#state.rejections.add("candidates-full", evicted);
   }
 
-  /** Refutes a record about this peer by raising our version. */
+  /**
+   * Handles a record about this peer that another peer has relayed. If necessary, refutes the record by raising our own
+   * version.
+   */
   #onOwnRecord(record: PeerRecord): void {
     const { own, counters } = this.#state;
     this.#rejectIfOutOfRange(record);

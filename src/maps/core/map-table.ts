@@ -28,13 +28,16 @@ const HEAD_KEPT_MS = 300_000;
  * Other members may still hold the entry during this time.
  */
 const STAMP_KEPT_MS = 60_000;
-/** The number of bytes that each map, and each element of its version vector, counts towards the size limits. */
+/**
+ * The fixed overheads that count towards the size limits, in bytes: one for each map, and one for each element of a
+ * map's version vector.
+ */
 export const TABLE_BYTES = 1_024;
 export const HEAD_BYTES = 128;
 
 /**
- * A map's state for one writer: the writer's latest sequence number, the number of its entries that remain, and the
- * time until which this state is retained when no entries remain.
+ * What a map tracks about one writer. `seq` is the writer's latest sequence number, and `entryCount` is the number of
+ * its entries still in the map. If that count is 0, this state is kept only until `keptUntilMs`.
  */
 interface WriterState {
   seq: number;
@@ -69,11 +72,11 @@ export class MapTable {
   readonly ownWriter: number;
   byteLength = 0;
   tombstones = 0;
-  /** The time of the next expiry. */
+  /** The time at which the next entry of this map is due to expire, or Infinity if no expiry is pending. */
   expiresAtMs = Number.POSITIVE_INFINITY;
   /**
-   * If set, entries that were written before this time may have wrong ages or be missing, for example because the
-   * machine slept. The table is then called "unsure". The field is cleared when a neighbour has sent the whole map.
+   * If set, this map may lack entries from before this time, or have wrong ages for them, for example because the
+   * machine slept. It is cleared when a neighbour has sent the whole map. While it is set, the map is called "unsure".
    */
   unsureBeforeMs: number | undefined;
   /**

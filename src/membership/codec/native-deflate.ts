@@ -5,9 +5,9 @@ import type { RejectionCounter } from "../../base/core/rejection.js";
 import { ANY_INFLATION, type Inflation } from "../../base/core/throttling/caller-accounts.js";
 import { thrownCode } from "../../base/core/thrown.js";
 
-/** Shorter input is not worth compressing. */
+/** The size up to which input is sent uncompressed, because compressing it is not worthwhile. */
 const MIN_BYTES = 1_024;
-/** Higher levels take much longer and gain little. */
+/** The deflate compression level. Higher levels take much longer and gain little. */
 const LEVEL = 6;
 
 /** Compresses the bytes. Returns undefined if they are short or would not shrink. */
@@ -37,8 +37,8 @@ export function inflated(
     inflation.onInflated(before.length);
     return before;
   } catch (error) {
-    // Charge the sender's decompression budget the maximum size, because a failed decompression may have cost as much
-    // work as that.
+    // Decompression failed. Charge the full `maxBytes` to the sender's decompression budget, because the failed attempt
+    // may have cost that much work.
     inflation.onInflated(maxBytes);
     if (!isTooLarge(error)) throw error;
     rejections.add("inflated-too-long", `${bytes.length} compressed bytes`);

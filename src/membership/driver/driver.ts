@@ -16,7 +16,10 @@ import { ClockSteps } from "./clock-offset.js";
 import { EngineLog } from "./engine-log.js";
 import { lookUpSeed } from "./seed-lookup.js";
 
-/** A protocol as a state machine. */
+/**
+ * The interface of a protocol's state machine, as the driver uses it: it takes inputs and timeouts, and returns the
+ * effects to execute.
+ */
 interface DrivenCore<Input, Effect> {
   readonly address: string;
   handle(input: Input | SeedResolved, now: number): void;
@@ -33,8 +36,8 @@ type SharedEffect =
 /** The callbacks through which a protocol's driver reports events to the peer. */
 export interface EngineListener {
   /**
-   * Called when the core's state may have changed. Anything read from it earlier may be stale, even if no event
-   * follows.
+   * Called when the state of the protocol's state machine (the core) may have changed. Anything read from the core
+   * earlier may be stale, even if no event follows.
    */
   onCoreChanged(): void;
   onMemberEvent(event: MemberEvent): void;
@@ -89,8 +92,8 @@ export abstract class Driver<Input, Effect> {
     while (!this.isStopped) {
       const effects = this.#core.takeEffects();
       if (effects.length === 0) break;
-      // Use an empty async context, because a socket would otherwise retain the context of whichever call happens to
-      // open it.
+      // Execute the effects in an empty async context. Otherwise a socket that an effect opens would keep alive the
+      // async context of whichever call happened to trigger the effect.
       inEmptyContext(() => {
         for (const effect of effects) this.carryOut(effect);
       });

@@ -67,7 +67,10 @@ export function linkRefusal(
   return { reason: "not-allowed", text: `this peer does not allow ${address} (option allow)` };
 }
 
-/** True if another machine claims a loopback address. */
+/**
+ * Whether the other side claims a loopback `address` as its own, although its connection comes from another machine
+ * (`from`).
+ */
 function isRemoteLoopbackClaim(address: string, from: string): boolean {
   const remoteIp = bareIp(from);
   if (!isLoopback(parseAddress(address)?.host ?? "") || isLoopback(remoteIp)) return false;

@@ -122,7 +122,8 @@ export class ReplicaLinks<Link extends ReplicaLink> {
   }
 
   /**
-   * The next time at which more replicated data may be sent, or at which a link with a pending fetch counts as silent.
+   * Returns when the next timer is needed: either to send more replicated data, or because a fetch will by then have
+   * received no data for too long.
    */
   nextAtMs(): number {
     let atMs = NEVER;

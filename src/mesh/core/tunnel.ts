@@ -17,7 +17,7 @@ export const TUNNEL_TYPES = [
 export interface TunnelFrame {
   readonly type: NonNullable<(typeof TUNNEL_TYPES)[number]>;
   readonly id: number;
-  /** The sender, the relays and the receiver. */
+  /** The addresses along the tunnel, in order: the sender, the relays and the receiver. */
   readonly route: readonly string[];
   readonly seq?: number;
   readonly data?: Uint8Array;
@@ -28,7 +28,7 @@ const ACK_TIMEOUT_MS = 3_000;
 
 export class Tunnel {
   readonly id: number;
-  /** The tunnel as the services see it. */
+  /** The virtual link that represents this tunnel, so that services can use the tunnel like a direct link. */
   readonly link: ReadyLink;
   /** The link to the first relay. */
   readonly carrier: ReadyLink;

@@ -74,7 +74,7 @@ export class Seeds {
     this.#environment = environment;
   }
 
-  /** The latest attempt at each seed, in the order in which the seeds were given. */
+  /** The result of the latest attempt to contact each seed, in the order in which the seeds were given. */
   get latest(): readonly SeedAttempt[] {
     return Array.from(this.#ends, ([seed, ended]) => {
       const source = this.#pollers.get(seed)?.state;
@@ -82,11 +82,12 @@ export class Seeds {
     });
   }
 
-  /** The error message of each seed that did not answer. */
+  /** The error messages of all seeds whose latest attempt failed, joined with semicolons. */
   get faults(): string {
     const faults = this.latest.flatMap(({ seed, ended }) => {
       if (ended?.type !== "failed") return [];
-      // Prefix the seed only if the reason does not already start with it, as most reasons do.
+      // Put the seed's name in front of the reason, unless the reason already starts with that name, as most reasons
+      // do.
       return [ended.reason.startsWith(seed) ? ended.reason : `${seed}: ${ended.reason}`];
     });
     return faults.join("; ");
@@ -103,8 +104,8 @@ export class Seeds {
   }
 
   /**
-   * Whether every seed appears to lead to no peer except this one, so that this peer is about to become the first
-   * member, as in a first rollout.
+   * Whether no seed appears to lead to any other peer. If so, this peer is about to become the cluster's first member,
+   * as in a first rollout.
    */
   get seemLone(): boolean {
     return [...this.#ends.keys()].every((seed) => this.#lone.get(seed)?.seemsLone);
@@ -114,7 +115,10 @@ export class Seeds {
     return ![...this.#ends.values()].includes(undefined);
   }
 
-  /** Whether any program answered the latest attempt at a seed, even if only with a refusal. */
+  /**
+   * Whether another program answered the latest dial to any seed address, even if it rejected this peer. A closed port
+   * does not count as an answer.
+   */
   get haveAnswer(): boolean {
     return [...this.#lone.values()].some(({ findings }) =>
       [...findings.values()].includes("other"),
@@ -158,7 +162,10 @@ export class Seeds {
     this.#pollers.set(seed, poller);
   }
 
-  /** The seed name for a source. It is unique, and never has the form `host:port`. */
+  /**
+   * Returns the name under which a seed source is listed among the seeds. The name is unique, and never has the form
+   * `host:port`.
+   */
   #nameOf({ name }: SeedSource): string {
     const label = `source ${this.#pollers.size + 1}`;
     if (typeof name !== "string" || name === "") return label;

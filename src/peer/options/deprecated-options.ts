@@ -73,7 +73,7 @@ export function withCurrentNames<T extends object>(
   return Object.fromEntries(values) as T;
 }
 
-/** A copy with the deprecated names beside the current ones. */
+/** Returns a copy of `values` in which each renamed property also appears under its deprecated name. */
 export function withAliases<T extends object, Renamed extends Readonly<Record<string, keyof T>>>(
   values: T,
   renamed: Renamed,

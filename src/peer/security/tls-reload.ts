@@ -12,7 +12,7 @@ import { readTls, type TlsOptions, tlsWarning } from "./tls-files.js";
 export class PeerTls {
   readonly transport: TransportTls;
   readonly #logger: KindLogger;
-  /** The name by which error messages refer to the option that supplied the certificates. Undefined means `tls`. */
+  /** The name of the option that supplied the certificates, for use in error messages. Undefined means `tls`. */
   readonly #option: string | undefined;
   readonly #handshakes: HandshakeLog;
   #options: TlsOptions;

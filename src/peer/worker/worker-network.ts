@@ -170,7 +170,7 @@ export class WorkerNetwork implements PeerNetwork {
       this.#engine?.keepFinal();
       this.#final = this.#channel.call("figures");
     } catch (error) {
-      // A dead worker has nothing left to close.
+      // Ignore the error if the worker has died, because there is then nothing left to close.
       if (!this.#channel.isClosed) throw error;
     } finally {
       await this.#end();

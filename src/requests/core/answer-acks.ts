@@ -10,8 +10,8 @@ import { MAX_ENDED } from "./message.js";
  */
 const MAX_WAITING = 64 * MAX_ENDED;
 /**
- * The number of recently completed question ids that each relayed question (a request to many members) carries. The ids
- * acknowledge those earlier questions.
+ * A request to many members (a question) that goes through relays also acknowledges earlier completed questions, by
+ * carrying their ids. This is the maximum number of such ids.
  */
 const MAX_FORWARDED = 64;
 
@@ -46,8 +46,9 @@ export class AnswerAcks {
   }
 
   /**
-   * Returns the ids of the recently abandoned requests to a member. This peer cancels each of them first on any new
-   * link to that member, because a copy delayed on the old link could otherwise run after later requests.
+   * Returns the ids of the requests to `address` that this peer has recently abandoned. On a new link to that member,
+   * this peer cancels these requests before it sends anything else. Otherwise an abandoned request that was delayed on
+   * the old link could run after later requests.
    */
   abandonedAt(address: string, now: number): readonly number[] {
     const ids: number[] = [];

@@ -107,7 +107,7 @@ describe("a question that this peer relays", () => {
     expect(lone.core.requests.relayed.size).toBe(0);
   });
 
-  test("a relay does not forward a request on a link whose buffer is full, and reports that child in the routing tree as lost", () => {
+  test("a relay does not forward a request to a next hop whose send buffer is full, and reports that hop as lost", () => {
     lone.tell("onLinkFull", 5, true);
     expect(sentOn(5, lone.hear(requestOf(1, { route: ROUTE })))).toEqual([]);
     expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} lost`]]);
@@ -134,7 +134,7 @@ describe("a question that this peer relays", () => {
     expect(lone.core.requests.relayed.size).toBe(0);
   });
 
-  test("a relay does not forward a request beyond maxRequests, and reports that request's next hops as lost", () => {
+  test("a relay that has reached maxRequests forwards no further request, and reports the next hops of that request as lost", () => {
     lone = new LoneMessagesCore({ maxRequests: 1 });
     for (const [linkId, address] of [OTHER, "", CHILD, "", SECOND].entries()) {
       if (address !== "") lone.link(linkId + 1, address);
@@ -145,7 +145,7 @@ describe("a question that this peer relays", () => {
     ]);
   });
 
-  test("a relayed request counts towards its sender's maxRequestsPerMember, and counts more if its route is long", () => {
+  test("a relayed request counts towards its sender's maxRequestsPerMember limit, with extra weight if its route is long", () => {
     lone = new LoneMessagesCore({ maxRequestsPerMember: 4 });
     lone.link(1, OTHER);
     lone.link(2, BELOW);
@@ -161,7 +161,7 @@ describe("a question that this peer relays", () => {
     expect(isHandedOn(8, 1, 250)).toBe(true);
   });
 
-  test("relayed requests of all senders count towards maxRequests, and a request counts more if its route is long", () => {
+  test("a relay counts the requests of all senders towards maxRequests, with extra weight for a long route", () => {
     lone = new LoneMessagesCore({ maxRequests: 6 });
     lone.link(3, CHILD);
     const isHandedOn = (linkId: number, hops: number): boolean => {
@@ -175,7 +175,7 @@ describe("a question that this peer relays", () => {
     expect(isHandedOn(7, 250)).toBe(true);
   });
 
-  test("a relay sends its own answer immediately if the requester has also sent it the same request directly", () => {
+  test("a relay sends its own answer without batching delay if it has also received the same request directly from the requester", () => {
     lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");

@@ -15,10 +15,16 @@ import type { Violate } from "./violation.js";
 /** The checks run once in this many simulated events (steps), and proportionally less often in large clusters. */
 const SAMPLE_STEPS = 97;
 const SMALL_CLUSTER = 8;
-/** With more dead members than this, `explain` may have no history for some. */
+/**
+ * The check of `explain` is skipped if a peer lists more dead members than this, because the peer may then have no
+ * history for some of them.
+ */
 const EXPLAINED_MEMBERS = 200;
 
-/** Queues that may exceed their limit. The application's own topics are allowed beyond the topic limit. */
+/**
+ * The queues that the checker allows to exceed their limit. `topics` is one, because the application's own topics are
+ * allowed beyond the topic limit.
+ */
 const MAY_BE_MORE: ReadonlySet<string> = new Set<QueueName>(["topics"]);
 
 export interface TruthContext {
@@ -142,7 +148,9 @@ export class TruthChecker implements StepObserver {
     }
   }
 
-  /** Each dead member must have a history whose last status change matches its current status. */
+  /**
+   * Checks that each dead member has an `explain` history whose last status change matches the member's current status.
+   */
   #checkExplained(peer: SimPeer): void {
     const dead = peer.peer.details().filter(({ status }) => status !== "live");
     if (dead.length > EXPLAINED_MEMBERS) return;
@@ -157,14 +165,17 @@ export class TruthChecker implements StepObserver {
   }
 
   #onPaused(peer: SimPeer): void {
-    // Do not expect a stall from a peer that has withdrawn because another process advertises its address. It has no
-    // timers that could be late.
+    // Do not expect this peer to count a stall if it has gone silent because another process uses its address. Such a
+    // peer runs no timers, so it cannot notice a pause.
     if (peer.hasYielded) return;
     const stalls = peer.native?.counters.stalls ?? 0;
     this.#paused.set(peer, { atMs: this.#context.sim.nowMs, stalls });
   }
 
-  /** If the pause was long enough to make a timer late, the peer must soon count a stall. */
+  /**
+   * Called when the simulator resumes a paused peer. If the pause was long enough to delay a timer, checks that the
+   * peer's `stalls` counter rises soon afterwards.
+   */
   #onResumed(peer: SimPeer): void {
     const { sim, pingPeriodMs } = this.#context;
     const paused = this.#paused.get(peer);
@@ -186,7 +197,7 @@ export class TruthChecker implements StepObserver {
   }
 }
 
-/** The types of entries in a member's `explain` history that can remove it from the member list. */
+/** The types of `explain` history entries that can record a member's removal from the member list. */
 const ENDS: ReadonlySet<string> = new Set(["changed", "declared-failed", "out-of-reach"]);
 
 /** True if the last status change in the history matches the member's reported status. */

@@ -180,8 +180,8 @@ const RECORD = {
   guessedSince: 0x70,
 } as const;
 /**
- * The wire codes of a record's kind. A decoder that ignores the kind reads the tombstone of `clear(prefix)` as a delete
- * of the key that equals the prefix. This is safe, because `clear` deletes that key too.
+ * The wire codes of a record's kind. A decoder that ignores this field misreads a `clear(prefix)` tombstone as a delete
+ * of the single key `prefix`. That is safe, because `clear` deletes this key too.
  */
 const RECORD_KINDS = { plain: 0, expired: 1, prefix: 2, emptyPrefix: 3, touched: 4 } as const;
 

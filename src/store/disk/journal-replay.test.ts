@@ -18,7 +18,10 @@ const UNCONNECTED = { ...START, previousBytes: 1 };
 const put = (key, fields = {}) => ({ type: "put", record: record(5, { key, ...fields }) });
 const COMPACTED = [START, put("a"), WHOLE, COMPLETE];
 
-/** Replays the segments, given by name, with one block for each entry. */
+/**
+ * Builds and replays a journal. `segments` maps each file name to its entries, and each entry is written as a separate
+ * block.
+ */
 async function replayed(segments, { hasEnd = true, ageMs = 0 } = {}) {
   const files = {};
   let previousBytes = 0;
@@ -120,14 +123,14 @@ test.each([
     "first has an unknown shard",
   ],
 ])(
-  "a journal replay yields no up-to-date copy (cause: %s)",
+  "replaying a journal yields no up-to-date shard copy (cause: %s)",
   async (_, segments, expected, fault) => {
     const { replay, outline } = await replayed(segments);
     expect([outline, replay.fault, replay.isComplete]).toEqual([expected, fault, false]);
   },
 );
 
-test("replaying a journal whose newest segment is missing yields outdated copies", async () => {
+test("replaying a journal whose newest segment is missing marks the loaded shard copies as outdated", async () => {
   expect((await replayed({ first: COMPACTED }, { hasEnd: false })).outline).toBe("old a");
 });
 
@@ -137,7 +140,7 @@ test("journal segments from another data directory, and empty segments, are not 
   expect(replay.roster).toEqual({ ownId: 0, ids: [], missing: [] });
 });
 
-test("replaying a copy's summary from the journal drops the write results that were journaled before it", async () => {
+test("a journal replay discards a shard's saved write results when it reads a later metadata entry (`summary`) for that shard", async () => {
   const [early, late] = [1, 2].map((id) => ({ type: "receipt", receipt: receipt(id) }));
   const { copy } = await replayed({ first: [...COMPACTED, early, WHOLE, late] });
   expect(copy.receipts.all().map(({ answer }) => answer.id)).toEqual([2]);
@@ -148,7 +151,7 @@ test.each([
   [-1_000, 11_000, 100, false],
   [-1_001, 10_000, 100, true],
 ])(
-  "a replayed key's lifetime shrinks by the time offline, unless the clock was set back by over a second (%i ms offline leaves %i ms of ten seconds)",
+  "a journal replay subtracts the downtime from a key's 10 s TTL, unless the clock went back by over a second (downtime: %i ms, TTL left: %i ms)",
   async (ageMs, leftMs, missingForMs, isSetBack) => {
     const roster = {
       type: "roster",
@@ -170,7 +173,7 @@ test.each([
   },
 );
 
-test("closing a journal first records which copies are still outdated", async () => {
+test("a member records in its journal which shard copies are still outdated before it closes the journal", async () => {
   const { copies } = await replayed({ first: [...COMPACTED, KEEP, { ...WHOLE, shard: 1 }] });
   const all = new Map(Array.from(copies.all, ([shard, copy]) => [shard, { copy }]));
   const keeper = new JournalKeeper(

@@ -40,8 +40,8 @@ export interface MessageId {
 }
 
 /**
- * A buffer in which the messages that the application has just published on one topic are collected, until they are
- * appended to their log as one batch.
+ * A buffer for the messages that the application has just published on one topic. They are later appended to the
+ * topic's log as one batch.
  */
 interface Stage<Log = HeldLog | DirectLog> {
   readonly target: Log;
@@ -77,8 +77,8 @@ export class Topics implements Service<TopicFrame> {
   readonly #retainedStages = new Map<string, Stage<HeldLog>>();
   readonly #directStages = new Map<string, Stage<DirectLog>>();
   /**
-   * Full batches of topics without retention that have not been sent yet. They are sent together with the buffered
-   * messages of other topics, to preserve the order across topics.
+   * The unsent batches that are already full, for topics without retention. They are held back and sent together with
+   * the buffered messages of other topics, to preserve the order across topics.
    */
   readonly #fullBatches: LogBatch[] = [];
   readonly #spareWriters: BatchWriter[] = [];
@@ -105,9 +105,9 @@ export class Topics implements Service<TopicFrame> {
       for (const run of runs) {
         const origin = run.origin ?? address;
         if (origin === address) this.#onDirect(linkId, origin, backdated(run), now);
-        // This entry reports the latest sequence number of another publisher's log. Pass it to local subscribers unless
-        // the sender is leaving (`farewell`), because a leaving sender only repeats reports that it has already sent
-        // us.
+        // The sender is reporting the latest sequence number of another publisher's log. Pass the report on to local
+        // subscribers. Skip it if the sender is leaving (`farewell`), because a leaving sender only repeats its earlier
+        // reports.
         else if (farewell === undefined) this.#onDirect(linkId, origin, run, now);
         if (farewell !== undefined) this.positions.inherit(run, origin, farewell.unconfirmed, now);
       }
@@ -115,8 +115,9 @@ export class Topics implements Service<TopicFrame> {
       for (const topic of queries) this.#answerQuery(address, topic, now);
     }),
     "topic-check": this.#handler(({ linkId, address }, frame, now) => {
-      // Deliver any incomplete group of batches that is buffered for this link. A delivery check interrupts a group
-      // only if the publisher has marked us as lagging and dropped the remaining batches, so those will never arrive.
+      // Deliver the batches from this link that were held back until the rest of their group arrives. The rest will
+      // never arrive: a publisher sends a `topic-check` in the middle of a group only after it has marked us as lagging
+      // and dropped the remaining batches.
       this.#groups.end(linkId, now);
       this.#checks.onCheck(linkId, address, frame, now);
     }),
@@ -308,8 +309,8 @@ export class Topics implements Service<TopicFrame> {
     if (stage?.writer.fits(content, this.#clock.maxNext) !== true) {
       if (stage !== undefined) this.#commitRetained(stage, now);
       const held = this.#own.retained(topic, now);
-      // Pin the log now, although the new messages are still only buffered. Otherwise the log could be evicted as empty
-      // before the messages are appended to it.
+      // Protect the log from eviction now, although the new messages are still only buffered. Otherwise the log would
+      // look empty, and could be evicted before the messages are appended to it.
       held.log.pinnedFrom ??= held.log.head + 1;
       stage = this.#newStage(held, held.log.head, now);
       this.#retainedStages.set(topic, stage);
@@ -440,9 +441,9 @@ export class Topics implements Service<TopicFrame> {
   }
 
   /**
-   * Whether a log must be kept for a subscriber although its messages have expired. If the log were dropped, the
-   * subscriber would mistake the publisher's next log on the topic for a restart of the publisher. Members that run
-   * older releases do not announce their subscriptions, so they are assumed to subscribe.
+   * Whether a log must be kept although its messages have expired, because its topic has a subscriber. If the log were
+   * dropped, the subscriber would mistake the publisher's next log on that topic for a restart of the publisher.
+   * Members that run older releases do not announce their subscriptions, so they count as subscribers.
    */
   #isFollowed({ id, isOwn, publisher }: HeldLog): boolean {
     if (isOwn) return this.#remote.isNamed(id.topic) || this.#hasOlderMembers();
@@ -470,8 +471,8 @@ export class Topics implements Service<TopicFrame> {
   }
 
   /**
-   * Called when the wall clock is set back. Drops the logs whose generations lie in the far future, because other peers
-   * would reject them and they would sort after all new logs.
+   * Called when the wall clock is set back. Drops each message log whose generation, which is a wall-clock timestamp,
+   * is now far in the future. Other peers would reject such a log, and it would sort after all new logs.
    */
   #onClockBack(now: number): void {
     this.#own.followRecord();
@@ -480,8 +481,8 @@ export class Topics implements Service<TopicFrame> {
   }
 
   /**
-   * The highest plausible generation of a publisher's log. A known member's own generation is trusted even if its clock
-   * is ahead of ours.
+   * Returns the highest generation (a wall-clock timestamp) that we accept for a log of the publisher `origin`. It is a
+   * fixed margin above our wall clock, or above the generation in the publisher's member record if that is later.
    */
   #latestGeneration(origin: string, now: number): number {
     const { membership } = this.#context;

@@ -2,7 +2,7 @@
 // KB/s at a round trip of 300 ms, so a long member list would delay the frames behind it.
 
 /**
- * The HTTP/2 flow-control window. It can be large, because a window reserves no memory. Incoming data is normally read
- * in the same or the next event-loop iteration. The exception is a call from an admin tool that is handled slowly.
+ * The HTTP/2 flow-control window. It can be large, because a window reserves no memory, and incoming data rarely piles
+ * up: it is read by the next event-loop iteration, except when an admin tool's call is handled slowly.
  */
 export const WINDOW_BYTES = 1_048_576;

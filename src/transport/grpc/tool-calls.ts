@@ -51,8 +51,8 @@ export class ToolCalls {
     const listener = {
       onMessage: (message: Buffer): void => {
         if (isFlooded || requests.push(message)) return;
-        // The client has too many unanswered requests. End the call instead of pausing its stream, because a paused
-        // stream would buffer tiny chunks at a hundred times their size.
+        // The client has too many unanswered requests, so end the call. Do not pause its stream instead, because a
+        // paused stream buffers tiny chunks, each of which takes a hundred times its size in memory.
         isFlooded = true;
         const details = `more than ${MAX_WAITING_REQUESTS} requests wait for their answers`;
         stream.end({ code: STATUS.RESOURCE_EXHAUSTED, details });

@@ -19,7 +19,7 @@ export interface TlsTarget {
   readonly foundBy?: string | undefined;
 }
 
-/** The certificate does not name the host that we dialled. */
+/** The error for a server certificate that does not name the host that we dialled. */
 class WrongNameError extends Error {}
 
 /** Runs and verifies the outbound TLS handshake with one address. */
@@ -61,8 +61,9 @@ export class TlsDial {
   }
 
   /**
-   * Call this when the server closed the connection before sending any data. It reports that as a TLS failure, and
-   * returns the reason. Returns undefined if the handshake never happened, or if it failed and was already reported.
+   * Call this when the server closed the connection before sending any data. Reports the closure as a TLS failure, and
+   * returns the failure's reason. Returns undefined if the handshake did not complete, because it either never
+   * happened, or failed and was already reported.
    */
   tellEnded(): string | undefined {
     if (!this.#isSecured) return undefined;

@@ -106,7 +106,7 @@ export class Cluster {
     }
   }
 
-  /** Returns the measurements since `startCounting`. */
+  /** Returns the measurements that were taken since the last call of `startCounting`. */
   numbers(
     label: string,
     isFinished: boolean,
@@ -208,15 +208,16 @@ export class Removals {
   }
 
   /**
-   * For each watched member that all observing peers have removed from their lists, the time until the last of them did
-   * so.
+   * The time until the last observing peer removed a watched member from its list. There is one value for each member
+   * that all observing peers have removed.
    */
   get allMs(): number[] {
     return Array.from(this.#subjects.values()).flatMap(({ allMs }) => allMs ?? []);
   }
 
   /**
-   * The highest number of times that a single peer added a single watched member back to its list after removing it.
+   * The worst flapping seen: the most times that any one peer re-added the same watched member to its list after
+   * removing it.
    */
   get mostReturns(): number {
     return Math.max(0, ...Array.from(this.#subjects.values(), ({ mostReturns }) => mostReturns));

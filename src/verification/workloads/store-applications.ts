@@ -40,13 +40,13 @@ interface Application {
   readonly store: Store;
   readonly member: StoreMember;
   /**
-   * The latest time at which this process was stalled while the store had no other problem. If other members remove the
-   * process from their lists during or just after such a stall, the checker does not count that as a split.
+   * The latest time at which this process was stalled while the store was otherwise healthy. Other members may remove
+   * the process from their lists during or just after such a stall. The checker does not count that removal as a split.
    */
   stoodStillAtMs: number;
   /** The latest time at which this process knew of no other holder of the store. */
   aloneAtMs: number;
-  /** The latest time at which this process was running but isolated, because its sends and receives were blocked. */
+  /** The latest time at which this process was running, but all its network traffic was blocked. */
   blockedAtMs: number;
 }
 
@@ -59,8 +59,8 @@ export class StoreApplications implements StepObserver {
   readonly #applications = new Map<SimPeer, Application>();
   readonly #killed = new WeakSet<Application>();
   /**
-   * For each shard copy, its state at the previous fencing check. `round` is the number of the `adopt` frame with which
-   * a holder last took control of the copy, and `stamp` is the copy's highest write timestamp.
+   * The state of each shard copy at the previous check that fencing works. `round` numbers the latest takeover of the
+   * copy by a holder (an `adopt` frame). `stamp` is the copy's highest write timestamp.
    */
   readonly #stamps = new WeakMap<object, { readonly round: number; readonly stamp: number }>();
   #splitAtMs = Number.NEGATIVE_INFINITY;
@@ -133,8 +133,8 @@ export class StoreApplications implements StepObserver {
   }
 
   /**
-   * Checks a settled cluster that has a holder: the store must become ready, and the calls to each key must be
-   * linearizable. Then stops all stores.
+   * Runs the final checks after the cluster has settled, and then stops all stores. If any member is willing to hold
+   * shards, the store must become ready. The calls to each key must be linearizable.
    */
   async checkAndStop(): Promise<void> {
     const { sim, violate } = this.#context;
@@ -254,8 +254,8 @@ export class StoreApplications implements StepObserver {
   }
 
   /**
-   * Checks that an acknowledged write is stored at two members, unless its holder was alone or a process has ended
-   * since the write began.
+   * Checks that an acknowledged write of `key` is stored at two or more members. The check is skipped if, since the
+   * write began at `startMs`, a process has ended or a member with the key knew of no other holder.
    */
   #checkCopies(key: string, startMs: number): void {
     const shard = keyHashOf(key) % SHARD_COUNT;
@@ -290,8 +290,8 @@ export class StoreApplications implements StepObserver {
   }
 
   /**
-   * Records the current time if the store is split. The store counts as split if some running member with shard copies
-   * is missing from the member list of a second member, and that second member also has copies or claims.
+   * Sets `#splitAtMs` to the current time if the store is split. It counts as split if member A is running and has
+   * shard copies, but is missing from the list of a member B that has shard copies or claims.
    */
   #detectSplit(): void {
     const all = [...this.#applications.values()];

@@ -20,8 +20,8 @@ export interface WorkloadContext {
 }
 
 /**
- * Runs `call`, and returns false if it throws a `GossipError`, as it does when the process has stopped or a member is
- * unreachable.
+ * Runs `call`, and returns whether it succeeded. A `GossipError` gives false, because such errors are expected when the
+ * process has stopped or a member is unreachable.
  */
 export async function succeeds(call: () => Promise<unknown>): Promise<boolean> {
   try {

@@ -55,7 +55,8 @@ export class FaultCluster {
   readonly #latestRounds = new Map<Host, string>();
   readonly #prepared: AsyncDisposable | undefined;
   /**
-   * The hosts whose event stream has delivered the first metadata update, in which a member sets its `round` key to 1.
+   * The hosts whose event stream has delivered the test's first metadata update, which sets a member's `round` key to
+   * 1.
    */
   readonly #streaming = new Set<Host>();
   #rounds = 0;
@@ -97,8 +98,8 @@ export class FaultCluster {
       await this.agreed();
       await this.update();
       await this.agreed();
-      // Event streams lag behind the member lists. Wait until every stream has delivered an update, so that no startup
-      // event is still pending.
+      // Each agent's event stream lags behind its member list. Wait until every stream has delivered a metadata update,
+      // so that no startup event is still pending.
       await this.until(() => expect(this.#streaming.size).toBe(first.length));
     } catch (cause) {
       await this.#endAgents();
@@ -173,7 +174,10 @@ export class FaultCluster {
     await this.startAgent(victim);
   }
 
-  /** Returns the latest `round` metadata value that the agent on `host` has set. */
+  /**
+   * Returns the latest value that the agent on `host` has set for its `round` metadata key, the counter that tests use
+   * to track updates.
+   */
   latestRoundOf(host: Host): string {
     const said = this.#latestRounds.get(host);
     if (said === undefined) throw new Error(`no agent runs on ${host.name}`);
@@ -181,14 +185,14 @@ export class FaultCluster {
   }
 
   /**
-   * Records that the agents should list `text` as the `round` metadata value of `host`. Use this when the value was not
-   * set through `update`.
+   * Records `text` as the value that all agents should see in the `round` metadata key of `host`, a counter that tests
+   * use to track updates. Use this when the value was not set through `update`.
    */
   notes(host: Host, text: string): void {
     this.#latestRounds.set(host, text);
   }
 
-  /** Sets the `round` metadata key of these agents to a new value. */
+  /** Changes the metadata of the agents on `hosts`, by setting their `round` key to the next value of a counter. */
   async update(hosts: readonly Host[] = [...this.#running.keys()]): Promise<void> {
     this.#rounds += 1;
     for (const host of hosts) {
@@ -198,8 +202,8 @@ export class FaultCluster {
   }
 
   /**
-   * Waits until the agents in `among` have identical member records, and list exactly the hosts in `seen` as live, each
-   * with its latest metadata.
+   * Waits until the agents on the hosts in `among` have identical member records. Each agent must list exactly the
+   * hosts in `seen` as live, with their latest metadata.
    */
   async agreed(
     among: readonly Host[] = [...this.#running.keys()],
@@ -300,7 +304,10 @@ function nameAll(some: readonly Host[], all: readonly Host[]): string {
   return some.length === all.length ? "all" : some.map(({ name }) => name).join(", ");
 }
 
-/** Returns the name and `round` metadata value of each live member, sorted. */
+/**
+ * Returns a sorted list with one string for each live member: its name, and the update counter in its `round` metadata
+ * key.
+ */
 function liveOf(members: readonly Member[]): string[] {
   const live = members.filter(({ status }) => status === MemberStatus.LIVE);
   return live.map((member) => `${member.info?.name} ${roundOf(member)}`).sort();

@@ -86,7 +86,7 @@ test("`gossip doctor` reports a certificate that is about to expire, and unencry
   ]);
 });
 
-test("`gossip doctor` reports another member's failing shards, singletons, maps and stores, and a singleton's reported error clears when it recovers", async () => {
+test("`gossip doctor` reports another member's failing shards, singletons, maps and stores, and shardStats() drops a singleton's error after it recovers", async () => {
   const [agent, dataDir] = [await startPeer(), testFolder()];
   const app = await startPeer({ seeds: [agent.address], limits: SMALL_MAPS, dataDir });
   mkdirSync(join(dataDir, "maps.bin"));

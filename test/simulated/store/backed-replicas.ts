@@ -68,8 +68,8 @@ class Database {
 }
 
 /**
- * Starts one replica for each element of `steps`. An element is the replica's `readFrom` option, or "no backing" for a
- * replica that does not use the database.
+ * Starts one application replica with a session store for each element of `steps`. The element is the replica's
+ * `readFrom` option, or "no backing" if the replica does not use the database.
  */
 export async function backedReplicas(steps, { seed = 1, ...options } = {}) {
   const sim = new Simulator({ seed, peers: steps.length });

@@ -72,7 +72,7 @@ function failing(sim) {
 }
 
 test.each([1, 8])(
-  "while a getOrSet loader keeps failing for one second, the loads of a key run one at a time (members: %i)",
+  "getOrSet runs only one loader at a time for a key whose loader fails for just one second (members: %i)",
   async (count) => {
     const { sim, stores, run } = await cluster(count);
     const { loads, load } = failing(sim);
@@ -85,7 +85,7 @@ test.each([1, 8])(
   },
 );
 
-test("getOrSet runs up to 100 loads of a key in parallel if its loader keeps failing, and a single load once the loader works again", async () => {
+test("getOrSet runs up to 100 loaders in parallel for a key whose loads keep failing, and only one after loads succeed again", async () => {
   const { sim, stores, run } = await cluster(3);
   const { loads, load } = failing(sim);
   const burst = (loader) => range(450).map((index) => stores[index % 3].getOrSet("k", loader));
@@ -107,7 +107,7 @@ test("after a getOrSet loader fails at one member, exactly one of the other wait
   expect([sick.mock.calls.length, healthy.mock.calls.length]).toEqual([1, 1]);
 });
 
-test("getOrSet succeeds at a healthy member without waiting for all the queued calls of a member whose loader keeps hanging", async () => {
+test("getOrSet succeeds at a healthy member without waiting behind every call that another member has queued with a hanging loader", async () => {
   const { sim, stores, store, run } = await cluster(2);
   const onFailed = vi.fn();
   for (const _ of range(9)) store.getOrSet("k", hang, { loadTimeoutMs: 500 }).catch(onFailed);
@@ -116,7 +116,7 @@ test("getOrSet succeeds at a healthy member without waiting for all the queued c
   expect(onFailed).toHaveBeenCalledTimes(2);
 });
 
-test("a getOrSet call that arrives just as the key's value is stored returns without waiting for another, hanging loader of that key", async () => {
+test("a getOrSet call made just as one loader stores the key's value returns without waiting for a second loader that hangs", async () => {
   const { sim, stores } = await cluster(2, { holderCount: 1 });
   const call = (loader) => stores[1].getOrSet("k", loader).catch(() => {});
   const { load } = failing(sim);
@@ -124,7 +124,8 @@ test("a getOrSet call that arrives just as the key's value is stored returns wit
   await sim.runForAsync(3_000);
   const recover = async () => {
     await after(sim, 50);
-    // Some of these calls find the key absent just before its value is stored.
+    // Start ten calls around the moment when the value is stored, so that some of them find the key still absent just
+    // before that.
     for (const index of range(10)) sim.after(index / 10, () => call(hang).then(onLateCall));
     return after(sim, 0.6, 1);
   };
@@ -134,7 +135,7 @@ test("a getOrSet call that arrives just as the key's value is stored returns wit
   expect(onLateCall).toHaveBeenCalledTimes(10);
 });
 
-test("if a loaded value does not fit in the store, all concurrent getOrSet calls fail with STORE_FULL, and the loader runs only once per member", async () => {
+test("concurrent getOrSet calls all fail with STORE_FULL if the loaded value does not fit, and each member runs the loader only once", async () => {
   const { sim, stores, run } = await cluster(2, { maxBytes: 1_000 });
   const load = vi.fn(() => after(sim, 100, "x".repeat(2_000)));
   const call = (index) => stores[index % 2].getOrSet("k", load).catch(({ code }) => code);

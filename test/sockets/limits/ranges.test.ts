@@ -68,7 +68,8 @@ describe.each(Object.entries(DURATIONS))("%s", (name, [least, most]) => {
 });
 
 describe.each(Object.keys(DEFAULT_LIMITS) as (keyof Limits)[])("the limit %s", (name) => {
-  // `maxConnections` must cover all the calls that a peer may have open at once.
+  // The minimum of `maxConnections` is higher than 1, because it must allow for all the calls that a peer may have open
+  // at once.
   const least = name === "maxConnections" ? 3 : (LEAST[name] ?? 1);
   const most = MOST[name] ?? Number.MAX_SAFE_INTEGER;
   const resolve = (value: unknown) =>

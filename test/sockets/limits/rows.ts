@@ -75,14 +75,14 @@ function testProbe({ limit, fits }: Probe): void {
 }
 
 function testFixed({ bound, fits }: FixedProbe): void {
-  test("a fixed bound accepts an amount equal to the bound", async () =>
+  test("a non-configurable limit accepts an amount equal to the limit", async () =>
     expect(await fits(bound)).toBe(true));
-  test("a fixed bound refuses an amount that exceeds it by one", async () =>
+  test("a non-configurable limit refuses an amount that exceeds it by one", async () =>
     expect(await fits(bound + 1)).toBe(false));
 }
 
 function testElsewhere(name: string, { file }: Elsewhere): void {
-  test(`a limit that is tested elsewhere is mentioned by name in ${file}`, () => {
+  test(`the file ${file}, which is listed as testing this limit, mentions the limit's name`, () => {
     expect(readFileSync(new URL(file, ROOT), "utf8")).toContain(name);
   });
 }

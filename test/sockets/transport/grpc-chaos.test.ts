@@ -61,7 +61,7 @@ function callMischief(chance: Chance): (stream: ServerHttp2Stream) => void {
   const choices: readonly ((stream: ServerHttp2Stream) => void)[] = [
     () => {},
     (stream) => stream.close(chance.below(14)),
-    // Defer this, because destroying a session while it is reading crashes Node 22.
+    // Destroy the session in a later event-loop iteration, because destroying it while it is reading crashes Node 22.
     (stream) => setImmediate(() => stream.session?.destroy()),
     (stream) => sayGoodbye(stream, chance.below(3)),
     (stream) => {

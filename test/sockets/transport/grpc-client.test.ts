@@ -321,7 +321,8 @@ test("the gRPC client does not redial an address in the background after that ad
   expect(errorOf(await callBy(caller, { address })).code).toBe("CALL_UNREACHABLE");
   const server = await TestTcpServer.start(() => {}, { port: portOf(address) });
   await vi.advanceTimersByTimeAsync(60_000);
-  // Any connection that the caller made while the timers advanced would be accepted before this probe.
+  // Open a marker connection. The server accepts connections in order, so once it has accepted this one, it has also
+  // accepted any that the client made while the timers advanced.
   const probe = connect(portOf(address), "127.0.0.1");
   onTestFinished(() => void probe.destroy());
   await eventually(() => {

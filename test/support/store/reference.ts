@@ -30,9 +30,9 @@ export class StoreReference {
   }
 
   /**
-   * Merges the model of the other side of a split into this model. For each key the later write wins, with one
-   * exception: a write loses if it relied on the key being absent, and the key was absent only because that side's
-   * shard had opened empty.
+   * Merges `other`, the reference model of the other side of a network split, into this model. For each key the later
+   * write wins, with one exception. A write that assumed the key to be absent loses to a live value, if the writer's
+   * side had no copy of the shard and so started with an empty one.
    */
   merge(other, now) {
     for (const key of this.keys) {

@@ -50,14 +50,14 @@ export class HitTally {
   #endsAtMs = -Infinity;
   #unsent = 0;
   /**
-   * The latest time at which the store's rate-limit window for the unsent hits can end. Until then, those hits count
-   * against the hits that this process may admit locally, even if they are never sent.
+   * The latest possible end of the rate-limit window to which the unsent hits belong. Until then, those hits reduce the
+   * number of hits that this process may admit without a store call, even if they are never sent.
    */
   #unsentMatterUntilMs = -Infinity;
   #sending = 0;
   /**
-   * The number of hits that were rejected locally. They are never sent to the store, because they would undo a reset of
-   * the store's counter.
+   * The number of hits that were rejected locally. They are never sent to the store, because adding them after the
+   * store's counter was reset would undo that reset.
    */
   #refused = 0;
   /**
@@ -117,9 +117,9 @@ export class HitTally {
   }
 
   /**
-   * Returns an estimate of the client's total hits: the store's count plus the hits not yet sent to the store. The
-   * store's count is taken from `read` if that is given. Otherwise it is taken from the store's last reply, and locally
-   * rejected hits are added too.
+   * Estimates the client's total hits, as the store's count plus the hits not yet sent to the store. `read` is a count
+   * that was just read from the store. Without `read`, the estimate uses the store's last reply, plus the hits that
+   * were rejected locally.
    */
   estimate(now: number, read?: Hits): Hits {
     this.#expire(now);

@@ -24,7 +24,7 @@ type Listing = Pick<Peer, "detail" | "details">;
 export class MemberFeed {
   readonly #peer: Listing;
   readonly #refreshPeriodMs: number;
-  /** The addresses of the members that changed. */
+  /** The log of member changes that watching clients read. Each entry is the address of a member that changed. */
   readonly #log: WatchBuffer<string>;
   /** The state of each member as it was last reported to admin clients. */
   #known = new Map<string, MemberDetail>();

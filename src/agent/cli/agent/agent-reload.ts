@@ -126,7 +126,7 @@ export class AgentReload {
       await peer.reloadTls();
       await admin?.reloadTls();
     } catch {
-      // The peer and the admin service log their own failures.
+      // Ignore the error, because the peer and the admin service each log their own failure to reload TLS.
     }
   }
 

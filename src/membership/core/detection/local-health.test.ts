@@ -1,4 +1,5 @@
-// A peer's local health score rises with each fault and falls with each timely answer, within its bounds.
+// Tests a peer's local health score. Within its bounds, it rises with each sign that the peer itself is unhealthy, and
+// falls with each timely ack.
 
 import { expect, test } from "vitest";
 import { LocalHealth } from "./local-health.js";
@@ -10,7 +11,7 @@ test("the local health score starts at 0, where it does not lengthen timeouts, a
   expect([health.score, health.factor]).toEqual([0, 1]);
 });
 
-test("a peer's local health score rises by one for each fault of its own, and falls by one for each timely ack", () => {
+test("a peer's local health score worsens by one for each sign that the peer itself is unhealthy, and improves by one per timely ack", () => {
   const health = new LocalHealth();
   health.onOwnFault();
   health.onOwnFault();

@@ -9,7 +9,7 @@ import {
   readyLink,
 } from "../../../../test/support/lone-parts.js";
 
-test("a timed-out probe counts as a miss on its link only if the link has received no frame since the probe was sent", () => {
+test("a probe timeout increments a link's count of missed probes only if no frame has arrived on that link since the probe was sent", () => {
   const parts = loneParts();
   const silent = linkedMember(parts, ALICE);
   const busy = linkedMember(parts, BOB);
@@ -19,7 +19,7 @@ test("a timed-out probe counts as a miss on its link only if the link has receiv
   expect([silent.missed, busy.missed]).toEqual([1, 0]);
 });
 
-test("a joining peer waits five ping periods for a probe answer from the member through which it joins", () => {
+test("a joining peer allows five ping periods for a probe answer from the member that it uses to join the cluster", () => {
   const parts = loneParts();
   const link = readyLink(parts, ALICE);
   parts.newcomers.onLinked(link, ALICE, 0);
@@ -30,7 +30,7 @@ test("a joining peer waits five ping periods for a probe answer from the member 
   expect(link.missed).toBe(1);
 });
 
-test("a pending probe is still reported as missed when its sender refuses the link that carried it", () => {
+test("a pending probe is still reported as missed after the probing peer rejects the probe's link as belonging to another cluster", () => {
   const parts = loneParts();
   const link = parts.links.addInbound(-1, 0);
   parts.prober.probeOver(link, ALICE, false, 0);

@@ -92,8 +92,8 @@ export class Prober implements Module {
     for (const { address, linkId, sentAtMs } of this.pending.takeMissed(now)) {
       const link = links.get(linkId);
       if (link !== undefined && this.#leadsToEarlierProcess(link)) {
-        // The link leads to an earlier process of the member, whose host vanished without closing it. Do not count a
-        // miss, because the current process never received the probe.
+        // The link leads to an earlier process of the member, whose host vanished without closing the link. Close it,
+        // and do not count the probe as missed, because the member's current process never received the probe.
         control.close(link, "its process has ended");
         continue;
       }
@@ -131,8 +131,8 @@ export class Prober implements Module {
     this.#noteDelay(address, now - sentAtMs, now);
     this.pending.noteOutcome(probe, answer.comparison.type);
     table.setUnreachable(address, false);
-    // The other member's list equals ours, so the members that we marked as unreachable are still live, and the marks
-    // can be cleared. If those members had failed, the other member's list would show it.
+    // The answering member has the same member list as we do. So the members that we marked as unreachable are still
+    // live, because its list would otherwise show them as failed. Clear those marks.
     if (isExchange && answer.comparison.type === "same") {
       table.setAllReachable();
       newcomers.onAgreed(now);
@@ -203,7 +203,10 @@ export class Prober implements Module {
     if (link !== undefined) this.probeOver(link, address, false, now);
   }
 
-  /** Whether the link leads to an earlier process of the member than the one in the table. */
+  /**
+   * Whether the link was opened with an earlier process of the member, which has restarted since according to the
+   * membership table.
+   */
   #leadsToEarlierProcess({ address, generation, isReady }: LinkState): boolean {
     const record = address === undefined ? undefined : this.#context.table.get(address)?.record;
     return isReady && record !== undefined && generation < record.generation;

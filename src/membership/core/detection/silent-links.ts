@@ -34,9 +34,9 @@ export class SilentLinks implements Module {
       this.#silences.delete(link);
       if (frame.type !== "messages" || frame.data.length < FRAME_BYTES / 2) return;
       link.bulkAtMs = now;
-      // We are receiving bulk data, so send the sender a probe to show that we are alive. On a slow connection, the
-      // sender's own probe is queued behind its bulk data, so the sender would otherwise receive nothing and consider
-      // this link silent.
+      // We are receiving bulk data on this link, so probe the remote peer to show it that we are alive. On a slow
+      // connection, that peer's own probe is stuck behind its bulk data. It would then receive nothing from us, and
+      // consider the link silent.
       const quietMs = now - (this.#probedAtMs.get(link) ?? Number.NEGATIVE_INFINITY);
       if (link.isReady && quietMs >= this.#context.timing.probeTimeoutMs) this.#probe(link, now);
     },
@@ -64,8 +64,8 @@ export class SilentLinks implements Module {
   }
 
   /**
-   * Returns when `onTimeout` is next due. The time is not recomputed when a silent link receives a frame, because one
-   * needless wake-up is cheaper than resetting a timer for each message.
+   * Returns when `onTimeout` is next due. This time may be too early, because it is not recomputed when a silent link
+   * receives a frame. One needless wake-up is cheaper than resetting a timer for each message.
    */
   nextAtMs(): number {
     return this.#dueAtMs;

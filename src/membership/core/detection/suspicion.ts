@@ -51,7 +51,7 @@ export interface SuspicionContext extends Pick<IsolationContext, "table" | "timi
    * then be cut off themselves, and the member may be healthy.
    */
   mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean;
-  /** When another member last died or was forgotten. */
+  /** Returns the latest time at which this peer saw any other member die or be forgotten. */
   lastDeadAtMs(): number;
   /** Opens a second link to the member and probes over it, if the existing link has missed an ack. */
   probeAfresh(address: string, now: number): void;
@@ -73,7 +73,9 @@ export interface SuspicionContext extends Pick<IsolationContext, "table" | "timi
   setOutOfReach(address: string, now: number): void;
 }
 
-/** The suspicion of one member, which begins with its first missed ack. */
+/**
+ * Tracks this peer's suspicion that one member has failed. The suspicion begins when that member first misses an ack.
+ */
 export class Suspicion {
   /** When {@link evaluate} is next due. */
   dueAtMs = 0;
@@ -95,11 +97,11 @@ export class Suspicion {
   readonly #unresponsiveWatchers = new Set<string>();
   #hasAskedAgain = false;
   /**
-   * The time at which we start asking other watchers for indirect probes. The delay gives another watcher the chance to
-   * coordinate the indirect probes instead.
+   * The time at which we start asking the member's other watchers to probe it. We wait until then, because another
+   * watcher may start asking first, and we then need not.
    */
   #askAtMs: number;
-  /** When we send indirect probes to all watchers, and not just the first few. */
+  /** The time from which we ask all the member's watchers to probe it, and not just the first few. */
   #askAllAtMs: number;
   /** When we next probe the suspected member ourselves. */
   #recheckAtMs: number;
@@ -198,7 +200,7 @@ export class Suspicion {
     this.dueAtMs = now;
   }
 
-  /** Extends the deadlines by the length of a stall. */
+  /** Postpones all deadlines of this suspicion by `durationMs`, the time for which this process was paused. */
   delayBy(durationMs: number): void {
     this.#startedAtMs += durationMs;
     this.#connectedSinceMs += durationMs;
@@ -233,13 +235,15 @@ export class Suspicion {
     if (isBack) this.#connectedSinceMs = now;
     this.#wasProven = isProven;
     this.#recheckAtMs = now + (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
-    // If this peer is overloaded and the member's port was closed, only test with a plain dial whether the port is
-    // still closed. Opening a link would also detect a restarted member, but costs too much to do every time.
+    // If the member's port was closed and this peer is overloaded, only check with a plain connection whether the port
+    // is still closed. Opening a full link would also detect that the member has restarted, but is too expensive to
+    // repeat under overload.
     if (this.ownResult === "refused" && this.#context.health.score > 1)
       return checks.recheckPort(this.#record.address, now);
     checks.begin(this.#record.address, undefined, now);
-    // Also probe over a new link, because the silence may be caused by the old link and not by the member. Only our own
-    // suspicion does this: a check that another watcher requests does not wait for a new link.
+    // Also probe over a new link, because the silence may be caused by the old link and not by the member. We do this
+    // only when we suspect the member ourselves. An indirect probe on behalf of another watcher does not wait for a new
+    // link.
     probeAfresh(this.#record.address, now);
   }
 
@@ -291,9 +295,9 @@ export class Suspicion {
       return declareFailed(address, { cause: "port-closed", reason, isAgreed: true }, now);
     }
     const isConfirmed = this.#confirmations.size >= needed;
-    // The suspicion timeout advances only while other peers acknowledge our probes, so that a peer that was isolated
-    // cannot declare failures right away. Until enough watchers have confirmed the suspicion, the timeout also restarts
-    // whenever this peer is found to be at fault.
+    // Restart the suspicion timeout if other peers are not acknowledging our probes, so that a peer that was isolated
+    // cannot declare failures right away. While too few watchers have confirmed the suspicion, also restart it at each
+    // sign that this peer itself is slow or badly connected.
     const isSound = isolation.isProvenSince(this.#startedAtMs, isRefused, now);
     if (!isSound) this.#connectedSinceMs = now;
     else if (!isConfirmed)
@@ -343,8 +347,9 @@ export class Suspicion {
   }
 
   /**
-   * Whether to stop waiting for the remaining watchers after most have found the port closed. We wait up to
-   * `ACK_PATIENCE_MS`, because a firewall may be refusing only some watchers, and another may still reach the member.
+   * Called after most watchers have found the member's port closed. Returns true if no other watcher's answer is
+   * pending, or if `ACK_PATIENCE_MS` has passed. The wait is needed because a firewall may refuse only some watchers,
+   * while another still reaches the member.
    */
   #isAckedByNone(watchers: ReadonlySet<string>, now: number): boolean {
     this.#refusedAtMs = Math.min(this.#refusedAtMs, now);
@@ -353,8 +358,9 @@ export class Suspicion {
   }
 
   /**
-   * Handles a suspicion that times out while no peer answers us, in which case the fault may be ours. It probes other
-   * members to test our connectivity. Only after a far longer silence is the suspected member marked as unreachable.
+   * Handles a suspicion that times out while no peer is answering us, which suggests that we are the one that is cut
+   * off. Probes other members to test our own connectivity. Marks the suspected member as unreachable only after a far
+   * longer silence.
    */
   #doubtOurselves(watchers: ReadonlySet<string>, now: number): void {
     const { isolation, setOutOfReach } = this.#context;
@@ -369,9 +375,9 @@ export class Suspicion {
     const { timing, health, congestion, lastDeadAtMs } = this.#context;
     let waitMs = suspicionMs(this.#confirmations.size, confirmationsNeeded(watchers), timing);
     if (this.ownResult === "refused" && watchers === 0) {
-      // The member's port is closed, and it has no other watcher, so a short timeout is enough. But wait a full ping
-      // period if some other member has just died. If that other member left, it may still tell us that the suspected
-      // member also left and did not crash.
+      // The member's port is closed and we are its only watcher, so use a short timeout. But wait a full ping period if
+      // a second member has just died. If the second member left gracefully, its last messages may still tell us that
+      // the suspected member also left, and did not crash.
       const isAfterOther = now - lastDeadAtMs() < JUST_DEAD_PERIODS * timing.pingPeriodMs;
       waitMs = isAfterOther ? timing.pingPeriodMs : REFUSED_ALONE_MS;
     }

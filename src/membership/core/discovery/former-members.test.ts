@@ -18,7 +18,7 @@ test("a restarted peer dials up to 16 of its former members at once while it is 
   expect(formerMembers(0).take(true, Math.random, NOW)).toEqual([]);
 });
 
-test("a restarted peer can pick any of its former members for the next dial, depending on the random number", () => {
+test("a restarted peer chooses at random which previously known member to dial next, and can choose any of them", () => {
   const former = formerMembers(20);
   const taken = new Set<string>();
   for (let turn = 0; turn < 20; turn += 1) {
@@ -28,7 +28,7 @@ test("a restarted peer can pick any of its former members for the next dial, dep
   expect(taken.size).toBe(20);
 });
 
-test("a restarted peer stops dialling a former member that is deleted from FormerMembers", () => {
+test("a restarted peer stops dialling a previously known member once FormerMembers.delete is called for it", () => {
   const former = formerMembers(2);
   former.delete("10.0.0.1:1");
   expect(former.take(true, Math.random, NOW)).toEqual(["10.0.0.0:1"]);

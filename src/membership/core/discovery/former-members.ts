@@ -31,7 +31,10 @@ export class FormerMembers {
     if (this.#untilMs.size < this.#limit) this.#untilMs.set(address, now + remainingMs);
   }
 
-  /** Adds members that were dropped from the table, but may still be alive. */
+  /**
+   * Adds addresses to keep dialling for `remainingMs`. They belong to members that were dropped from the member table,
+   * but may still be alive.
+   */
   addAll(addresses: readonly string[], remainingMs: number, now: number): void {
     for (const address of addresses) this.add({ address, remainingMs }, now);
   }

@@ -1,6 +1,6 @@
-// Decides when a peer starts an anti-entropy exchange. The peer starts one in each time slot (turn) that a neighbour
-// has assigned to it, and one per ping period while some neighbour has assigned no slot. It also starts four extra
-// exchanges just after it has started.
+// Decides when a peer starts an anti-entropy exchange. Each neighbour can assign the peer a time slot (turn) for their
+// next exchange. While some neighbour has assigned no slot, the peer also starts one exchange per ping period. A newly
+// started peer makes four extra exchanges.
 
 import { randomIndex } from "../../../base/core/random.js";
 import {
@@ -18,12 +18,12 @@ export interface ExchangeScheduleContext extends ModuleContext {
   readonly exchanges: Exchanges;
 }
 
-/** Starts this peer's exchanges on schedule. */
+/** Decides when this peer starts its anti-entropy exchanges of member lists, and starts them. */
 export class ExchangeSchedule implements Module {
   readonly #context: ExchangeScheduleContext;
   /**
-   * A newly started peer makes a few extra exchanges to complete its member list. This is the time of the next one, and
-   * the length of the pause before it.
+   * The schedule of the extra exchanges that a newly started peer makes to complete its member list. `atMs` is when the
+   * next exchange is due, and `waitMs` is the length of the pause before it.
    */
   #catchUp: { atMs: number; waitMs: number };
   #periods: number;
@@ -62,8 +62,8 @@ export class ExchangeSchedule implements Module {
   }
 
   /**
-   * Runs once per ping period. Starts an exchange with a neighbour that has not assigned us a time for our next probe,
-   * or occasionally with a non-neighbour.
+   * Runs once per ping period, and starts an exchange of member lists. The partner is a neighbour that has not told us
+   * when to probe it next, or occasionally a member that is not a neighbour.
    */
   #onPeriod(now: number): void {
     const { exchangePartner, massJoin, exchanges, random } = this.#context;
@@ -87,9 +87,9 @@ export class ExchangeSchedule implements Module {
   }
 
   /**
-   * Runs the extra exchanges of a newly started peer, with growing pauses between them. They are needed because the
-   * first member list that the peer receives lacks the peers that started at the same time. The peer also misses the
-   * rumors about those peers, because it is nobody's neighbour yet.
+   * Runs extra member-list exchanges after this peer has started, with growing pauses between them. The first list that
+   * this peer receives lacks the peers that started at the same time. This peer also misses the rumors about them,
+   * because it is nobody's neighbour yet.
    */
   #catchUpIfDue(now: number): void {
     if (now < this.#catchUp.atMs) return;

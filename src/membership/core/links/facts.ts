@@ -28,8 +28,8 @@ export interface DialEnded {
   readonly address: string;
   readonly purpose: LinkPurpose;
   /**
-   * `legacy` means that the other side does not speak the native protocol, and `self` that we dialled this very
-   * process.
+   * `served`: the link achieved the purpose for which it was dialled. `failed`: it did not. `self`: we dialled our own
+   * process. `legacy`: the other side does not speak the native protocol.
    */
   readonly outcome: "served" | "self" | "failed" | "legacy";
   readonly reason: string;
@@ -70,14 +70,20 @@ export type Fact =
   | { readonly type: "member-changed"; readonly change: TableChange }
   /** A frame has arrived on a link. This event is dispatched before the handlers for the frame's type run. */
   | { readonly type: "heard"; readonly link: LinkState; readonly frame: Frame }
-  /** We accepted a hello. A peer resends its hello on the same link when the content changes. */
+  /**
+   * We accepted the other peer's handshake frame (hello). This can happen more than once on a link, because a peer
+   * resends its hello when the content changes.
+   */
   | {
       readonly type: "linked";
       readonly link: LinkState;
       readonly hello: Hello;
       readonly isFirst: boolean;
     }
-  /** A hello claimed our own address. `isOurs` is true if this process sent it. */
+  /**
+   * The handshake frame (hello) of a link named our own address as its sender. `isOurs` is true if this process sent
+   * that frame, which means that it dialled itself.
+   */
   | {
       readonly type: "own-address-claimed";
       readonly link: LinkState;

@@ -81,8 +81,8 @@ interface Tables {
 }
 
 /**
- * A module's dependencies other than lower modules: the shared tables named in `Used`, plus the fields that every
- * module receives.
+ * The common part of a module's dependencies: the shared state objects named in `Used`, plus the fields that every
+ * module receives. It does not include the lower-level modules that the module calls.
  */
 export type ModuleContext<Used extends keyof Tables = never> = Pick<Tables, Used> & Common;
 

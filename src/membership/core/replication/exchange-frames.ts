@@ -10,7 +10,10 @@ export interface RecordHash {
   readonly low: number;
 }
 
-/** The start of an exchange, which also probes the other side. */
+/**
+ * A frame that checks whether the other peer is alive. If it has a `fingerprint`, it also starts an anti-entropy
+ * exchange of member lists.
+ */
 export interface Probe {
   readonly type: "probe";
   readonly seq: number;
@@ -21,7 +24,7 @@ export interface Probe {
   readonly fingerprint: Fingerprint | undefined;
 }
 
-/** How the responder's list compares to the prober's. */
+/** The result of comparing the responder's member list with the prober's member list. */
 export type Comparison =
   | { readonly type: "same" }
   | { readonly type: "different"; readonly symbols: readonly CodedSymbol[] }
@@ -36,8 +39,8 @@ export interface ProbeAnswer {
   readonly seq: number;
   readonly comparison: Comparison;
   /**
-   * The delay after which the prober should probe the sender again. Set only if the prober is one of the sender's
-   * watchers.
+   * How long the prober should wait before it probes the answering peer again. Set only if the prober is one of the
+   * answering peer's watchers.
    */
   readonly turnInMs?: number | undefined;
 }
@@ -69,7 +72,7 @@ export interface RecordsRequest {
   readonly all: boolean;
 }
 
-/** Records that answer a request, or that the other side lacks. */
+/** A frame with member records. It either answers a `RecordsRequest`, or supplies records that the other peer lacks. */
 export interface Records {
   readonly type: "records";
   readonly seq: number;

@@ -11,7 +11,10 @@ const NOW = 123_456;
 const TRUE = { ...nativeRecord(MEMBER), name: "true" };
 const FALSE = { ...nativeRecord(MEMBER), name: "false" };
 
-/** Simulates `times` claims of a false name, starting at `NOW`. Each claim is reverted after `afterMs`. */
+/**
+ * Simulates a member's name being changed to a false value `times` times, starting at `NOW`. Each change is reverted
+ * after `afterMs`.
+ */
 function takenBack(times: number, afterMs: number): DisputedInfo {
   const disputed = new DisputedInfo();
   for (let turn = 0; turn < times; turn += 1) {
@@ -36,12 +39,12 @@ test.each([
     2_000,
     false,
   ],
-])("a member's name %s", (_, times, afterMs, isDisputed) => {
+])("in the detection of forged records, a member's name %s", (_, times, afterMs, isDisputed) => {
   const end = NOW + 3_000 * times;
   expect(takenBack(times, afterMs).has(MEMBER, end)).toBe(isDisputed);
 });
 
-test("a member's name that keeps changing without being reverted does not count as disputed", () => {
+test("a member's name is not flagged as possibly forged if it keeps changing but never changes back", () => {
   const disputed = new DisputedInfo();
   let before = TRUE;
   for (let turn = 0; turn < 10; turn += 1) {
@@ -52,13 +55,13 @@ test("a member's name that keeps changing without being reverted does not count 
   expect(disputed.has(MEMBER, NOW + 10)).toBe(false);
 });
 
-test("a member's repeatedly reverted name stops counting as disputed DISPUTE_MS after the first revert", () => {
+test("a member's name stops being flagged as possibly forged DISPUTE_MS after the first of three reverted changes", () => {
   const disputed = takenBack(3, 10);
   expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS - 1)).toBe(true);
   expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS)).toBe(false);
 });
 
-test("the bounded tracker of disputed names forgets a member after 300 other members have become disputed", () => {
+test("the tracker of possibly forged member names evicts its oldest entry once 300 other members have been flagged", () => {
   const disputed = takenBack(3, 10);
   for (let index = 0; index < 300; index += 1) {
     const other = { ...TRUE, address: `10.1.0.${index}:7946` };
@@ -74,7 +77,7 @@ test.each([
   [255, true],
   [256, false],
 ])(
-  "a peer detects a reverted name change only if fewer than 256 other members changed their names in between (%i others, detected: %s)",
+  "a peer detects that a member's name has changed back only if fewer than 256 others were renamed in between (others: %i, detected: %s)",
   (others, isRemembered) => {
     const disputed = takenBack(2, 10);
     const atMs = NOW + 6_000;

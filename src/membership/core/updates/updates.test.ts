@@ -28,7 +28,7 @@ test("a peer that receives a rumor about itself replies with its own record only
   expect(framesOn(parts, link)).toMatchObject([{ records: [{ address: parts.address }] }]);
 });
 
-test("a peer applies a third party's report of a member's leave as soon as its own link to that member ends", () => {
+test("a peer accepts a rumor that a member has left as soon as the peer's own link to that member closes", () => {
   const parts = loneParts();
   const link = linkedMember(parts, BOB);
   parts.dispatcher.onFrame(linkedMember(parts, ALICE), rumorOf(forged(BOB, { status: "left" })), 0);
@@ -38,7 +38,7 @@ test("a peer applies a third party's report of a member's leave as soon as its o
   expect(parts.table.get(BOB)?.record.status).toBe("left");
 });
 
-test("a peer delays forwarding a third party's report of a leave, but forwards it immediately when the leaving member's own announcement arrives", () => {
+test("a peer delays forwarding a rumor that a member has left, but forwards it immediately once that member confirms it", () => {
   const parts = loneParts();
   const [alice, bob] = [linkedMember(parts, ALICE), linkedMember(parts, BOB)];
   const leave = rumorOf(forged(BOB, { status: "left" }));
@@ -48,7 +48,7 @@ test("a peer delays forwarding a third party's report of a leave, but forwards i
   expect(parts.rumors.flushAtMs).toBe(1);
 });
 
-test("a peer in a full mesh defers a name change reported by a third party, and asks the renamed member once to confirm it", () => {
+test("a peer in a full mesh defers a name change reported by a third party, and sends the renamed member one request for confirmation", () => {
   const parts = loneParts();
   const alice = linkedMember(parts, ALICE);
   const bob = linkedMember(parts, BOB);
@@ -70,7 +70,7 @@ test("a peer accepts the tombstone of a member that it does not know only if the
   expect(lone.record(BOB)?.status).toBe("left");
 });
 
-test("a peer batches the rumors held for a silent neighbour into one frame when it answers again, keeping only the newest per member", () => {
+test("a peer withholds rumors from an unresponsive neighbour, and sends only the newest per member, in one frame, when the neighbour recovers", () => {
   const parts = loneParts();
   const [alice, bob] = [ALICE, BOB].map((address) => linkedMember(parts, address));
   const others = [addressOf(8), addressOf(9)];
@@ -90,7 +90,7 @@ test("a peer batches the rumors held for a silent neighbour into one frame when 
   ]);
 });
 
-test("a peer that reads a failure rumor right after its own stall applies the rumor, but does not forward it", () => {
+test("a peer that has just resumed from a pause applies a rumor of a member's failure, but does not forward it", () => {
   const parts = loneParts();
   linkedMember(parts, addressOf(9));
   const alice = linkedMember(parts, ALICE);

@@ -10,8 +10,8 @@ import { hashOf, MAX_USES } from "../model/store-frames.js";
 import type { OpenShard } from "./tombstones.js";
 
 /**
- * Sets how often the holder reports a key's reads to the backup: about this many times within the time that an unused
- * key survives before it is evicted.
+ * How often the holder reports reads of a key to the backup. It sends about this many reports in the time that it takes
+ * for an unused key to be evicted.
  */
 const REPORTS_IN_A_LIFE = 4;
 /**
@@ -24,8 +24,8 @@ const UNREPORTED_HITS = 2_000_000;
 /** Store timestamps are in microseconds, so timestamps within the same millisecond differ by at most this much. */
 const STAMPS_IN_MS = 1_000;
 /**
- * Throttles the sorting of keys into LRU order after a take-over: it pauses for `everyMs` each time it has sorted
- * `values` values.
+ * Throttles the sorting of a shard's keys into LRU order after this member has taken the shard over. Sorting pauses for
+ * `everyMs` after each batch of `values` keys.
  */
 const SORTED = { values: 10_000, everyMs: 50 };
 
@@ -99,8 +99,8 @@ export class Eviction {
   }
 
   /**
-   * Evicts the least recently used value of these shards. If that value is in use, it is marked as recently used
-   * instead. Returns false if the shards have no values.
+   * Evicts the least recently used value of these shards. If a pending call uses that value, or a near cache may have
+   * unreported hits on it, the value is marked as recently used instead. Returns false if the shards have no values.
    */
   evictOne(shards: readonly OpenShard[], now: number): boolean {
     assert(this.#context.shortage.evicts, "a store that refuses drops no value");

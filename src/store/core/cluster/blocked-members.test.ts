@@ -55,7 +55,7 @@ test.each([
   ["with two slow members, the quicker one sets the factor", [2_000, 300], 3],
   ["the factor is capped at 8", [1_000, 1_000], 8],
 ])(
-  "late pongs lengthen a store's timeouts by an overload factor for three seconds: %s",
+  "late pongs can multiply a store's timeouts by an overload factor, which resets after three seconds (case: %s)",
   (_, delaysMs, factor) => {
     const { members, pongAfter } = search();
     const [, now] = delaysMs.map((delayMs, index) => pongAfter(delayMs, `b:${index}`));
@@ -76,7 +76,7 @@ test.each([
   ["another holder", "witness", true],
   ["a member that only calls the store", "doubt", false],
 ])(
-  "%s publishes '%s' in the registry when a store's holder ignores its pings for two seconds",
+  "%s reports a store holder as unresponsive, with the registry value '%s', when that holder ignores pings for two seconds",
   (_, word, isHolder) => {
     const { words, pongAfter } = search(() => isHolder);
     pongAfter(2_000, "b:1");

@@ -6,6 +6,6 @@ export interface Patience {
   factorAt(now: number): number;
   /** Reports a timer tick. A late tick shows that this process itself is slow. */
   onTick(dueAtMs: number, now: number): void;
-  /** Starts to ping a member, to measure how late it answers. */
+  /** Starts pinging a member, to measure the delay of its answers. */
   watch(address: string, now: number): void;
 }

@@ -1,9 +1,9 @@
-// Keeps a shard closed while members may still return with a newer copy in their journals. A journal is identified by
-// the id of its data directory, because addresses change.
+// Keeps a shard from being served while absent members may still return with a newer copy in their journals. A journal
+// is identified by the id of its data directory, because addresses change.
 //
-// Invariant: this member's roster (its list of journal ids) has every journal that it has seen since all shards were
-// last fully replicated. Any journal with a later write than this member's is either in this roster, or in the roster
-// of a journal that is in this roster.
+// Each member keeps a roster, which is a list of journal ids. Invariant: the roster has every journal that the member
+// has seen since all shards were last fully replicated. So any journal with a later write than this member's is either
+// in this member's roster, or in the roster saved in one of those journals.
 
 import { assert } from "../../../base/core/assert.js";
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
@@ -14,8 +14,8 @@ import { JOURNALS_TABLE } from "./store-directory.js";
 
 export const DEFAULT_RECOVERY_MS = 10_000;
 /**
- * The maximum number of journal ids in each list that a member publishes in the registry, such as the journals that it
- * waits for.
+ * The maximum length of each list of journal ids that a member publishes in the registry. One such list has the
+ * journals of the absent members that it waits for.
  */
 const MAX_ANNOUNCED = 200;
 
@@ -24,25 +24,31 @@ interface Announcement {
   /** The id of the member's journal, or 0 if it has none. */
   readonly id: number;
   /**
-   * Whether the member has seen two members with journals fail. Those two may have been a shard's holder and its
-   * backup.
+   * Whether the announcing member has seen at least two members with journals fail. That matters because the two may
+   * have been the holder and the backup of the same shard.
    */
   readonly hasLostTwo: boolean;
   readonly awaited: readonly number[];
   readonly givenUp: readonly number[];
   /**
-   * The ids of absent members' journals that the announcing member has read, and whose copies it lists in the registry
-   * in their place.
+   * The ids of absent members' journals that this announcement's sender has read from disk. The sender publishes the
+   * shard copies from those journals on behalf of the absent members.
    */
   readonly standsFor: readonly number[];
   /** Whether the member's journal works and its appends are fast. Version 0.4.0 of the library never sets this. */
   readonly isQuick: boolean;
 }
 
-/** This member's pending wait for absent journals. */
+/**
+ * The state of this member's wait for absent members to return with their journals, which may contain newer shard
+ * copies.
+ */
 interface JournalWait {
   endsAtMs: number;
-  /** Whether a member, possibly this one, has started during the wait. The timeout runs from the first such start. */
+  /**
+   * Whether any member, including this one, has started up during the wait. The first such start-up restarts the wait's
+   * timeout.
+   */
   hasSeenStart: boolean;
 }
 
@@ -51,7 +57,10 @@ type Context = Pick<
   "mesh" | "registry" | "directory" | "shardCount" | "rules" | "isSeeking" | "timers" | "stamps"
 >;
 
-/** Decides whether a store's shards may open at this member, or must wait for absent journals. */
+/**
+ * Decides whether this member may start serving a store's shards, or must first wait for absent members whose journals
+ * may contain newer copies.
+ */
 export class RecoveryGate implements Gate {
   /**
    * The replacement id that this member picked for its journal, because another member's journal had the same id.
@@ -60,8 +69,8 @@ export class RecoveryGate implements Gate {
   drawnId: number | undefined;
   readonly #roster = new Set<number>();
   /**
-   * The ids of the other members' journals that this member knew before it restarted, as read from disk. They are added
-   * to `#roster` when this member has listed its copies in the registry.
+   * The ids of the other members' journals, as this member saved them to disk before it restarted. `begin` moves them
+   * to `#roster`, the set of known journals, after this member has published its shard copies in the registry.
    */
   #restored: readonly number[] = [];
   readonly #context: Context;
@@ -78,8 +87,8 @@ export class RecoveryGate implements Gate {
    */
   #ownId: number | undefined;
   /**
-   * True if this member has read a list of other members' journals from disk at its start, and is still waiting for
-   * some of them.
+   * True if this member is still waiting for other members' journals after a restart. It read the list of those
+   * journals from disk.
    */
   #isStarting = false;
   #hasLostTwo = false;
@@ -94,7 +103,7 @@ export class RecoveryGate implements Gate {
     for (const address of context.directory.journals.keys()) this.onAnnouncement(address, 0);
   }
 
-  /** The number of journals for which some member waits. */
+  /** The number of absent members' journals that this or another member is waiting for. */
   get awaitedCount(): number {
     return this.#awaited.size;
   }
@@ -132,8 +141,9 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Records that this member has read the journal `id` of an absent member, and has listed that journal's copies in the
-   * registry. This member then also waits for the journals in `roster`, which the absent member knew.
+   * Records that this member stands in for an absent member: it has read that member's journal `id`, and published the
+   * journal's shard copies in the registry. `roster` lists the other journals that the absent member knew, and this
+   * member now waits for those too.
    */
   standIn(id: number, roster: readonly number[]): void {
     this.#standsFor.add(id);
@@ -143,8 +153,8 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Makes other members wait for this member's journal while it loads. The replay may take seconds, and during that
-   * time a member without a journal must not open the shards empty.
+   * Announces that this member's journal is loading, so that other members wait for it. The replay may take seconds.
+   * During that time, a member without a journal must not start serving the shards with no data.
    */
   announceLoading(id: number, now: number): void {
     const { registry, directory } = this.#context;
@@ -162,8 +172,8 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Starts this member's part in the recovery. Call it when this member has listed its copies in the registry. `id` is
-   * the id of this member's journal, or 0 if it has no journal.
+   * Starts this member's part in recovering the store from the members' journals. Call it after this member has
+   * published its shard copies in the registry. `id` is the id of this member's journal, or 0 if it has no journal.
    */
   begin(id: number, now: number): void {
     if (this.#restored.length > 0) {
@@ -179,7 +189,8 @@ export class RecoveryGate implements Gate {
   verdictOn(copy: Copy, wasCurrent: boolean, now: number): Verdict {
     if (this.#awaited.size + this.#givenUp.size === 0) return "open";
     const { isComplete, since, wasLost } = copy.versions;
-    // A member that lost its disk may have started first, and opened the shard empty as if the cluster were new.
+    // Do not trust a recently created copy while some member is still restarting. A member that lost its disk may have
+    // started first, and created the shard with no data as if the cluster were new.
     const isNew = !wasLost && since > this.#context.stamps.at(now) - 1_000 * DEFAULT_RECOVERY_MS;
     const mayHaveOpenedEarly = isNew && this.#isSomeoneStarting;
     const hasAllWrites = wasCurrent || (isComplete && !copy.isRecovered && !this.#hasLostTwo);
@@ -204,16 +215,17 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Called when a claim or a copy has changed. Schedules a check of whether every shard has its copies again, which
-   * ends the wait for absent journals.
+   * Called when a shard's claim or one of its copies has changed. Schedules a check of whether all shards are fully
+   * replicated again. If they are, this member stops waiting for the journals of absent members.
    */
   onShardsChanged(): void {
     this.#isDue ||= this.#wait !== undefined || this.#givenUp.size + this.#standsFor.size > 0;
   }
 
   /**
-   * Recomputes which absent journals are awaited, and publishes this member's journal state. Returns true if the list
-   * of known journals, or this member's journal id, has changed.
+   * Recomputes which absent members' journals must be waited for before shards may open, and publishes this member's
+   * journal state in the registry. Returns true if the list of known journals, or this member's journal id, has
+   * changed.
    */
   update(now: number): boolean {
     if (!this.#isDue && now < this.#waitEndsAtMs) return false;
@@ -239,9 +251,9 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Picks a new journal id if a member that started later announces the same id, as happens with a cloned data
-   * directory. The later process keeps the id, because the earlier process may be its dead predecessor. Returns true if
-   * the id was replaced.
+   * Picks a new id for this member's journal if a member that started later announces the same id, as happens with a
+   * cloned data directory. The later process keeps the id, because it may be a restart of the earlier process. Returns
+   * true if the id was replaced.
    */
   #replaceDuplicateId(): boolean {
     const { membership } = this.#context.mesh;
@@ -291,13 +303,14 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Updates the timeout for absent journals, and returns the ids of the known journals for which this member still
-   * waits.
+   * Returns the ids of the absent members' journals that this member still waits for, because they may contain newer
+   * shard copies. Also starts, extends or ends the timeout of that wait.
    */
   #updateWait(present: ReadonlySet<number>, now: number): number[] {
     const absent = [...this.#roster].filter((id) => !present.has(id));
     if (this.#wait !== undefined && now >= this.#wait.endsAtMs) {
-      // A member that has not found its cluster cannot know which journals are back, so it keeps waiting.
+      // The wait for absent members' journals has timed out. Extend it if this member has not found its cluster yet,
+      // because it cannot know which of those members have returned. Otherwise stop waiting for them.
       if (this.#context.isSeeking()) this.#wait.endsAtMs = now + this.#recoveryMs + 1_000;
       else for (const id of absent) this.#givenUp.add(id);
     }
@@ -316,9 +329,9 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Publishes this member's journal state in the registry if it has changed. The journals that this member waits for
-   * are included only after a restart or after two failures. A single failure or a leave needs no announcement, because
-   * every member observes it directly.
+   * Publishes this member's journal state in the registry if it has changed. The state includes the absent journals
+   * that this member waits for, but only after a restart or after two members have failed. After a single failure or a
+   * leave that is unnecessary, because every member observes the event itself.
    */
   #announce(awaited: readonly number[], now: number): void {
     const { registry, directory } = this.#context;

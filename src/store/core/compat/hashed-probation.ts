@@ -1,6 +1,6 @@
-// Protects rolling deploys in a cluster with library version 0.4.0, where a hash chooses the holders. Backups are
-// placed in another zone or on another machine. If that would put a new member's backups on other new members, the new
-// member (which is "on probation") declines to hold shards.
+// Protects rolling deploys in a cluster that includes library version 0.4.0, which chooses shard holders by hash and
+// places backups in another zone or on another machine. A newly started member ("on probation") declines to hold shards
+// if their backups would land on other newly started members.
 
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { Registry } from "../../../registry/core/registry.js";
@@ -9,8 +9,8 @@ import type { HolderNotice } from "../model/holder-notice.js";
 import type { Site } from "../model/site.js";
 
 /**
- * The registry table with one entry for each new holder that declines shards, and for each holder that overrules the
- * new holders because the store is too large for it. The key is the store's name.
+ * The registry table through which newly started holders decline to hold a store's shards. A holder into which the
+ * whole store does not fit also has an entry, which overrides those refusals. The key is the store's name.
  */
 export const PROBATION_TABLE = "store-probation";
 
@@ -20,14 +20,15 @@ interface Directory {
 }
 
 /**
- * A holder's entry in the probation table. `declines`: this new holder declines to hold shards. `too-large`: the whole
- * store does not fit into this holder. While any holder announces `too-large`, `declines` has no effect.
+ * The value that a holder publishes in `PROBATION_TABLE`. `declines`: the holder is newly started and declines to hold
+ * shards. `too-large`: the whole store does not fit into the holder. While any holder publishes `too-large`, `declines`
+ * has no effect.
  */
 type ProbationNotice = "declines" | "too-large";
 
 /**
- * Estimates the status of a holder that runs library version 0.4.0. That version announces neither its age nor its
- * capacity, so it is assumed to have this member's `maxBytes`.
+ * Fills in the fields that a holder running library version 0.4.0 does not announce. Whether that holder is newly
+ * started is taken from `isNew`, and its `maxBytes` is assumed to equal this member's.
  */
 export function guessedNotice(
   notice: HolderNotice,
@@ -42,8 +43,9 @@ export function declinesOnProbation(directory: Directory, address: string): bool
 }
 
 /**
- * Publishes in the registry that this member declines shards because it is new, or that no member may decline shards
- * because the store is too large for this member. If neither applies, or `survey` is undefined, the entry is withdrawn.
+ * Updates this member's registry entry about new members that decline shards. The entry is `declines` if this member is
+ * new and declines shards. It is `too-large` if the store does not fit into this member, so that no new member may
+ * decline. If neither applies, or `survey` is undefined, the entry is removed.
  */
 export function announceProbation(
   { registry, directory }: { registry: Pick<Registry, "set" | "delete">; directory: Directory },

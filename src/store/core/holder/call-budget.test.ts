@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CallBudget } from "./call-budget.js";
 
-test("a scan of a shard waits for the backup to acknowledge a large clear, but not a small clear", () => {
+test("a holder postpones shard scans while a large clear() awaits the backup's acknowledgement, but not while a small clear() does", () => {
   const callBudget = new CallBudget({ onGrown: () => {} }, (call) => call());
   const job = { channel: {}, call: { operation: { name: "clear", key: "" } } };
   callBudget.add(job);
@@ -18,7 +18,7 @@ test.each([
   [false, 128],
   [true, 32],
 ])(
-  "a holder refuses calls from a link that floods it, but not from other links (little heap free: %s, queued: %i MiB)",
+  "a holder refuses further calls from a link that has queued too many bytes, but accepts calls from other links (low heap: %s, queued: %i MiB)",
   (isHeapShort, count) => {
     const callBudget = new CallBudget({ isHeapShort, onGrown: () => {} }, (call) => call());
     const job = { channel: {}, call: { operation: { key: "k", value: "x".repeat(2 ** 20) } } };

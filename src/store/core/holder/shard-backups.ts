@@ -1,10 +1,11 @@
 // Streams a holder's writes to the backups of one shard, and resyncs those backups. A shard has one backup, and a
 // second one during a move.
 //
-// Invariant: writes go only to copies that the holder has merged. Each request with which the holder takes control of a
-// copy has a sequence number (`round`), and a new backup has a higher `round` than every former backup. So of two
-// in-sync copies, the copy with the higher `round` has all acknowledged writes. A backup that is in sync has all of the
-// holder's writes.
+// Invariants:
+// - A member receives writes only after the holder has merged that member's copy into its own.
+// - The holder takes control of each copy with a numbered request (`round`), and a new backup has a higher `round` than
+//   every former backup. So of two in-sync copies, the copy with the higher `round` has all acknowledged writes.
+// - A backup that is in sync has all of the holder's writes.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -19,8 +20,9 @@ interface Backup {
   readonly channel: Channel;
   readonly round: number;
   /**
-   * The state of the backup's resync. The `first` resync needs to send only the records that the backup lacked when
-   * this holder took control of its copy.
+   * The state of the transfer that brings this backup up to date. `first` and `again` mean that the transfer is still
+   * due. A `first` transfer needs to send only the records that the backup lacked when this holder took control of the
+   * backup's copy.
    */
   resync: "first" | "again" | Transfer | "done";
 }
@@ -59,8 +61,9 @@ export class ShardBackups {
   }
 
   /**
-   * Whether the holder must send this member a new `adopt` frame before making it a backup. A new backup needs a higher
-   * sequence number (`round`) than all earlier backups.
+   * Whether the holder must take control of this member's copy again, with a new `adopt` frame, before making the
+   * member a backup. These frames are numbered (`round`), and a new backup needs a higher number than all earlier
+   * backups.
    */
   needsAdoption(replica: Replica): boolean {
     if (this.has(replica) || replica.owesAnswer) return false;
@@ -68,8 +71,8 @@ export class ShardBackups {
   }
 
   /**
-   * Starts to replicate writes to those `replicas` whose copies the holder has merged. If `isAlone` is true, writes
-   * need no backup.
+   * Makes backups of the given `replicas`, so that they receive the shard's writes. A replica is skipped unless the
+   * holder has already merged that replica's copy into its own. If `isAlone` is true, writes need no backup.
    */
   add(replicas: readonly Replica[], isAlone: boolean): void {
     const { size } = this.#all;
@@ -84,9 +87,9 @@ export class ShardBackups {
   }
 
   /**
-   * Removes a backup, and also all backups that were added before it. After a failover, the copy with the highest
-   * sequence number (`round`) counts as the most recent. If the earlier backups kept receiving writes, the removed copy
-   * would wrongly outrank them.
+   * Removes a backup, and also all backups that were added before it. The reason is that after a failover, the copy of
+   * the backup that was added last (highest `round`) counts as the most recent. If earlier backups kept receiving
+   * writes, the removed backup's stale copy would win over theirs.
    */
   drop(replica: Replica): void {
     const dropped = this.#all.get(replica);
@@ -105,7 +108,10 @@ export class ShardBackups {
     this.#jobs.rollBack();
   }
 
-  /** Restarts a backup's resync, because a merge has changed the holder's copy or the backup has run out of memory. */
+  /**
+   * Schedules a backup's resync to start again. Called when a merge has changed the holder's copy, or when the backup
+   * has run out of memory.
+   */
   restartResync(replica: Replica): void {
     const backup = this.#all.get(replica);
     if (backup === undefined) return;

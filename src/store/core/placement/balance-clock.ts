@@ -1,4 +1,4 @@
-// Decides when holders and copies may move purely to balance the load.
+// Decides when a store's shards may be moved between members purely to balance the load.
 
 import type { Site } from "../model/site.js";
 import type { Situation } from "./plan.js";
@@ -9,7 +9,10 @@ import { FEW_HOLDERS } from "./sites.js";
  * undo the previous balance and transfer the store again.
  */
 export const QUIET_MS = 60_000;
-/** The maximum delay before rebalancing. Without it, constantly changing holders would never be balanced. */
+/**
+ * The maximum delay before shards are rebalanced. Without this limit, a store whose set of holders keeps changing would
+ * never be rebalanced.
+ */
 const LONGEST_WAIT_MS = 300_000;
 /**
  * How long rebalancing pauses after a silent member answers again. Without the pause, a member that keeps going silent
@@ -35,13 +38,17 @@ export class BalanceClock {
     return Math.min(this.#changedAtMs + QUIET_MS, this.#firstChangedAtMs + LONGEST_WAIT_MS);
   }
 
-  /** Returns what may be rebalanced now. With `isEager`, copies may move without waiting for `QUIET_MS`. */
+  /**
+   * Returns what rebalancing may change now: `nothing`, which of a shard's existing copies serves (`holders`), or also
+   * which members keep the copies (`copies`). With `isEager`, copies may move before the set of holders has been stable
+   * for `QUIET_MS`.
+   */
   scopeAt(now: number, isEager: boolean): Situation["balances"] {
     if (now >= this.#firstChangedAtMs + LONGEST_WAIT_MS) return "copies";
     if (now < this.#pausedUntilMs) return "nothing";
     if (isEager) return "copies";
-    // Do not rebalance copies while a deploy may be about to kill the older holders. Only half of the copies could move
-    // then, and the next rebalancing would move them again.
+    // Do not move shard copies while a deploy may be about to kill the older holders. At that point only half of the
+    // copies could move, and the next rebalancing would have to move them again.
     return now >= this.#dueAtMs && !this.#hasOutgoing ? "copies" : "holders";
   }
 
@@ -50,8 +57,8 @@ export class BalanceClock {
   }
 
   /**
-   * Records the current holders, and postpones rebalancing if they have changed. It also counts as a change when a
-   * holder stops being new (`isOnProbation`), because more copies may move then.
+   * Records the store's current holders, and postpones rebalancing if they have changed. A holder that no longer counts
+   * as newly started (`isOnProbation`) is a change too, because more shard copies may then move.
    */
   onSites(sites: readonly Site[], now: number): void {
     const silent = new Set(

@@ -35,10 +35,10 @@ function stepOf({ plan, backups = "b", inSync = "b", whole = inSync, mayCopy = t
 }
 
 test.each([
-  ["a shard whose plan names only its holder gets no backup", { plan: "h" }, ""],
+  ["a shard gets no backup if the placement plan assigns it only a holder", { plan: "h" }, ""],
   ["a shard keeps its old backup when the transfer to a new backup starts", { plan: "hx" }, "bx"],
   [
-    "a shard keeps a leaving backup while its copy is being sent to the new backup",
+    "a leaving member stays a shard's backup while the shard is being copied to the new backup",
     { plan: "hx", backups: "bx", b: { status: "leaving" } },
     "bx",
   ],
@@ -60,22 +60,22 @@ test.each([
   ["an unresponsive member is not made a new backup", { plan: "hx", x: SILENT }, "b"],
   ["a member without free memory is not made a new backup", { plan: "hx", x: FULL }, "b"],
   [
-    "a planned transfer that has started continues even if its receiver has no free memory",
+    "a running shard transfer that is still in the placement plan continues even if its receiver has no free memory",
     { plan: "hx", backups: "bx", x: FULL },
     "bx",
   ],
   [
-    "a running transfer to a new backup continues even if the placement plan has dropped that backup",
+    "a running shard transfer to a new backup continues even if the placement plan no longer includes that backup",
     { plan: "hb", backups: "bx" },
     "bx",
   ],
   [
-    "a running transfer that the placement plan has dropped is aborted if its receiver has no free memory",
+    "a running shard transfer is aborted if its receiver is no longer in the placement plan and has no free memory",
     { plan: "hb", backups: "bx", x: FULL },
     "b",
   ],
   [
-    "a running transfer that the placement plan has dropped is aborted if its receiver takes no work",
+    "a running shard transfer is aborted if its receiver is no longer in the placement plan and has a weight of 0",
     { plan: "hb", backups: "bx", x: { status: "idle" } },
     "b",
   ],
@@ -85,7 +85,7 @@ test.each([
     "x",
   ],
   [
-    "an unresponsive backup is kept if the plan names no other backup",
+    "a shard keeps an unresponsive backup if the placement plan names no other backup",
     { plan: "hb", b: SILENT },
     "b",
   ],
@@ -95,12 +95,12 @@ test.each([
     "y",
   ],
   [
-    "a shard with no backup in sync keeps the backup whose transfer has started",
+    "a shard with no backup in sync keeps the backup that is already receiving a copy, although another backup is planned",
     { plan: "hx", inSync: "" },
     "b",
   ],
   [
-    "the first backup of a shard is the member that is planned to become its holder",
+    "a shard that has no backup yet gets its planned next holder as its backup",
     { plan: "xy", backups: "", inSync: "" },
     "x",
   ],
@@ -111,22 +111,22 @@ test.each([
     "b",
   ],
   [
-    "a holder does not hand a shard over until the next holder's planned backup is in sync too",
+    "a holder does not hand a shard over to its successor until the successor's planned backup is in sync too",
     { plan: "bx" },
     "bx",
   ],
   [
-    "a leaving holder sends a new copy only to the shard's next holder, and not to the next backup",
+    "a leaving holder sends a full copy of a shard to its successor, but not to the successor's planned backup",
     { plan: "xy", h: GOING },
     "bx",
   ],
   [
-    "a leaving holder also resyncs the next planned backup if that member already has a copy",
+    "a leaving holder also replicates to its successor's planned backup if that backup already has a complete copy",
     { plan: "bx", h: GOING, whole: "bx" },
     "bx",
   ],
   [
-    "a leaving holder still sends a copy to the planned backup if the plan names no new holder",
+    "a leaving holder still copies a shard to the planned backup if the placement plan names no successor",
     { plan: "hx", h: GOING },
     "bx",
   ],

@@ -22,7 +22,7 @@ export interface Progress {
 /** What the holder should do now for one shard: which backups to replicate to, and whether to hand the shard over. */
 export interface Step {
   readonly backups: readonly Site[];
-  /** The member that may take the shard over. */
+  /** The member to which the holder may now hand the shard over, if any. */
   readonly successor?: Site | undefined;
 }
 
@@ -37,7 +37,7 @@ export function nextStep(plan: ShardPlan, progress: Progress): Step {
   );
   if (!kept.some(isInSync)) return { backups: firstBackup(plan, progress, kept) };
 
-  // A departing holder sends a new copy only to the shard's next holder, which then creates the new backup itself.
+  // A leaving holder sends a full copy only to the shard's next holder. That member then creates the new backup itself.
   const isGoing = !own.mayHold && plan.holder !== own;
   const needed = planned.filter((site) => !isGoing || site === plan.holder || copies.has(site));
   if ([...kept, ...needed].every(isInSync))

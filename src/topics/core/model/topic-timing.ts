@@ -7,9 +7,9 @@
 export const PUSH_TOKENS_PER_SECOND = 2_000;
 export const PUSH_TOKENS_BURST = 200;
 /**
- * How many rate-limit tokens a push costs if it contains only relayed messages. A push that contains our own messages
- * costs one token. The higher cost makes relays start batching at a lower message rate, because relays cause most of
- * the frames in a large cluster.
+ * The cost, in tokens of a link's rate limiter, of sending a frame that has only relayed topic messages. A frame with
+ * our own messages costs one token. Relays cause most of the frames in a large cluster, and the higher cost makes them
+ * start batching at a lower message rate.
  */
 export const RELAY_PUSH_TOKENS = 6;
 /** The maximum size of the messages in one frame. A single larger batch is still sent whole. */
@@ -43,8 +43,8 @@ export const ANSWER_TIMEOUT_MS = 500;
 export const LATE_TIMER_MS = 50;
 export const BUSY_ANSWER_TIMEOUT_MS = 2_000;
 /**
- * After a neighbour has left this many requests for missing messages unanswered, we ignore its announcement that it has
- * those messages.
+ * The number of unanswered requests after which we stop asking a neighbour for missing messages, although that
+ * neighbour has announced that it has them.
  */
 export const MAX_UNANSWERED = 3;
 /**
@@ -81,8 +81,8 @@ export const SPARE_BYTES_PER_SECOND = 262_144;
 /** How many `topics-hash` frames one neighbour may send per second. Normally it sends one when a link opens. */
 export const HASHES_PER_SECOND = 10;
 /**
- * How far a relayed sequence number may be ahead of the highest that we have in the same log. A sequence number that
- * comes from the publisher itself is always accepted.
+ * The maximum amount by which a relayed message's sequence number may exceed the highest sequence number that we have
+ * in that log. The limit does not apply to messages that come directly from the publisher.
  */
 export const MAX_LEAD = 2 ** 32;
 /**
@@ -96,8 +96,8 @@ export const BUSY_MS = 10_000;
  */
 export const JOIN_MS = 5_000;
 /**
- * How long we send topic messages to a member that treats us as its neighbour although we do not treat it as ours. The
- * two member lists are expected to converge within this time.
+ * How long we keep sending topic messages to a member that treats us as its neighbour, if we do not treat that member
+ * as our neighbour. Its member list and ours are expected to converge within this time.
  */
 export const GUEST_MS = 10_000;
 
@@ -134,7 +134,7 @@ export const OWN_HEAD_KEPT_MS = HEAD_KEPT_MS + 2 * SWEEP_PERIOD_MS;
 export const IDLE_LOG_MS = 60_000;
 export const EVICTABLE_AFTER_MS = 2_000;
 
-/** A publisher asks other members to confirm delivery this long after it published its first unconfirmed message. */
+/** How long after publishing its oldest unconfirmed message a publisher asks other members to confirm delivery. */
 export const CONFIRM_DELAY_MS = 500;
 /**
  * While the publish queue is at least half full, the publisher stops waiting for a member that has confirmed no
@@ -142,8 +142,8 @@ export const CONFIRM_DELAY_MS = 500;
  */
 export const STALL_MS = 5_000;
 /**
- * How long a publisher waits for a member that confirms no delivery, while the publish queue is less than half full. It
- * is used in place of the shorter `STALL_MS`.
+ * How long a publisher waits for a member that confirms no deliveries, as long as the publish queue is less than half
+ * full. With a fuller queue, the shorter `STALL_MS` applies.
  */
 export const UNPRESSURED_STALL_MS = 60_000;
 /**
@@ -152,13 +152,13 @@ export const UNPRESSURED_STALL_MS = 60_000;
  */
 export const RETURN_MS = 10_000;
 /**
- * How long a member waits for missing messages to arrive through the overlay, after their publisher has asked it to
- * confirm them. If none arrives in this time, the member requests the messages directly from the publisher.
+ * A publisher may ask a member to confirm messages that the member has not received yet. The member waits this long for
+ * its neighbours to relay them. If none arrives, it requests them directly from the publisher.
  */
 export const CHECK_STUCK_MS = 1_000;
 /**
- * How long a subscriber that resumes from a cursor waits before it reports gaps. In this time its peer may receive the
- * logs that the cursor names, or an answer from their publishers.
+ * How long a subscriber that resumes from a cursor waits before it reports missed messages as gaps. During this time,
+ * its peer may still receive the message logs that the cursor refers to, or an answer from their publishers.
  */
 export const RESUME_MS = 2_000;
 /**
@@ -168,9 +168,9 @@ export const RESUME_MS = 2_000;
 export const FOUND_WITHIN_MS = 30_000;
 
 /**
- * A safety margin for the generation of a log that a neighbour reports with our own address as the publisher. We accept
- * such a log only if its generation is at least this far below the maximum that other peers accept. That leaves space
- * for the higher generation under which we must then publish.
+ * A neighbour may report a topic log that names this peer as its publisher. This peer must then publish under a higher
+ * generation than that log's. So it accepts such a log only if the generation is at least this far below the highest
+ * that other peers accept.
  */
 export const OWN_GENERATION_SLACK_MS = 60_000;
 /**

@@ -12,7 +12,7 @@ export interface TopicsContext extends ServiceContext {
     "set" | "delete" | "ownersOf" | "observe" | "confirm" | "sendAhead" | "hasCopyOf"
   >;
   readonly join: Pick<Join, "isLearning" | "mayBeFound">;
-  /** The time until which a peer without seeds expects to be found by its cluster. */
+  /** The time at which a peer without seeds stops waiting for its cluster to contact it. */
   readonly aloneAtMs: number;
   /** Called when space has been freed in the publish queue. It must not call back into the core. */
   onRoom(): void;

@@ -1,4 +1,5 @@
-// A hook that measures the round-trip time to each member that is on screen and has no link to the agent.
+// A hook that measures the round-trip time from the agent to each member on screen, if the agent has no link to that
+// member.
 
 import { useEffect } from "preact/hooks";
 import { pollRoundTrips, seenMembers } from "../../model/looking.js";
