@@ -27,16 +27,16 @@ import { TUNNEL_CODEC } from "./tunnel-codec.js";
  */
 const LONGEST_TURN_MS = 200;
 
-/** What membership provides to the mesh. */
+/** What the membership layer provides to the message layer (`Mesh`). */
 export interface MeshBase {
   readonly links: MessageLinks;
   readonly membership: Membership;
   /** The random ID of this process. */
   readonly process: number;
   readonly maxUnsentBytes: number;
-  /** Whether a member may be at that address. */
+  /** Whether the peer's address filter allows a member at the given address. Undefined if all addresses are allowed. */
   readonly isAllowed: ((address: string) => boolean) | undefined;
-  /** Why the application cannot use the mesh, if it cannot. */
+  /** The error message if the application cannot use messaging features on this peer. Undefined if it can. */
   readonly refusal?: string;
 }
 
@@ -52,15 +52,19 @@ export class Mesh implements MessageSide {
   readonly #codec = new MessageCodec();
   readonly #streams: LinkStreams;
   readonly #wakeUp: WakeUpTimer;
-  /** A pending leave that is waiting for all messages to be handed to their links. */
+  /**
+   * Set while this peer is leaving and waits for all its queued messages to be handed to their links. `onSent` ends the
+   * wait.
+   */
   #sent: { readonly onSent: () => void; cancel: () => void } | undefined;
   #isDraining = false;
   #isDrainDue = false;
   /** True if a service was called while the services were being updated, so that they must be updated again. */
   #isStepDue = false;
   /**
-   * Used to coalesce updates. It is set when all services have been updated, and cleared at the end of that event-loop
-   * iteration. `hasWaitingStep` is true if a further update was postponed until then.
+   * State for coalescing updates of the services within one event-loop iteration. It is set at the iteration's first
+   * update of all services, and cleared when the iteration ends. `hasWaitingStep` is true if a further update has been
+   * postponed to the end of the iteration.
    */
   #turn: { readonly endsByMs: number; hasWaitingStep: boolean } | undefined;
   #hasWokenReader = false;
@@ -94,7 +98,7 @@ export class Mesh implements MessageSide {
     });
   }
 
-  // Methods for features.
+  // The following methods are called by features, such as requests and topics.
 
   /** Registers a service. A service that has frames must also supply their codec. */
   add<Frame extends Message = never>(
@@ -107,9 +111,9 @@ export class Mesh implements MessageSide {
   }
 
   /**
-   * Calls `call` with the current time, on behalf of a service. The effects are executed at the end of this tick, so
-   * that everything the application does in one tick is sent together. Frequent calls should name their `service`, so
-   * that the other services need no update.
+   * Runs `call`, which operates on a service (a feature's state machine), and passes it the current time. The resulting
+   * effects are executed at the end of this tick, so that everything the application does in one tick is sent together.
+   * A frequent caller should pass `service`, so that only that service is updated afterwards.
    */
   run<Result>(call: (now: number) => Result, service?: AnyService): Result {
     this.#core.concern(service);
@@ -123,14 +127,15 @@ export class Mesh implements MessageSide {
   }
 
   /**
-   * Notes that an incoming frame has resolved a promise of the application. The services then run only after the
-   * pending promise callbacks, so that a subscriber gets its message before this peer relays it.
+   * Records that an incoming frame has resolved a promise that the application is waiting on. The next update of the
+   * services is then postponed until the pending promise callbacks have run. That way a local subscriber gets its
+   * message before this peer relays the message.
    */
   onReaderWoken(): void {
     this.#hasWokenReader = true;
   }
 
-  // Methods for the peer.
+  // The following methods are called by the peer that owns this message layer.
 
   /** @throws GossipError INVALID_OPTION if this peer speaks only the legacy protocol. */
   checkUsable(): void {
@@ -162,7 +167,7 @@ export class Mesh implements MessageSide {
     this.#streams.stop();
   }
 
-  // Methods for membership.
+  // The following methods are called by the membership layer.
 
   onLinkReady(link: ReadyLink): void {
     this.#streams.onLinkReady(link);
@@ -242,11 +247,13 @@ export class Mesh implements MessageSide {
         const { effectCount } = this.#core;
         const effects = this.#core.step(this.#environment.now());
         for (const effect of effects) this.#carryOut(effect);
-        // Services read each other's state, so keep updating them until the updates produce no more effects. A callback
-        // that uses a service requests another update itself.
+        // The services (the features' state machines) read each other's state, so one update can cause work for another
+        // service. Repeat the updates until they produce no more effects. Callbacks need no handling here, because a
+        // callback that uses a service requests another update itself.
         const isUnsettled = this.#core.concernsAll && effects.length > effectCount;
         this.#isStepDue ||= isUnsettled || this.#core.effectCount > 0;
-        // Flushing into a tunnel produces new effects, and so may set `#isStepDue` and cause another pass of this loop.
+        // Flush the queued messages. Writing to a tunnel (a stream that other members relay) creates more frames to
+        // send, so the flush may set `#isStepDue` and cause another pass of this loop.
         if (!this.#isStepDue) this.#streams.flush();
       }
     } finally {
@@ -277,9 +284,10 @@ export class Mesh implements MessageSide {
   }
 
   /**
-   * Runs the services after a deferral. Updating all services is expensive, and a member with a backlog would do it for
-   * every frame. So after the first full update in an event-loop iteration, further updates are coalesced into one
-   * update at the end of the iteration. Pending effects are never delayed by this.
+   * The deferred callback that updates the services (the state machines of features such as requests and topics).
+   * Updating all services is expensive, and a member with a backlog would do it for every frame. So only the first full
+   * update in an event-loop iteration runs immediately. Further updates are coalesced into one at the end of the
+   * iteration, unless a service has output pending, such as a frame to send.
    */
   readonly #drainNow = (): void => {
     const { concernsAll, effectCount } = this.#core;

@@ -16,7 +16,10 @@ export type MessageLimits = RecordLimits & Pick<Limits, "maxMembers">;
  * well-formed.
  */
 export interface FrameCodec<Frame extends Message> {
-  /** The tag of the field of `Message` that carries each type. Several types may share one. */
+  /**
+   * For each frame type, the tag of the protobuf `Message` field that carries frames of that type. Several types may
+   * share a tag.
+   */
   readonly tags: Readonly<Record<Frame["type"], number>>;
   /** Writes a frame as the content of its field in the protobuf `Message`. */
   write(writer: ByteWriter, frame: Frame): void;

@@ -51,6 +51,6 @@ describe("messages over a link", () => {
   });
 });
 
-test("the receiver of a message stream rejects an empty message, because a few bytes could encode a huge number of them", () => {
+test("a link's message decoder rejects zero-length messages, which a sender could otherwise send in huge numbers at one byte each", () => {
   expect(() => new MessageInbox().add(new Uint8Array(10))).toThrow("empty");
 });

@@ -53,7 +53,7 @@ function possibleDirs(dataDir: string): string[] {
   return OFFSETS.map((offset) => (offset === 0 ? dataDir : join(dataDir, `w${offset}`)));
 }
 
-/** The range of ports from which the workers on one machine each take one. */
+/** A range of ports for the worker processes on one machine. Each worker listens on one port of the range. */
 export class WorkerPorts {
   readonly addresses: readonly string[];
   readonly #options: ResolvedOptions;

@@ -1,5 +1,5 @@
-// Waits until all responsive members have acknowledged this peer's registry entries. A silent member is awaited only
-// briefly.
+// Waits until all responsive members have acknowledged this peer's entries in the replicated registry, such as its
+// subscriptions. The wait for a silent member is brief.
 
 import { waitInSteps } from "../base/time/stepped-wait.js";
 import { FULL_MESH_MEMBERS } from "../membership/core/table/rings.js";
@@ -9,19 +9,20 @@ const STEP_MS = 50;
 const MIN_WAIT_MS = 200;
 const MAX_WAIT_MS = 5_000;
 /**
- * A member from which any traffic arrived within this time counts as slow instead of silent, so the wait for its
- * acknowledgement continues.
+ * While we wait for a member to acknowledge a subscription, we keep waiting if any traffic from that member arrived
+ * within this time. Such a member is slow, but not silent.
  */
 const SILENT_MS = 150;
 /**
- * How many round-trip times to wait for a high-latency member's acknowledgement. Registry entries and their
+ * How many round-trip times to wait for a high-latency member to acknowledge a subscription. The subscription and its
  * acknowledgement may each travel several hops.
  */
 const ROUND_TRIPS = 6;
 
 /**
- * Waits until this peer has joined, and then until the other members have acknowledged its registry entries. Resolves
- * with the members that were skipped because they did not acknowledge in time. It also resolves if the peer stops.
+ * Waits until this peer has joined, and then until the other members have acknowledged its entries in the replicated
+ * registry, such as its subscriptions. Resolves with the members that did not acknowledge in time. It also resolves if
+ * the peer stops.
  */
 export async function confirmedByAnswering(context: PubSubContext): Promise<readonly string[]> {
   const { environment, join, registry } = context;
@@ -52,8 +53,8 @@ function expectsAnswer(context: PubSubContext, waitedMs: number): boolean {
     ({ roundTripMs = 0, isLatestProbeTimely }) =>
       isLatestProbeTimely === true && waitedMs < ROUND_TRIPS * roundTripMs,
   );
-  // Without a full mesh, the route to a low-latency member may pass through a high-latency member, so any slow link
-  // extends the wait.
+  // In a larger cluster, not every pair of members has a link, so an acknowledgement may be relayed through any
+  // high-latency member. Every slow link then extends the wait.
   const isRelayed = mesh.context.membership.liveMembers().size >= FULL_MESH_MEMBERS;
   return registry.core.awaited.some((address) => {
     if (mesh.context.blocked.has(address)) return false;

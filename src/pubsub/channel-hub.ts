@@ -47,8 +47,8 @@ export class ChannelHub {
   }
 
   /**
-   * Removes a client, and ends its subscriptions with {@link unsubscribe}. The call does not wait for a join that is
-   * still in progress.
+   * Removes a pub/sub client, and ends its subscriptions with {@link unsubscribe}. If the peer is still joining its
+   * cluster, the call does not wait for the join to finish.
    */
   async remove(subscriber: Subscriber): Promise<void> {
     this.#subscribers.delete(subscriber);
@@ -96,7 +96,8 @@ export class ChannelHub {
     const count = countOf(subscriber);
     const skipped = await this.#directory.confirmed();
     if (this.#subscribers.has(subscriber)) this.#skipped.onSubscribed(subscriber, skipped);
-    // Wait for the same event-loop iteration as `unsubscribe` does, so that the two calls resolve in call order.
+    // Wait for the end of the event-loop iteration. `unsubscribe` does the same, so a subscribe and an unsubscribe
+    // resolve in the order in which they were called.
     await this.#endOfIteration();
     return count;
   }

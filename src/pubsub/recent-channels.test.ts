@@ -18,7 +18,7 @@ test.each([
   ["too many channels", Array.from({ length: 1_024 }, (_, index) => `c${index}`)],
   ["an overlong channel name", ["c".repeat(1_025)]],
 ])(
-  "RecentChannels forgets all publish times after %s, and reports the time of that reset for every channel",
+  "RecentChannels discards its per-channel publish times when it is given %s, and then reports the time of that reset for every channel",
   (_, channels) => {
     const recent = new RecentChannels();
     recent.onPublished("first", 1);

@@ -33,8 +33,8 @@ type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
 const NONE: readonly never[] = [];
 
 /**
- * The divisor applied to an answer's size when the answer is counted towards a link's buffer limit. Answers get this
- * discount because their handler has already run, and closing the link for overflow would lose the result.
+ * A queued answer counts towards its link's buffer limit with its size divided by this factor. Answers get this
+ * discount because their handler has already run, so closing the link for overflow would lose the result.
  */
 const ANSWER_ROOM_FACTOR = 8;
 
@@ -197,7 +197,7 @@ function readOwnershipField(reader: ByteReader, tag: number, to: Mutable<Request
   else reader.skip(tag);
 }
 
-/** Reads the `process` or `id` field, and skips any other field. */
+/** Reads the `process` or `id` field, which together identify a request, into `question`. Skips any other field. */
 function readIdField(reader: ByteReader, tag: number, question: Mutable<QuestionId>): void {
   if (tag !== tags.QUESTION_ID.process && tag !== tags.QUESTION_ID.id) return reader.skip(tag);
   const value = reader.number();
@@ -256,7 +256,7 @@ function readText(reader: ByteReader, maxLength = Number.POSITIVE_INFINITY, what
   return text;
 }
 
-/** Encodes the fields of a request, an answers frame or a cancel. */
+/** Encodes the fields of a message of the request protocol: a request, a batch of answers, or a cancellation. */
 function writeRequestMessage(writer: ByteWriter, message: RequestMessage): void {
   writer.number(tags.QUESTION_ID.process, message.process);
   writer.number(tags.QUESTION_ID.id, message.id);

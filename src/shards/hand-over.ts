@@ -69,8 +69,9 @@ export function pieceOf(
 interface Source {
   readonly window: TransferWindow;
   /**
-   * The size to request for the first chunk of a shard's state. It is set to the size of the last state fetched, within
-   * bounds. As a result, many small shards move concurrently, while only a few large shards are paused at a time.
+   * The size to request for the first chunk of a shard's state. It is the size of the last state that was fetched,
+   * clamped to a range. Each first chunk takes that much of the flow-control window, so many small shards can move
+   * concurrently, but only a few large ones. That matters because a shard is paused while it moves.
    */
   firstPieceBytes: number;
   fetchCount: number;

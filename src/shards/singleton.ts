@@ -20,7 +20,8 @@ import type { ShardHost } from "./shard-host.js";
 
 const RESTART_BACKOFF = { baseMs: 100, maxMs: 30_000 };
 /**
- * How long a singleton's function must run after a restart before the published error of its last failure is cleared.
+ * When a singleton's function fails, its error is published to the cluster. The error is cleared once the restarted
+ * function has run for this long.
  */
 const STEADY_MS = 5_000;
 
@@ -55,7 +56,10 @@ export interface SingletonOptions extends HoldingOptions {
 export interface Singleton extends AsyncDisposable {
   /** Whether the function has started at this member, and its signal has not been aborted. */
   readonly isRunning: boolean;
-  /** Ends the function if it runs here, and lets another member take the singleton over. Never rejects. */
+  /**
+   * Aborts the singleton's function if it is running at this member, and lets another member take the singleton over.
+   * Never rejects.
+   */
   stop(): Promise<void>;
 }
 

@@ -74,8 +74,8 @@ export class Publisher {
   publish(topic: string, content: MessageContent, retention: Retention | undefined): string {
     const { limits } = this.#context;
     const now = this.#admit(topic);
-    // Before rejecting the message because the publish queue is full, update the topics core. The update may free
-    // space, by removing queued messages that no member has to confirm.
+    // If the publish queue is full, try to free space before rejecting the message. Updating the topics state machine
+    // removes the queued messages that no member has to acknowledge.
     if (this.#isFull(topic, content, retention === undefined)) this.#topics.update(now);
     if (this.#isFull(topic, content, retention === undefined)) {
       throw tooMany(

@@ -93,7 +93,8 @@ test("20 Kubernetes pods that start together form one cluster, and lose no membe
       GOSSIP_LISTEN: `${podIP}:${port}`,
       GOSSIP_CLUSTER: "shop",
     });
-    // The kubelet may report a pod's address before or after its process starts.
+    // Randomize the order of listing the pod and starting its peer, because a real kubelet may report a pod's address
+    // before or after its process starts.
     const listed = addPod("cold", `shop-${index}`, { podIP });
     if (random() < 0.5) await listed;
     peers.push(await startPeer({ ...given, pingPeriodMs: 1_000 }));

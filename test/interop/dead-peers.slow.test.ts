@@ -36,8 +36,8 @@ forEachFailureDetection((kind) => {
     const periods = cluster.originals.map((original) => cluster.exchangesOf(original));
     await crashed.stop();
     await cluster.untilAllSeeAll();
-    // The limit on exchanges is higher with `immediate` (legacy) failure detection, because one more dial of the
-    // crashed peer has to fail first.
+    // Allow more anti-entropy exchanges with `immediate` (legacy) failure detection. In that mode, the crash is
+    // detected only after one more dial of the crashed peer has failed.
     const most = kind === "suspicion" ? 3 : 10;
     for (const [index, original] of cluster.originals.entries()) {
       expect(cluster.exchangesOf(original) - (periods[index] ?? 0)).toBeLessThanOrEqual(most);
@@ -62,7 +62,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("a legacy peer keeps its own name at the address of a crashed non-legacy peer, even if other legacy peers hold a tombstone for that address", async () => {
+  test("a legacy peer that reuses a crashed non-legacy peer's address keeps its own name, even if other legacy peers hold a tombstone for that address", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
     const crashed = cluster.our(1);
     await cluster.kill(crashed);

@@ -92,7 +92,7 @@ describe("a clock that was set back before a restart", () => {
   });
 });
 
-test("peers agree on the member list after the founding member's clock, which had put the whole cluster two days ahead, is corrected", () => {
+test("peers agree on the member list after the first member's clock, which was two days ahead when the others joined, is corrected", () => {
   const sim = new Simulator({ seed: 1, peers: 3, start: "stopped" });
   const twoDaysMs = 48 * 3_600_000;
   const [first, second] = [sim.peer(0), sim.peer(1)];

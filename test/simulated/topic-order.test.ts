@@ -1,5 +1,5 @@
-// Tests the two ordering guarantees of topics without retention: messages stay in order across topics, and do not
-// overtake their sender's subscriptions.
+// Tests the two ordering guarantees of topics without retention. A publisher's messages stay in order across topics.
+// And a message never arrives before the subscriptions that its sender made before publishing it.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
@@ -78,7 +78,7 @@ test("a peer receives every reply on a reply topic, even if it subscribes to tha
   expect(got.map(({ length }) => length)).toEqual([23, 23]);
 });
 
-test("the registry keeps a subscription that was announced early when older changes from the same member arrive, but lets later changes override it", () => {
+test("a subscription that is announced ahead of normal replication survives its member's older updates, but is overridden by newer updates", () => {
   const net = new MessagesNet(2);
   const [{ address: owner, generation }, { core }] = net.nodes;
   const deliver = (type, seq, value, key = "a") => {
@@ -101,7 +101,7 @@ test.each([
   [1, "a current member", OWN_CAPABILITIES],
   [0, "an older release", OWN_CAPABILITIES & ~CAPABILITIES.topicOrder],
 ])(
-  "a peer sends %i early (out-of-order) announcement(s) of a new subscription to %s",
+  "a peer sends %i frame(s) to announce a new subscription ahead of normal replication, if the receiver is %s",
   (count, _, capabilities) => {
     const net = new MessagesNet(1);
     net.link(0, net.add(), capabilities);

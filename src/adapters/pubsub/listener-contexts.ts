@@ -7,8 +7,9 @@ import { keepContext } from "../../base/empty-context.js";
 type Listener = ((...given: unknown[]) => void) & { readonly listener?: Listener };
 
 /**
- * Maps the wrapper that `EventEmitter.once` puts around a listener to this module's wrapper around it. After the event,
- * `once` removes its own wrapper, but the emitter holds this module's wrapper, so the removal has to be translated.
+ * Lets a `once` listener remove itself. `EventEmitter.once` wraps the listener, and this module wraps it again to keep
+ * its async context. After the event, `once` asks to remove the inner wrapper, but the emitter holds the outer one.
+ * This map leads from the inner wrapper to the outer wrapper.
  */
 const OUTER_WRAPPERS = new WeakMap<Listener, Listener>();
 

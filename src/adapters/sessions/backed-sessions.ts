@@ -144,9 +144,9 @@ export class BackedSessions implements SessionStorage {
       return stored.version === undefined || (await this.#setCopy(id, session, stored.version));
     }
     if (await this.#replaceUnlessEnded(id, session, stored.version)) return true;
-    // The save lost against a concurrent change, but has already written the old session to the backing store. If that
-    // change regenerated the session, the save will not be retried, so bring the backing store back in sync with the
-    // cluster here.
+    // The save conflicted with a concurrent change, but has already written its stale session to the backing store.
+    // Normally the save is retried. It is not retried if the concurrent change regenerated the session, so in that case
+    // bring the backing store back in sync with the cluster here.
     const copy = await this.#store.get(toStoreKey(id));
     if (copy && generationOf(copy, id) !== generationOf(stored.value, id)) await this.#repair(id);
     return false;
@@ -186,8 +186,8 @@ export class BackedSessions implements SessionStorage {
       return (await this.#fill(id, writeRow)).isStored;
     } catch (error) {
       if (hasRow) return await this.#dropCopy(id, error);
-      // This call's own write has not run, so STORE_FULL came from a concurrent load of the session that this call
-      // waited for. Return false, so that the caller retries.
+      // This call has not written anything yet. So a STORE_FULL error belongs to a concurrent load of the same session,
+      // which this call was waiting for. Return false, so that the caller retries.
       if (thrownCode(error) === "STORE_FULL") return false;
       throw error;
     }

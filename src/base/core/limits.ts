@@ -94,8 +94,9 @@ export interface Limits {
    */
   readonly maxUnsentBytesOfAll: number;
   /**
-   * The maximum number of bytes in partly received messages, plus 4 KiB for each call and link. Default 64 MiB. Beyond
-   * it, the peer closes a connection of the caller (a remote IP address or certificate identity) that uses the most.
+   * The maximum memory for partly received messages, in bytes. Each open call and link counts as an extra 4 KiB.
+   * Default 64 MiB. Beyond it, the peer finds the caller (a remote IP address or certificate identity) that uses the
+   * most, and closes one of that caller's connections.
    */
   readonly maxUnfinishedBytes: number;
   /**
@@ -116,9 +117,9 @@ export interface Limits {
    */
   readonly maxRequestsOfAllPerSecond: number;
   /**
-   * How many failure claims from one member may be promptly refuted within ten minutes before this peer stops trusting
-   * that member's claims. Default 4. Its later claims take effect only after the accused member has had time to refute
-   * them.
+   * How many of one member's failure reports may be promptly refuted within ten minutes before this peer stops trusting
+   * that member. Default 4. That member's later reports take effect only after the accused member has had time to
+   * refute them.
    */
   readonly maxRefutedReports: number;
   /**
@@ -134,8 +135,8 @@ export interface Limits {
   /** The maximum size of one member's metadata in bytes, keys and values together. Default 65,536. */
   readonly maxMetadataBytes: number;
   /**
-   * The maximum size of all members' metadata in bytes, plus 256 for each key. Default 128 MiB. Half is allocated first
-   * come, first served; the other half is divided equally among `maxMembers` members.
+   * The maximum total size of all members' metadata in bytes, where each key counts as 256 extra bytes. Default 128
+   * MiB. Half is allocated first come, first served; the other half is divided equally among `maxMembers` members.
    */
   readonly maxMetadataOfAllBytes: number;
   /** The maximum size of one metadata key, in bytes of UTF-8. Default 256. */
@@ -176,9 +177,9 @@ export interface Limits {
    */
   readonly maxRequests: number;
   /**
-   * The maximum number of unanswered requests from one member. It also limits the questions that this peer relays for
-   * that member, where a question counts once per hundred members that it addresses. Default 16,384. At the limit the
-   * sender queues further requests, and the receiver refuses them.
+   * The maximum number of unanswered requests from one member. It also limits the multi-recipient requests that this
+   * peer relays for that member; such a request counts once per hundred members on its route. Default 16,384. At the
+   * limit the sender queues further requests, and the receiver refuses them.
    */
   readonly maxRequestsPerMember: number;
   /**
@@ -214,8 +215,8 @@ export interface Limits {
   readonly maxPublishQueueBytes: number;
   /**
    * The maximum size of one map in bytes: its keys and values, plus 128 for each key, deleted keys included. Default 32
-   * MiB. Adding a key beyond it throws `MAP_FULL`. All maps together may take eight times as much, and at least 256
-   * MiB.
+   * MiB. Adding a key beyond it throws `MAP_FULL`. The limit for all maps together is eight times this value, but at
+   * least 256 MiB.
    */
   readonly maxMapBytes: number;
 }

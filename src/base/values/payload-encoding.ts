@@ -78,8 +78,8 @@ export function borrowedPayloadOf(
   use?: JsonUse,
 ): BorrowedPayload {
   if (value === undefined) return NO_PAYLOAD;
-  // With the `json()` codec, the payload is marked as JSON and not as bytes, so that operators and members that use a
-  // schema can read it.
+  // A value that uses the `json()` codec is marked as JSON, and not as opaque bytes like the output of other codecs.
+  // Operators, and members that use a schema instead of the codec, can then read it.
   const bytes = codec === undefined ? value : !(IS_JSON in codec) && encoded(value, codec);
   const payload: BorrowedPayload = isUint8Array(bytes)
     ? { encoding: "bytes", data: bytes }
@@ -112,7 +112,10 @@ export function jsonIn(bytes: Uint8Array, start: number, end: number): unknown {
   return JSON.parse(text.includes("\ufffd") ? FROM_UTF8.decode(bytes.subarray(start, end)) : text);
 }
 
-/** Decodes a payload and returns the schema's output. Rejects with the schema's issues. */
+/**
+ * Decodes a payload, validates it with `schema`, and returns the validated value. If validation fails, it rejects with
+ * an error that lists the problems.
+ */
 export async function checkedValue(
   payload: Payload,
   schema: StandardSchema,

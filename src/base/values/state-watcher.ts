@@ -9,7 +9,7 @@ import type { KeyFilter } from "./state-values.js";
 
 /** Options of {@link SharedMap.watch} and {@link Presence.watch}. */
 export interface StateWatchOptions extends KeyFilter {
-  /** Ends the iteration when it is aborted. */
+  /** When this signal is aborted, the iteration ends. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -88,8 +88,8 @@ export class StateWatcher<Event> implements AsyncItems<Event> {
     // Map has outgrown.
     this.#cursor = undefined;
     if (this.#isDue || this.#readers.length === 0) return;
-    // Deliver in a microtask. The core is in the middle of a state change, and delivery runs the schema, which is
-    // application code.
+    // Deliver the change in a microtask. The map or presence set is in the middle of a state change, and delivery
+    // validates the value with the application's schema, which is application code.
     this.#isDue = true;
     queueMicrotask(() => {
       this.#isDue = false;

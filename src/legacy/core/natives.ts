@@ -1,4 +1,5 @@
-// What the legacy core needs to know about native members.
+// What the implementation of the legacy protocol needs to know about native members, which are the members that speak
+// this library's own protocol.
 
 import type { PeerRecord } from "../../base/core/members/record.js";
 
@@ -12,8 +13,9 @@ export interface Natives {
   /** The number of live native members, this peer included. */
   count(): number;
   /**
-   * For a native member that left or was declared failed, returns the highest version at which its records are known to
-   * be stale. Returns -1 for a member that is merely unreachable from this peer, and undefined for any other address.
+   * Tells the legacy protocol whether a member that speaks the native protocol is dead. If the member left or was
+   * declared failed, returns a version: all its records up to that version are stale. Returns -1 if the member is
+   * merely unreachable from this peer, and undefined for any other address.
    */
   deadVersion(address: string): number | undefined;
 }

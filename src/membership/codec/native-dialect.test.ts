@@ -152,7 +152,7 @@ describe("an invalid record is dropped with a rejection reason, and the rest of 
     return { reason, what, fields, example };
   });
   test.each(each)(
-    "a member record with $what is rejected as $reason, and the other records in its frame are kept",
+    "a member record with $what is rejected with the reason $reason, and the other records in its frame are kept",
     ({ reason, fields, example = ADDRESS }) => {
       expect(decode(rumors({ name: "before" }, fields, { name: "after" }))).toEqual({
         frame: {

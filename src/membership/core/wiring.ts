@@ -1,4 +1,5 @@
-// Builds the modules of a node from the bottom up. Each module receives only modules that were built before it.
+// Builds the modules of one peer's membership state machine (its node) in dependency order. Each module receives only
+// modules that were built before it.
 
 import { Detector } from "./detection/detector.js";
 import { LongAbsence } from "./detection/long-absence.js";
@@ -28,10 +29,12 @@ import { newTables } from "./tables.js";
 import { RecordAdmission } from "./updates/record-admission.js";
 import { Updates } from "./updates/updates.js";
 
-/** All tables and modules of a node. Only `Node` and `NodeView` have access to all of them. */
+/**
+ * All tables and modules of one peer's membership state machine. Only `Node` and `NodeView` have access to all of them.
+ */
 export type Wiring = ReturnType<typeof wire>;
 
-/** Builds a node's tables and modules. */
+/** Builds the tables and modules of one peer's membership state machine (its node). */
 export function wire(options: NodeOptions, now: number) {
   const tables = newTables(options, now);
   const control = new LinkControl(tables);

@@ -9,12 +9,12 @@ import type { Frame } from "../core/links/frames.js";
 import { longestRecordBytes } from "../core/replication/frame-batches.js";
 import { SendQueue } from "./send-queue.js";
 
-/** The maximum bytes of records in flight on one link. It is about what a fast network carries in one round trip. */
+/**
+ * The maximum bytes of member records in flight on one link. It is about what a fast network carries in one round trip.
+ */
 const WINDOW_BYTES = 262_144;
 
-/**
- * A link with fewer queued bytes than this does not count against the limit on the unsent bytes of all links together.
- */
+/** A link's queued bytes count towards the peer-wide limit on unsent bytes only if there are at least this many. */
 const COUNTED_BYTES = 4_096;
 
 export interface OpenLinksOptions {
@@ -29,12 +29,15 @@ export interface OpenLinksOptions {
 export interface OpenLink extends Holder {
   readonly id: number;
   readonly link: Link;
-  /** Identifies the remote party whose share of the peer-wide limits this link counts against. */
+  /**
+   * Identifies the remote side for resource accounting. Each remote caller has a share of the peer-wide limits, and
+   * this link counts against that share.
+   */
   readonly caller: string;
   /** The address of the remote peer, as far as it has declared one. */
   partner: string;
   hasSaidHello: boolean;
-  /** The frames of records that are queued until the link has drained. */
+  /** The frames with member records that are queued until the link has drained. */
   readonly waiting: SendQueue;
   /** The bytes of application messages that the message layer buffers for this link. */
   messageBytes: number;
@@ -45,11 +48,11 @@ export interface OpenLink extends Holder {
 /** Sends frames on links, and closes the links whose reader is too slow. */
 export class OpenLinks {
   /**
-   * The unsent bytes allowed per link. It is at least twice the longest possible record, because such a record could
-   * otherwise never be replicated.
+   * The unsent bytes allowed per link. It is at least twice the size of the largest possible member record, because
+   * such a record could otherwise never be replicated.
    */
   readonly maxUnsentBytes: number;
-  /** Frames of records are queued while more than this many bytes are in flight. */
+  /** Frames with member records are queued while more than this many bytes are in flight on their link. */
   readonly #windowBytes: number;
   readonly #options: OpenLinksOptions;
   readonly #links = new Map<number, OpenLink>();
@@ -132,8 +135,8 @@ export class OpenLinks {
   }
 
   /**
-   * Sends a frame. Frames of records can be numerous, so they are queued under backpressure, and all other frames
-   * overtake them.
+   * Sends a frame. Frames that carry member records can be numerous, so they are queued under backpressure. All other
+   * frames bypass that queue.
    */
   send(id: number, frame: Frame): void {
     const open = this.#links.get(id);
@@ -188,7 +191,7 @@ export class OpenLinks {
     // again.
     if (this.#links.get(open.id) !== open) return;
     const bytes = open.link.unsentBytes + open.waiting.byteLength + open.messageBytes;
-    // Small amounts drain at once, and are not worth counting.
+    // Count a small queue as zero bytes, because it drains at once and is not worth tracking.
     open.countedBytes = bytes < COUNTED_BYTES ? 0 : bytes;
     this.#options.accounts.unsentBytesOfAll.hold(open, open.caller, open.countedBytes);
   }

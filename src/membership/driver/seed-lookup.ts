@@ -1,4 +1,4 @@
-// Resolves a seed for the core of either protocol.
+// Resolves a seed's host name to addresses. Both the native and the legacy membership protocol use this.
 
 import { formatAddress, parseAddress } from "../../base/core/members/address.js";
 import type { Environment } from "../../transport/host/environment.js";

@@ -1,4 +1,5 @@
-// Finds `GOSSIP_` variables that are not read, because an editor or an env file has added characters to their names.
+// Finds `GOSSIP_` environment variables that the library ignores because their names contain stray characters, such as
+// a byte-order mark from an editor or an env file.
 
 import type { Variables } from "./setting-types.js";
 

@@ -26,9 +26,9 @@ export function projectDataDir(workingDir: string): string {
 }
 
 /**
- * Sorts the data folders in `dirs` by preference. A folder is preferred if it contains every store of the folder that
- * this program used last. A folder that another program of the project (a script, say) used last may lack some of those
- * stores.
+ * Sorts the data folders in `dirs` by preference. A folder is preferred if it has files for all the stores that this
+ * program's last folder has. Other folders may lack some of those stores, because another program of the project (a
+ * script, say) used them last.
  */
 export async function suitedFirst(sharedDir: string, dirs: readonly string[]): Promise<string[]> {
   const last = await readFile(programFile(sharedDir), "utf8").catch(() => "");

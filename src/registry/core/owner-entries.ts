@@ -4,8 +4,8 @@
 import { type Change, type Head, sizeOf } from "./registry-frames.js";
 
 /**
- * The change log may always grow to this size. It may grow further only up to the total size of the entries, because
- * beyond that a full snapshot is cheaper to send than the log.
+ * The log of recent registry changes may always grow to this size. Beyond this size, it is limited to the total size of
+ * the entries, because a full snapshot is then cheaper to send than the log.
  */
 const MIN_LOG_BYTES = 4_096;
 /**
@@ -30,7 +30,10 @@ export interface Delta {
   readonly changes: readonly Change[];
 }
 
-/** A member's own entries, or another member's copy of them. */
+/**
+ * The registry entries of one member. An instance holds either the member's own entries, or another member's replica of
+ * them.
+ */
 export class OwnerEntries {
   head: Head;
   byteLength = 0;
@@ -47,7 +50,7 @@ export class OwnerEntries {
     return this.#tables.get(table)?.get(key);
   }
 
-  /** The number of bytes by which a change would grow the entries. */
+  /** The number of bytes by which a change would grow this member's registry entries. Negative if they would shrink. */
   growthBy(change: Change): number {
     const value = this.get(change);
     const before = value === undefined ? 0 : sizeOf({ ...change, value });
@@ -104,7 +107,10 @@ export class OwnerEntries {
     return changes;
   }
 
-  /** The changes that turn these entries into those of a snapshot. */
+  /**
+   * Returns the changes that replace the current registry entries with the entries in `snapshot`, including the
+   * necessary deletes.
+   */
   changesTo(snapshot: readonly Change[]): readonly Change[] {
     if (this.#tables.size === 0) return snapshot;
     return latestOf([...this.all().map((entry) => ({ ...entry, value: undefined })), ...snapshot]);

@@ -44,7 +44,7 @@ export interface OutgoingContext extends ServiceContext {
  * relayed through other members instead.
  */
 export const MAX_ASKED_BY_OWN_LINK = 8;
-/** The maximum total size of the payloads of all pending questions, including queued ones. */
+/** The maximum total size of the payloads of all pending outgoing requests, including queued ones. */
 export const MAX_ASKED_BYTES = 512 * 1_024 * 1_024;
 /**
  * The maximum number of unanswered requests to a member of an older release. By default, the handlers of such a release
@@ -52,7 +52,7 @@ export const MAX_ASKED_BYTES = 512 * 1_024 * 1_024;
  */
 export const OLDER_RELEASE_WINDOW = 1_024;
 
-/** Sends this peer's requests and questions, retries them, and collects their replies. */
+/** Sends this peer's requests, each to one or more members. Retries them, and collects their replies. */
 export class OutgoingRequests {
   readonly #context: OutgoingContext;
   readonly #asked = new BusyMap<number, Asked>();
@@ -90,7 +90,7 @@ export class OutgoingRequests {
     this.#detours = new Detours(context);
   }
 
-  /** The number of pending questions. */
+  /** The number of pending outgoing requests. A request to several members counts once. */
   get size(): number {
     return this.#asked.size;
   }
@@ -120,7 +120,7 @@ export class OutgoingRequests {
     return asked.id;
   }
 
-  /** Cancels a question at all its recipients. No further replies are reported. */
+  /** Cancels a request at all its recipients. No further replies are reported. */
   cancel(id: number, now: number): void {
     const asked = this.#asked.get(id);
     if (asked === undefined) return;
@@ -188,7 +188,10 @@ export class OutgoingRequests {
     this.#windows.admit(now);
   }
 
-  /** Handles answers received from a member: its own, and those of the members to which it forwarded the question. */
+  /**
+   * Handles the answers in a frame from a member. They may include that member's own answer, and the answers of members
+   * to which it relayed the request.
+   */
   onAnswers(from: string, message: Answers, now: number): void {
     if (message.process !== this.#context.process) return;
     const asked = this.#asked.get(message.id);
@@ -277,9 +280,9 @@ export class OutgoingRequests {
   }
 
   /**
-   * Sends the request along trees of relays. Returns the path to each member that is reachable through relays; every
-   * recipient in that map has been sent the request. If only a few recipients lack a link, it sends nothing and returns
-   * undefined, so that the caller opens direct links instead.
+   * Sends a request for many recipients through other members, which relay it along trees. Returns a map of the relay
+   * path to each reachable member; the request has been sent to every recipient in that map. If only a few recipients
+   * lack a link, it sends nothing and returns undefined, so that the caller opens direct links instead.
    */
   #askAsTree(
     asked: Asked,
@@ -417,7 +420,7 @@ export class OutgoingRequests {
     this.#askAll(asked, concerned, now);
   }
 
-  /** Sends a cancel to the members that are running or forwarding the question. */
+  /** Sends a cancellation to the members that are handling or relaying the request. */
   #sendCancels({ id, firstHops, targets }: Asked, now: number): void {
     const { membership, process } = this.#context;
     const sent = [...targets.values()].filter(
@@ -467,8 +470,8 @@ export class OutgoingRequests {
     this.#asked.take(asked.id);
     this.#bytes -= bytesOf(asked.question);
     if (asked.firstHops.length === 0) return;
-    // If the question was retried, cancel it at the relays. A bypassed relay may still be waiting for an answer that
-    // arrived by another route.
+    // If the request was retried, cancel it at the members that relayed it. A relay that the retry bypassed may still
+    // be waiting for an answer that has arrived by another route.
     if (asked.isRepeated) this.#cancelAt(asked.id, asked.firstHops);
     else this.#acks.addForwarded(asked.id);
   }

@@ -1,5 +1,5 @@
-// Builds the routes of a question to many members: trees along the overlay's links, pruned of branches that have no
-// recipient.
+// Builds the routes of a request that is addressed to many members. Each route is a tree along the overlay's links,
+// without the branches that have no recipient.
 
 import type { Way } from "../../mesh/core/ways.js";
 import type { Hop } from "./message.js";

@@ -9,7 +9,7 @@ test.each([
   ["++++++---", "failed", [0, 8]],
   ["--------+++", "ok", [0, 10]],
 ])(
-  "after the calls %s to a member (+ is a success, - a failure), the caller reports that member as %s",
+  "a peer rates a member by the majority of its latest calls: the sequence %s (+ is a success, - a failure) gives the rating %s",
   (calls, result, changedBy) => {
     const outcomes = new CallOutcomes();
     const changes = [...calls].flatMap((call, index) =>
@@ -20,7 +20,7 @@ test.each([
   },
 );
 
-test("a caller discards the outcomes of its calls to a member OUTCOME_KEPT_MS after the last call, or when forget() is called", () => {
+test("a peer forgets whether its calls to a member succeeded, either OUTCOME_KEPT_MS after the last call or when forget() is called", () => {
   const outcomes = new CallOutcomes();
   for (const address of ["a:1", "b:1"]) outcomes.add(address, "failed", 5);
   outcomes.forget("b:1");

@@ -17,7 +17,10 @@ type HeardBy = readonly { readonly peer: SimPeer; readonly life: number }[];
  * peer may miss a leave announcement.
  */
 const WELL_MS = 5_000;
-/** Faults that may halt a peer during its hand-over, before it has announced its leave. */
+/**
+ * Faults that may halt a leaving peer while it is still handing over its work, and so before it has announced its
+ * leave.
+ */
 const HALTS: ReadonlySet<FaultKind> = new Set(["crash", "kill-host", "pause", "sleep", "block"]);
 
 /** Checks the member events that are emitted about leaving peers. */
@@ -27,7 +30,7 @@ export class LeaveChecker implements StepObserver {
   readonly #violate: Violate;
   /**
    * For each leaving peer's address, the peers that could receive its leave announcement. The list is empty if the
-   * leaving peer was itself affected by a fault when it began to leave.
+   * leaving peer had recently been affected by a fault, or could not reach all healthy peers, when it began to leave.
    */
   readonly #leaves = new Map<string, HeardBy>();
 
@@ -47,9 +50,9 @@ export class LeaveChecker implements StepObserver {
   }
 
   /**
-   * Stops tracking this peer's leave, because the leave does not apply to a new process. The entries for both the
-   * peer's listen address and its advertised address are cleared, since the peer may advertise another process's
-   * address.
+   * Stops tracking this peer's leave, because the peer was halted or restarted and a new process is not bound by that
+   * leave. Clears the entries for both its listen address and its advertised address, since the peer may advertise
+   * another process's address.
    */
   #forget({ address, advertised }: SimPeer): void {
     this.#leaves.delete(address);

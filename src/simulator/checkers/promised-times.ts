@@ -47,8 +47,9 @@ export class PromisedTimesChecker implements StepObserver {
   }
 
   /**
-   * Starts the latency check for a crash, pause, leave or restart. This runs before `calm.count` includes the fault, so
-   * the check expects that count to rise by one.
+   * Starts the latency check for a crash, pause, leave or restart. The check is skipped if another fault follows, which
+   * it detects from the fault counter `calm.count`. That counter does not include the current fault yet, so the check
+   * expects it to rise by one.
    */
   onFault(kind: FaultKind, [process]: readonly SimProcess[]): void {
     const act = ACTS[kind];
@@ -85,8 +86,8 @@ export class PromisedTimesChecker implements StepObserver {
   }
 
   /**
-   * Schedules the check after `delayMs`. For a leave, the delay starts when the peer has finished draining its
-   * requests.
+   * Schedules `check` to run after `delayMs`. For a leave, the delay starts only when the leaving peer has finished its
+   * pending requests.
    */
   #afterDrain(act: PromisedAct, subject: SimPeer, delayMs: number, check: () => void): void {
     const { sim } = this.#context;

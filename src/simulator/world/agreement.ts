@@ -20,7 +20,7 @@ export function listEachOther(running: readonly SimPeer[], processes: Processes)
     return peer.listSize === listSize;
   });
   if (!areAlike) return false;
-  // Two processes at one address are one member.
+  // Count distinct addresses, because two processes that advertise the same address are listed as one member.
   const addresses = new Set(peers.map(({ advertised }) => advertised)).size;
   const originals = processes.originals.filter((original) => canBeFound(original, processes));
   if (listSize === addresses + originals.length) return true;
@@ -38,9 +38,9 @@ function canBeFound(original: SimOriginal, { running }: Processes): boolean {
 }
 
 /**
- * Whether a chain of member lists connects a simulated legacy peer to one of this library's peers. Legacy peers that
- * started while none of this library's peers was running may have found only each other, and they never look for
- * further members.
+ * Whether a simulated legacy peer is connected to one of this library's peers, directly or through other legacy peers
+ * that it lists. It may not be: legacy peers that started while none of this library's peers was running may have found
+ * only each other, and they never look for further members.
  */
 function leadsToOurs(original: SimOriginal, processes: Processes): boolean {
   const { running } = processes;
@@ -57,8 +57,8 @@ function leadsToOurs(original: SimOriginal, processes: Processes): boolean {
 }
 
 /**
- * Describes the first address for which the member list of the first running peer differs from that of another peer.
- * Returns undefined if the lists agree.
+ * Compares the first running peer's member list with those of the other peers, and describes the first difference.
+ * Returns undefined if all lists agree.
  */
 export function firstDifference({ running, all }: Processes): string | undefined {
   const [first, ...others] = running;

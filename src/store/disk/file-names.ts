@@ -9,8 +9,8 @@ import { createHash } from "node:crypto";
 const UNTIL_ROLLBACK = "snapshot.json.";
 /**
  * The name of the file that contains the data directory's id. Library version 0.3.0 removes this file when it starts,
- * so the directory later gets a new id. A journal that has a different id may therefore lack writes made by that
- * version.
+ * so the directory gets a new id after the next upgrade. If a journal's id differs from the directory's, version 0.3.0
+ * may have run in between, and the journal may lack that version's writes.
  */
 export const DIRECTORY_ID_NAME = `${UNTIL_ROLLBACK}directory-id`;
 const NUMBER_DIGITS = 10;
@@ -59,8 +59,8 @@ export function isSegment(name: string): boolean {
 }
 
 /**
- * Returns the name to which a journal segment is renamed when it lacks later changes. Earlier library versions ignore
- * files with that name.
+ * Returns the new name for an outdated journal segment, meaning a segment whose data lacks changes that were made
+ * later. Earlier library versions ignore files with that name.
  */
 export function oldNameOf(segment: string): string {
   return segment.replace(/journal$/, "old");

@@ -24,7 +24,10 @@ export class Manifest {
     this.#disk = disk;
   }
 
-  /** Reads the manifest. A malformed file is treated as missing, which is safe because it contains no keys. */
+  /**
+   * Reads the manifest. A malformed file is treated as missing. That is safe, because the manifest contains none of the
+   * store's data.
+   */
   async read(): Promise<void> {
     const file = await readWhole(this.#disk, this.name).catch(rethrowUnlessMissing);
     const [, number = 0, state] = /^(\d+) (running|stopped)\n/.exec(String(file)) ?? [];

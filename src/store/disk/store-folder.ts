@@ -8,7 +8,10 @@ import { DIRECTORY_ID_NAME, isSegment, oldSavedName, stemOf } from "./file-names
 
 /** The files of one store. */
 export interface StoreFileNames {
-  /** The snapshot files saved at earlier stops: first the outdated file, and then the file of the last stop. */
+  /**
+   * The snapshot files that were saved when the store stopped. An outdated snapshot, if one was kept, comes first,
+   * followed by the snapshot of the last stop.
+   */
   readonly saved: readonly string[];
   /** The segments of the store's journal, oldest first. */
   readonly segments: readonly string[];

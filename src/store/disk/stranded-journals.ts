@@ -1,7 +1,7 @@
 // Recovers the journals of worker processes that have not restarted. Workers that share a `dataDir` each use their own
-// folder in it. When fewer workers start than were running before, shards wait for the journals in the unused folders.
-// One worker reads those journals instead. It neither locks nor changes them, so a worker that is merely late can still
-// start with its folder.
+// folder in it. When fewer workers start than were running before, some folders stay unused, but the store still waits
+// for the journals in them. So one running worker reads those journals. It neither locks nor changes them, so a worker
+// that is merely late can still start with its folder.
 
 import { thrownText } from "../../base/core/thrown.js";
 import { numberOf } from "./file-names.js";
@@ -17,11 +17,17 @@ import type { StoreFolder } from "./store-folder.js";
  */
 const CHECK_PERIOD_MS = 2_000;
 
-/** Reads one store's awaited journals from the unused folders of other workers. */
+/**
+ * Reads the journals that a store is waiting for, if they are in the folders of worker processes that have not
+ * restarted.
+ */
 export class StrandedJournals {
   readonly #folder: StoreFolder;
   readonly #store: SavedStore;
-  /** The ids of the other workers' journals that have been read since the shards began to wait for absent journals. */
+  /**
+   * The ids of the other workers' journals that this worker has already read. The set is cleared when the store is
+   * waiting for no more journals.
+   */
   readonly #read = new Set<number>();
   #cancel: (() => void) | undefined;
 
@@ -77,7 +83,8 @@ export class StrandedJournals {
       store.run((now) => store.core.copies.takeIn(copy, now));
       await folder.clock.nextTurn?.();
     }
-    // An incomplete journal still counts as absent, so the wait times out and reports a possible loss.
+    // If the journal was incomplete, do not mark it as recovered. The store then keeps waiting for the journal, times
+    // out, and reports a possible loss of data.
     if (!replay.isComplete || this.#store.stage === "stopped") return;
     store.run(() => store.core.gate.standIn(id, replay.roster.ids));
     store.logger.info({}, `${store.subject}: has read the journal in ${folder.disk.pathOf("")}`);

@@ -13,7 +13,8 @@ import type { Http2Session } from "node:http2";
 export function forgetOnceClosed(session: Http2Session): void {
   session.once("close", () => {
     session.removeAllListeners();
-    // No error is expected after the close, but one must not end the process.
+    // No error is expected after the close. Keep a listener anyway, because an unhandled `error` event would crash the
+    // process.
     session.on("error", ignore);
   });
 }

@@ -131,7 +131,7 @@ describe("a fault plan", () => {
 });
 
 describe.each(PLANNED_KINDS)("the fault %s", (kind) => {
-  test("a planned fault is injected into the simulation and reported as fired", () => {
+  test("the simulator injects a planned fault, and reports that the fault took place", () => {
     const stage = stageOf(6);
     expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([kind]);
   });
@@ -173,14 +173,14 @@ describe("a fault without a target", () => {
     "leave",
     "narrow-line",
     "reset-links",
-  ])("the fault %s is not reported as fired if its target peer is stopped", (kind) => {
+  ])("the simulator skips the planned fault %s if the target peer is stopped", (kind) => {
     const stage = stageOf(6);
     stage.sim.crash(stage.sim.peer(1));
     expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([]);
   });
 
   test.each<PlannedKind>(["update", "metadata", "large-metadata", "update-burst"])(
-    "the fault %s is not reported as fired, and changes no member info, if its target peer is paused",
+    "the simulator skips the planned fault %s, and changes no member's name or metadata, if the target peer is paused",
     (kind) => {
       const stage = stageOf(6);
       stage.sim.pause(stage.sim.peer(1));
@@ -192,7 +192,7 @@ describe("a fault without a target", () => {
   );
 
   test.each<PlannedKind>(["dns-lies", "taken-address"])(
-    "the fault %s is not reported as fired if the simulation has no DNS seeds and no second cluster",
+    "the simulator skips the planned fault %s if the simulation has no DNS seeds and no second cluster",
     (kind) => {
       const stage = { ...stageOf(6), otherSeeds: [], seedIps: [] };
       expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([]);

@@ -27,7 +27,7 @@ test.each([0, 1])(
   },
 );
 
-test("store calls wait in order behind a pending update() of the same key, even if the update is retried after a conflict while its member leaves", async () => {
+test("store calls queued behind an update() of the same key keep their order, even if the update is retried while its member is leaving", async () => {
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1 });
   const [, caller] = stores;
   const conflicting = (count) => {

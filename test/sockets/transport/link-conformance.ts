@@ -240,7 +240,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect((await (await mute.first()).ended()).type).toBe("broken");
   });
 
-  test("a link with graceMs is reported first as overdue and then as timed out if the server accepts the TCP connection but stays silent", async () => {
+  test("a link to a silent server is reported as overdue, and then as timed out when its grace period (graceMs) has passed too", async () => {
     const { address } = await startSilentHost();
     const events: string[] = [];
     newTransport().openLink(

@@ -100,7 +100,7 @@ export function clientWaits({ net, client, calls }) {
  */
 export function scenario(name, steps, victims = holdersIn(steps)) {
   describe(name, () => {
-    test("a store's members send exactly the frames in the scenario's script, and each increment is applied once", () => {
+    test("a store's members send exactly the frames that a scripted scenario expects, and apply each counter increment once", () => {
       const stage = new Stage();
       stage.play(steps);
       expect(stage.kindsUnderWay).toEqual([]);
@@ -108,7 +108,7 @@ export function scenario(name, steps, victims = holdersIn(steps)) {
     });
 
     test.each(victims)(
-      "a store applies each increment exactly once if the %s member crashes after any step of the scenario's script",
+      "a store applies each counter increment exactly once if the %s member crashes after any step of a scripted scenario",
       (victim) => {
         for (let count = 1; count <= steps.length; count += 1) {
           const stage = new Stage();

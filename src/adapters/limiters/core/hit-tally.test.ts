@@ -3,7 +3,7 @@ import { allowanceOf, HitTally, REFUSAL_MS } from "./hit-tally.js";
 
 const RULE = { limit: 100, windowMs: 10_000, allowance: 5, isBlocking: false };
 
-/** Returns a tally that has just received the count `current` from the store. */
+/** Returns a rate limiter's local hit counter, just after the store has replied with the count `current`. */
 function answered(current: number, tally = new HitTally()) {
   tally.startCall(0);
   tally.onAnswer({ current, ttl: RULE.windowMs }, 0);
@@ -11,19 +11,19 @@ function answered(current: number, tally = new HitTally()) {
 }
 
 test.each([59, -100, Infinity, Number.NaN])(
-  "a rate limiter on three members admits no hit without calling the store when its limit is %d",
+  "a rate limiter on three members must call the store for every hit if its limit is too small or not finite (%d)",
   (limit) => {
     expect(allowanceOf(limit, 0.05, 3)).toBe(0);
   },
 );
 
-test("a rate limiter that counts hits locally leaves the first hit over the limit for the store to decide", () => {
+test("a rate limiter counts hits locally up to the limit, but calls the store for the first hit over the limit", () => {
   const tally = answered(99);
   expect(tally.count(RULE, 1)).toEqual({ current: 100, ttl: 9_999 });
   expect(tally.count(RULE, 1)).toBeUndefined();
 });
 
-test("a rate limiter rejects hits locally just after the store reports the limit as reached, unless it is configured to block such clients", () => {
+test("a rate limiter briefly rejects hits without calling the store once the limit is reached, unless a block duration is configured", () => {
   const tally = answered(100);
   expect(tally.count({ ...RULE, isBlocking: true }, 0)).toBeUndefined();
   expect(tally.count(RULE, REFUSAL_MS - 1).current).toBe(101);
@@ -41,7 +41,7 @@ test.each([
   ["admitted", 50],
   ["refused", 100],
 ])(
-  "a rate limiter refunds a hit that it %s locally without calling the store, but needs the store for a further refund",
+  "a rate limiter needs no store call to refund a hit that it %s locally, but needs the store for a second refund",
   (_, stored) => {
     const tally = answered(stored);
     tally.count(RULE, 0);
@@ -53,7 +53,7 @@ test.each([
   },
 );
 
-test("a rate limiter counts locally rejected hits only in its own process, and forgets them when the store's counter is reset", () => {
+test("a rate limiter does not send locally rejected hits to the store, and forgets those hits when the store's counter is reset", () => {
   const tally = answered(100);
   tally.count(RULE, 0);
   expect(tally.startCall(0)).toBe(0);

@@ -5,7 +5,7 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { type Logger, monotonicMs, RateLimit } from "gossip/internal/peer.js";
 
-/** Limits the log lines about refused actions. */
+/** The rate limit for log lines about admin calls that were refused for lack of credentials. */
 const MAX_LINES_PER_SECOND = 10;
 
 /** The credentials that the guard accepts, and its logger. */
@@ -16,7 +16,7 @@ export interface ActionGuardOptions {
   readonly logger: Logger;
 }
 
-/** Checks the credentials of each action. */
+/** Checks the caller's credentials for each admin call that can change state (an action). */
 export class ActionGuard {
   readonly #tokenHash: Buffer | undefined;
   readonly #takesCertificates: boolean;
@@ -29,7 +29,7 @@ export class ActionGuard {
     this.#logger = logger;
   }
 
-  /** Throws `Unauthenticated` if the caller is not authorized to perform actions. */
+  /** Throws `Unauthenticated` if the caller is not authorized to make admin calls that change state. */
   check(method: string, authorization: string | null, isCertified: boolean): void {
     if (this.#tokenHash === undefined && !this.#takesCertificates) return;
     if (this.#takesCertificates && isCertified) return;

@@ -86,8 +86,8 @@ function stableIds(svg: string): string {
 }
 
 /**
- * Loads ECharts and checks its version. The peer dependency allows any version, so that a project's own echarts never
- * blocks an install.
+ * Loads ECharts and checks its version. The check is needed because package.json accepts any version of this peer
+ * dependency, so that a project's own version of echarts never blocks an install.
  */
 export async function loadEcharts(): Promise<typeof import("echarts")> {
   const message = "plots need echarts 5.3 or newer: install it beside gossip (npm install echarts)";

@@ -1,5 +1,5 @@
 // The Topics view: the statistics of all topics, the selected topic's publishers and latest messages, and the replies
-// to the last question.
+// to the last request that was sent with the Ask button.
 
 import { toJsonString } from "@bufbuild/protobuf";
 import { ValueSchema } from "@bufbuild/protobuf/wkt";

@@ -1,4 +1,5 @@
-// Tests that no caller is limited until half of the budget is used, and that each caller is then limited to its share.
+// Tests a rate limit that several callers share. No caller is throttled until half of the budget is used, and each
+// caller is then limited to its own share.
 
 import { expect, test } from "vitest";
 import { MAX_CALLERS, SharedRate } from "./shared-rate.js";

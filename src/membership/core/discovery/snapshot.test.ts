@@ -7,7 +7,10 @@ import {
 import { initialStateOf, keptMembers, type Snapshot } from "./snapshot.js";
 
 const CLOCK_MS = GENERATION_EPOCH_MS + 1_000_000;
-/** The initial version that a peer derives from a clock as early as `CLOCK_MS`. */
+/**
+ * The version with which a peer starts at the time `CLOCK_MS`. That time is so early that the peer uses the lowest
+ * initial version.
+ */
 const VERSION = LEGACY_VERSION_END;
 const KEPT: Snapshot = {
   generation: 400_000,
@@ -33,7 +36,7 @@ describe("initialStateOf", () => {
     expect(initialStateOf(KEPT, CLOCK_MS)).toEqual(beginning);
   });
 
-  test("a restarted peer whose clock is behind the save time of its state uses that save time as its generation", () => {
+  test("a restarted peer takes its generation from the time of its last saved state if its clock is behind that time", () => {
     const kept = { ...KEPT, savedAt: 1_000_001 };
     expect(initialStateOf(kept, CLOCK_MS).generation).toBe(1_000_001);
   });
@@ -59,7 +62,7 @@ describe("initialStateOf", () => {
     expect(initialStateOf(kept, CLOCK_MS).generation).toBe(1_000_000);
   });
 
-  test("a restarted peer starts above its saved version, capped at the highest version that other peers accept", () => {
+  test("a restarted peer raises its saved record version by one, but not beyond the highest version that other peers accept", () => {
     expect(initialStateOf({ ...KEPT, version: VERSION }, CLOCK_MS).version).toBe(VERSION + 1);
     const most = 2 ** 30 - 1;
     expect(initialStateOf({ ...KEPT, version: most - 1 }, CLOCK_MS).version).toBe(most);
@@ -75,16 +78,16 @@ describe("keptMembers", () => {
   }));
   const all = [a, b, c].filter((member) => member !== undefined);
 
-  test("a peer saves the members with the longest remaining retention time when it cannot save all members for a restart", () => {
+  test("a peer that cannot save all members for a restart keeps the members whose entries expire last", () => {
     expect(keptMembers(all, 3)).toEqual([c, b, a]);
     expect(keptMembers(all, 2)).toEqual([c, b]);
   });
 
-  test("a member whose retention time has expired is not saved for a restart", () => {
+  test("a peer does not save a member for a restart once the period for redialling that member has expired", () => {
     expect(keptMembers([...all, { address: "d:1", remainingMs: 0 }], 4)).toEqual([c, b, a]);
   });
 
-  test("the members saved for a restart are deduplicated by address, keeping the longest remaining retention time", () => {
+  test("a member that is listed twice is saved for a restart only once, with the later of its two expiry times", () => {
     const [first] = keptMembers([{ address: "a:1", remainingMs: 9 }, ...all], 3);
     expect(first).toEqual({ address: "a:1", remainingMs: 9 });
     expect(keptMembers([...all, ...all], 9)).toHaveLength(3);

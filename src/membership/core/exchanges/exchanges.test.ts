@@ -66,7 +66,7 @@ describe("one exchange makes two lists equal", () => {
         fill(pair.one, MEMBERS);
         fill(pair.two, MEMBERS);
         differ(pair, count, random);
-        // Members that only one side knows.
+        // Add members that only one of the two peers knows.
         const newcomers = Math.min(20, count);
         for (let index = 0; index < newcomers; index += 1) {
           const side = random() < 0.5 ? pair.one : pair.two;
@@ -125,7 +125,7 @@ describe("one exchange makes two lists equal", () => {
 });
 
 describe("an exchange uses the fewest messages", () => {
-  test("an anti-entropy exchange takes only a probe and its answer if the member lists are equal or the probe has no fingerprint", () => {
+  test("an anti-entropy exchange ends after the probe and its answer if the member lists are equal, or if the probe carries no hash of the list", () => {
     const pair = newPair();
     fill(pair.one, MEMBERS);
     fill(pair.two, MEMBERS);
@@ -147,7 +147,7 @@ describe("an exchange uses the fewest messages", () => {
     expect(frames).toEqual(["probe", "different", "records-request", "records"]);
   });
 
-  test("an anti-entropy exchange falls back to a longer sketch when 60 member records differ, and to the whole list when 400 differ", () => {
+  test("an anti-entropy exchange requests a larger set-reconciliation sketch when 60 member records differ, and the whole member list when 400 differ", () => {
     const pair = newPair();
     fill(pair.one, MEMBERS);
     fill(pair.two, MEMBERS);
@@ -189,7 +189,7 @@ describe("a record that the responder lacked when it answered", () => {
 });
 
 describe("a busy peer", () => {
-  test("a peer redirects requests for its whole member list to eight other live members while its rate limit is exceeded", () => {
+  test("a peer that is over its rate limit answers a request for its whole member list with eight other live members to ask instead", () => {
     const pair = newPair();
     fill(pair.two, 20_000);
     for (let index = 2; index < 10_000; index += 1) {
@@ -267,7 +267,7 @@ describe("a link carries one exchange at a time", () => {
     expect(other.exchanges.isBusy(other.link, NOW)).toBe(false);
   });
 
-  test("a peer merges member records that carry a different exchange's sequence number, but keeps its current exchange running", () => {
+  test("a peer merges member records that belong to another anti-entropy exchange, without ending its current exchange", () => {
     const { one } = begun();
     const record = nativeRecord(addressOf(30));
     one.receive({ type: "records", seq: 0, records: [record], last: true }, NOW);
@@ -283,7 +283,7 @@ describe("a link carries one exchange at a time", () => {
   });
 });
 
-test("a peer computes at most 512 symbols for a forged anti-entropy sketch of 100,000 symbols, and then requests the whole member list", () => {
+test("a peer limits its work on a forged, oversized set-reconciliation sketch, and requests the whole member list instead", () => {
   const { one } = newPair();
   fill(one, 50);
   const forged = Array.from({ length: 100_000 }, (_, index) => ({

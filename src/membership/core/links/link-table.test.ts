@@ -6,7 +6,10 @@ import { addressOf } from "../../../../test/support/native-records.js";
 import { LinkTable } from "./link-table.js";
 
 const [OWN, BOB, CAROL] = [addressOf(1), addressOf(2), addressOf(3)];
-/** An address that sorts before ours, which decides the link to keep if both sides opened one. */
+/**
+ * An address that sorts before ours. The order matters because, if both sides open a link, they keep the link of the
+ * side with the smaller address.
+ */
 const ABEL = addressOf(0);
 
 describe("a link", () => {
@@ -54,7 +57,7 @@ describe("a link", () => {
 });
 
 describe("among several links to one member", () => {
-  test("readyBefore returns only the ready links to an earlier generation of the member", () => {
+  test("the link table's readyBefore() returns only the ready links to earlier process instances of a member", () => {
     const links = new LinkTable(OWN, 16);
     const [former, opening] = [links.addInbound(-1, 5), links.addOutbound(BOB, 6)];
     const other = links.addInbound(-2, 7);
@@ -66,14 +69,15 @@ describe("among several links to one member", () => {
     expect(links.readyBefore(BOB, 2)).toEqual([former]);
   });
 
-  test("the link table prefers a ready link to a member, and among ready links the link opened by the peer with the smaller address", () => {
+  test("the link table prefers a ready link, and between two ready links prefers the one opened by the peer with the smaller address", () => {
     const links = new LinkTable(OWN, 16);
     const opened = links.addOutbound(BOB, 5);
     const accepted = links.addInbound(-1, 6);
     links.setReady(accepted, BOB, 1);
     expect(links.to(BOB)).toBe(accepted);
     expect(links.isSuperfluous(accepted)).toBe(false);
-    // Our own link is not ready yet, and may still fail.
+    // The link that we opened must not be closed as a duplicate, and must not displace the accepted link: it is not
+    // ready yet, and may still fail.
     expect(links.isSuperfluous(opened)).toBe(false);
     links.setReady(opened, BOB, 1);
     expect(links.to(BOB)).toBe(opened);
@@ -132,7 +136,7 @@ test("an outbound link counts as opening until its hello makes it ready", () => 
   expect(links.isOpening(BOB)).toBe(false);
 });
 
-test("the link table is full at the link limit, and readyAddresses lists a member with two ready links once", () => {
+test("the link table reports itself full at the link limit, and lists a member's address only once even if it has two ready links", () => {
   const links = new LinkTable(OWN, 3);
   const [one, two] = [links.addOutbound(BOB, 5), links.addInbound(-1, 6)];
   links.setReady(one, BOB, 1);
@@ -147,7 +151,8 @@ test("the link table is full at the link limit, and readyAddresses lists a membe
 });
 
 test("two peers with several links between them both choose the same link, in whatever order the links become ready", () => {
-  // For each link, which side opened it. Links open in sequence and become ready in any order.
+  // Each boolean stands for one link, and is true if our side opened it. The links open in sequence, and become ready
+  // in any order.
   const openers = fc.array(fc.boolean(), { minLength: 1, maxLength: 5 });
   const scenario = openers.chain((list) => {
     const order = fc.shuffledSubarray([...list.keys()], { minLength: list.length });

@@ -1,6 +1,6 @@
-// Detects a mass join, in which most members are starting at the same time. Every new member changes the ring
-// neighbours, so links to neighbours would be opened only to be closed again. Until the list stops growing, new members
-// are therefore announced in batches over the links to the seeds.
+// Detects a mass join, in which most members are starting at the same time. Every new member changes which peers are
+// neighbours, so links to neighbours would be opened only to be closed again. Peers therefore postpone those links
+// until the member list stops growing. Until then, new members are announced in batches over the links to the seeds.
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
@@ -30,8 +30,8 @@ const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
  */
 export const MASS_JOIN_BURST_BYTES = 4 * MASS_JOIN_BYTES_PER_SECOND;
 /**
- * A join takes longer with more members. Above this cluster size, the time limits of a mass join grow in proportion to
- * the size, up to a factor of {@link MAX_STRETCH}.
+ * The cluster size above which the time limits for a mass join (many members starting at once) are extended, because a
+ * larger join takes longer. The limits grow in proportion to the size, up to a factor of {@link MAX_STRETCH}.
  */
 const STRETCH_MEMBERS = 125;
 const MAX_STRETCH = 4;
@@ -59,8 +59,8 @@ export class MassJoin implements Module {
   #seriesAtMs = 0;
   #grownAtMs = Number.NEGATIVE_INFINITY;
   /**
-   * The peer, usually our seed, that reported the first member of the current run of joins, and is therefore expected
-   * to report the remaining members.
+   * The peer, usually our seed, that told us of the first new member in the current burst of joins. We expect that peer
+   * to tell us of the remaining new members too.
    */
   #source = "";
   /**
@@ -69,8 +69,8 @@ export class MassJoin implements Module {
    */
   #sourceReportedAtMs = 0;
   /**
-   * Whether this process stalled during the join. If so, we wait longer, because members on overloaded machines start
-   * with long gaps.
+   * Whether this process stalled while the cluster was forming. If so, we wait longer before we conclude that the
+   * member list has stopped growing, because members on overloaded machines start with long gaps.
    */
   #hasStalled = false;
 
@@ -128,7 +128,10 @@ export class MassJoin implements Module {
     );
   }
 
-  /** How long rumors of new members wait to be batched. */
+  /**
+   * How long to collect rumors of new members before sending them as one batch. The delay is longer while many members
+   * are starting at once.
+   */
   pauseMs(now: number): number {
     const { table, timing } = this.#context;
     if (!this.#isLarge(now)) return RUMOR_FLUSH_MS;
@@ -139,8 +142,8 @@ export class MassJoin implements Module {
   }
 
   /**
-   * The time until which this peer postpones its neighbour links and exchanges, or undefined if it is not postponing
-   * them.
+   * The time until which this peer postpones dialling its neighbours and running anti-entropy exchanges, because many
+   * members are still joining. Undefined if it is not postponing them.
    */
   postponedUntilMs(now: number): number | undefined {
     if (!this.#isLarge(now) || this.#context.links.readyTo(this.#source) === undefined)
@@ -160,14 +163,18 @@ export class MassJoin implements Module {
     const { table, links } = this.#context;
     if (!this.#isLarge(now) || links.to(address) !== undefined) return false;
     if (now - this.#startedAtMs > this.#stretched(MASS_JOIN_MS + NEWCOMER_MS)) return false;
-    // One dial at a time, so that an overloaded machine does not add to its own load.
+    // Wait if a link to any neighbour is still opening. Dialling one neighbour at a time keeps an overloaded machine
+    // from adding to its own load.
     for (const neighbour of table.neighbours()) if (links.isOpening(neighbour)) return true;
     const own = table.own.address;
     const isSmallerDialling = ((hashText(own, 0) ^ hashText(address, 0)) & 1) === 0;
     return isSmallerDialling === address < own;
   }
 
-  /** The linked non-neighbours that also receive these rumors during a mass join, as many as the byte budget allows. */
+  /**
+   * Returns the extra peers to which these rumors are sent while many members start at once. They are linked peers that
+   * are not our neighbours, and as many of them are chosen as the bandwidth limit allows.
+   */
   extraReceivers(records: Iterable<MemberRecord>, now: number): readonly string[] {
     if (!this.#isOn(now)) return [];
     const { table, links } = this.#context;

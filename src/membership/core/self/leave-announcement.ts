@@ -63,14 +63,16 @@ export class LeaveAnnouncement implements Module {
     const { links, prober, table, timing, rumorSender, wallClock, state } = this.#context;
     state.isLeaving = true;
     rumorSender.announce({ ...table.own, status: "left", expiresAt: wallClock.expiry(now) }, now);
-    // Notify every linked peer, not only neighbours, so that it knows why its link closes. A newcomer may list us
-    // before we list it, and a member that we consider failed may still list us.
+    // Notify every linked peer, not only neighbours, so that each knows why its link closes. This includes peers that
+    // are not live in our member list. A newcomer may list us before we list it, and a member that we consider failed
+    // may still list us.
     const told = links.readyAddresses().filter((address) => this.#isPresent(address));
     rumorSender.flushTo(links.readyAddresses(), now);
     this.#leaving.begin(told, prober.pending.nextSeq(), now + timing.leaveTimeoutMs);
     for (const address of told) {
       const link = links.to(address);
-      // A link that receives nothing may not deliver anything either, so use a new link.
+      // If the link has stopped receiving, it may not deliver what we send either. Announce the leave on a new link
+      // then.
       if (link === undefined || isHung(link)) this.#announceOverNewLinks([address], now);
       // The probe's ack proves that the announcement sent before it has arrived.
       else prober.probe(address, now);

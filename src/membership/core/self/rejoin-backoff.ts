@@ -14,8 +14,8 @@ import {
 } from "../../../base/core/timing/native-timing.js";
 
 /**
- * The penalty for a round of probes that most watchers fail to ack: it cancels this many successful rounds of progress
- * towards a rejoin.
+ * A peer that was declared failed needs a run of successful probe rounds before it may rejoin. Each failed round, in
+ * which most of its watchers do not ack, cancels this many successful rounds.
  */
 const UNSOUND_COST = 2;
 
@@ -35,7 +35,8 @@ export class RejoinBackoff {
   #isConfirmed = false;
 
   /**
-   * True while a declaration of our failure is unrefuted, and for `REJOIN_BACKOFF_MEMORY_MS` after a confirmed failure.
+   * Whether this peer was recently declared failed. True until the peer has refuted that declaration, and for
+   * `REJOIN_BACKOFF_MEMORY_MS` after a confirmed failure.
    */
   hasFailedLately(now: number): boolean {
     return this.isOn || this.#failures.some((atMs) => now - atMs < REJOIN_BACKOFF_MEMORY_MS);
@@ -62,8 +63,9 @@ export class RejoinBackoff {
   }
 
   /**
-   * Counts the latest declaration of our failure as confirmed, for example because several of our watchers list us as
-   * failed. A confirmed failure lengthens later backoffs, even if we have already rejoined.
+   * Records that the latest report of our own failure was confirmed, for example because several of our watchers list
+   * us as failed. Each confirmed failure lengthens the backoff before later rejoins. It is recorded even if we have
+   * already rejoined.
    */
   confirm(now: number): void {
     if (this.isOn && this.#isConfirmed) return;

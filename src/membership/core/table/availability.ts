@@ -22,7 +22,7 @@ export type MemberHealth = "serving" | "not-serving" | "degraded";
 /** The outcome of a call to a member. Use `failed` only if the member is responsible for the failure. */
 export type CallOutcome = "ok" | "failed";
 
-/** The call outcomes that one caller reports for the members that it calls, by address. */
+/** Whether one peer's calls to other members succeed or fail, keyed by the address of the called member. */
 export type CallReports = Readonly<Record<string, CallOutcome>>;
 
 /** The state that a member announces about itself, which determines whether it takes work. */
@@ -32,8 +32,8 @@ export interface Availability {
   /** Why the member is cordoned, not serving, or degraded. */
   readonly reason?: string;
   /**
-   * The outcomes that this member reports for its own calls to other members. It covers up to 16 members that this
-   * member or other callers find failing. Undefined if there are none.
+   * Whether this member's own calls to other members succeed or fail, keyed by address. A member is included only if
+   * this member or another caller finds it failing, and at most 16 are included. Undefined if there are none.
    */
   readonly reports?: CallReports;
   /** The member's {@link PeerOptions.ownerId}, if it has one. */
@@ -47,9 +47,12 @@ const HEALTH_KEY = "gossip.health";
 const REPORTS_KEY = "gossip.reports";
 /** The metadata key whose value is the `ownsKeys` setting, followed by a space and the `ownerId`. */
 const OWNER_KEY = "gossip.owner";
-/** Holds the sum of a member's capabilities, in decimal. */
+/**
+ * The metadata key that lists the protocol features that a member supports. Its value is the sum of their bit flags, in
+ * decimal.
+ */
 export const CAPABILITIES_KEY = "gossip.caps";
-/** The maximum number of members that one caller reports on at a time. */
+/** The maximum number of members for which one peer publishes whether its calls to them succeed or fail. */
 const MAX_REPORTS = 16;
 
 /**
@@ -101,7 +104,7 @@ export function availabilityEntries(
 /** Whether a peer can be chosen as the owner of keys; see {@link PeerOptions.ownsKeys}. */
 export type OwnsKeys = "always" | "auto" | "never";
 
-/** Encodes the owner settings as metadata entries. The defaults need no entries. */
+/** Encodes the options `ownsKeys` and `ownerId` as metadata entries. Returns no entries if both have their defaults. */
 export function ownerEntries(
   ownsKeys: OwnsKeys,
   ownerId: string | undefined,

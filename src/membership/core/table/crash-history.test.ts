@@ -22,7 +22,10 @@ function loopsAfter(steps, endMinute = steps.at(-1)[0]) {
     .map(({ address, crashes }) => `${address} ${crashes}`);
 }
 
-/** Three processes, each of which runs for a minute and then goes through `statuses`. */
+/**
+ * Builds the test steps for three successive processes. Each process starts, and a minute later its record takes each
+ * status in `statuses`.
+ */
 function lives(addressOf, statuses, periodMinutes = 2) {
   return [0, 1, 2].flatMap((index) => [
     [index * periodMinutes, addressOf(index), "start"],
@@ -59,7 +62,7 @@ test.each([
   expect(loopsAfter(steps)).toEqual([]);
 });
 
-test("a member's crash loop does not absorb a crash at another address after the member has restarted at its own address", () => {
+test("a crash at a new address is not counted towards the crash loop of a member that has already restarted at its old address", () => {
   const other = [
     [6, "a:1", "start"],
     [7, "b:1", "start"],

@@ -6,7 +6,10 @@ import type { MemberRecord, MetadataEntry } from "./member-record.js";
 
 type KeyAndEntry = readonly [string, MetadataEntry];
 
-/** Orders two records by name and metadata. Returns 0 if they are equal, regardless of the order of their keys. */
+/**
+ * Orders two member records by name and metadata. Returns 0 if both are equal. The order of the metadata keys does not
+ * matter.
+ */
 export function compareContent(a: MemberRecord, b: MemberRecord): number {
   if (a.name !== b.name) return a.name < b.name ? -1 : 1;
   if (a.metadata === b.metadata) return 0;

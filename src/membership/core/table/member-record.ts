@@ -45,7 +45,10 @@ export interface MemberRecord {
   readonly status: RecordStatus;
   /** The member's name. */
   readonly name: string;
-  /** The member's metadata, by key. After the member is declared dead, only the member itself keeps it. */
+  /**
+   * The member's metadata, by key. Other peers drop the metadata when the member is declared dead, so only the member
+   * itself still has it then.
+   */
   readonly metadata: ReadonlyMap<string, MetadataEntry>;
   /** When the tombstone of a dead member expires, in minutes since 2024; 0 while the member is live. */
   readonly expiresAt: number;

@@ -42,7 +42,10 @@ export interface MemberDetail extends Member {
    * protocol.
    */
   readonly startedAtMs: number | undefined;
-  /** A counter that only the member raises, to refute claims about it; 0 in the legacy protocol. */
+  /**
+   * A counter that only the member itself raises, to refute a report that it has failed or left. Always 0 in the legacy
+   * protocol.
+   */
   readonly incarnation: number;
   /** When this peer first discovered the member. */
   readonly knownSinceMs: number;
@@ -71,8 +74,8 @@ export interface MemberJoined {
 }
 
 /**
- * Emitted when a member's info, phase or health changes, or the call outcomes that it reports for other members. It is
- * also emitted for this peer itself.
+ * Emitted when a member's name, metadata, phase or health changes. Also emitted when the member's `reports` change,
+ * which say whether its calls to other members succeed. Changes of this peer itself are included.
  */
 export interface MemberUpdated {
   /** Identifies this event as the update of a member. */

@@ -34,7 +34,10 @@ export class RecentlyDead {
     return this.#boots.get(address)?.record;
   }
 
-  /** True if a record is no newer than the member's tombstone. */
+  /**
+   * True if the record `boot` is stale: its generation and incarnation are no later than those in the tombstone for its
+   * address.
+   */
   isBeforeEnd(boot: InstanceCounters & { readonly address: string }): boolean {
     const dead = this.get(boot.address);
     return dead !== undefined && !isLaterIncarnation(boot, dead);

@@ -23,7 +23,9 @@ export const FEWEST_CLOCKS = 3;
 /** How far ahead of our clock a tombstone may expire. */
 const MAX_EXPIRY_LEAD_MINUTES = 60 * 24 * 60;
 
-/** Rounds up to the next minute at which tombstones expire, capped to fit in 32 bits. */
+/**
+ * Rounds a tombstone's expiry time up to a multiple of `EXPIRY_STEP_MINUTES`. The result is capped to fit in 32 bits.
+ */
 export function sharedExpiry(minutes: number): number {
   const steps = Math.min(minutes, 2 ** 32 - EXPIRY_STEP_MINUTES) / EXPIRY_STEP_MINUTES;
   return Math.ceil(steps) * EXPIRY_STEP_MINUTES;
@@ -33,11 +35,14 @@ export function sharedExpiry(minutes: number): number {
 export class WallClock {
   /** Our wall-clock time minus the core's monotonic time. */
   #offsetMs: number;
-  /** The system clock's time minus the core's monotonic time, even if the system clock is wrong. */
+  /**
+   * The system clock's time minus this peer's monotonic time. It tracks the system clock even when that clock is known
+   * to be wrong.
+   */
   #systemOffsetMs: number;
   /**
-   * The known error of the system clock: how far it was ahead of our time (negative if behind) when we last adopted
-   * another time. 0 if the two were near.
+   * The known error of the system clock: how far it was ahead of this peer's own wall-clock time when the peer last
+   * corrected that time. Negative if it was behind, and 0 if the difference was within `MAX_CLOCK_ERROR_MS`.
    */
   #systemErrorMs: number;
   /**
@@ -58,8 +63,8 @@ export class WallClock {
   readonly #deadRetentionMs: number;
 
   /**
-   * Starts at `startMs`, which may come from an earlier process instance's snapshot. `systemMs` is the machine's own
-   * time.
+   * `startMs` is the initial wall-clock time, which may come from the state that an earlier process instance saved.
+   * `systemMs` is the time of the machine's system clock.
    */
   constructor(startMs: number, systemMs: number, deadRetentionMs: number, now: number) {
     this.#offsetMs = startMs - now;
@@ -68,7 +73,10 @@ export class WallClock {
     this.#deadRetentionMs = deadRetentionMs;
   }
 
-  /** How far this machine's clock is from our time, as readable text; undefined if it is near. */
+  /**
+   * The difference between this machine's clock and the peer's own wall-clock time, as text such as "13.0 h behind".
+   * Undefined if the difference is within `MAX_CLOCK_ERROR_MS`.
+   */
   get systemFault(): string | undefined {
     const leadMs = this.#farLeadMs;
     if (leadMs === 0) return undefined;
@@ -76,7 +84,10 @@ export class WallClock {
     return `${hours} h ${leadMs > 0 ? "ahead of" : "behind"}`;
   }
 
-  /** How far this machine's clock is ahead of our time; 0 if it is near. */
+  /**
+   * How far this machine's clock is ahead of the peer's own wall-clock time. Negative if it is behind, and 0 if the
+   * difference is within `MAX_CLOCK_ERROR_MS`.
+   */
   get #farLeadMs(): number {
     return this.isFar(this.#systemOffsetMs) ? this.#systemOffsetMs - this.#offsetMs : 0;
   }
@@ -86,8 +97,9 @@ export class WallClock {
   }
 
   /**
-   * The time against which we validate other peers' records. Clocks may be hours apart, so peers that each used their
-   * own clock would disagree indefinitely about which tombstones have expired and which generations are too far ahead.
+   * The cluster's common time: the median of our clock and the other peers' clocks, ignoring outliers. Other peers'
+   * records are validated against this time. Clocks may be hours apart, so peers that each used their own clock would
+   * disagree indefinitely about which tombstones have expired and which generations are too far ahead.
    */
   commonMs(now: number): number {
     return (this.#commonOffsetMs ?? this.#offsetMs) + now;
@@ -106,8 +118,8 @@ export class WallClock {
   }
 
   /**
-   * Updates `commonMs` from other peers' clocks, trusted or not, each given as an offset from our monotonic time. A
-   * lying peer's effect is bounded, because clocks far from ours are ignored.
+   * Updates the cluster's median time (`commonMs`) from other peers' clocks, each given as an offset from our monotonic
+   * time. The clocks need not be trusted: a lying peer's effect is bounded, because clocks far from ours are ignored.
    */
   hear(offsetsMs: readonly number[]): void {
     const near = offsetsMs.filter((each) => !this.isFar(each));
@@ -115,8 +127,8 @@ export class WallClock {
   }
 
   /**
-   * The expiry, in minutes since 2024, for the tombstone of a member that dies now. It is sooner with `isUnproven`, for
-   * a member that never answered us and so may never have existed.
+   * Returns the expiry time, in minutes since 2024, for the tombstone of a member that dies now. `isUnproven` means
+   * that the member never answered us, and so may never have existed. Its tombstone expires sooner.
    */
   expiry(now: number, isUnproven = false): number {
     const retentionMs = isUnproven
@@ -126,10 +138,12 @@ export class WallClock {
   }
 
   /**
-   * Compares the clocks that other peers reported, each as an offset from the core's time. If most clocks, including
-   * this machine's, are far from our time, then our time is wrong and we adopt their median. A peer with no other
-   * members trusts a single clock. `told` is the number of reporting members, which exceeds the number of clocks if
-   * several members share a host. Returns whether our time changed.
+   * Corrects this peer's wall-clock time if it disagrees with most other clocks. Returns whether the time changed.
+   *
+   * `offsetsMs` holds the clocks that other peers reported, each as an offset from our monotonic time. This machine's
+   * system clock counts too. If most of these clocks are far from our time, we adopt their median. A peer with no other
+   * members trusts even a single clock. `told` is the number of reporting members, which exceeds the number of clocks
+   * if several members share a host.
    */
   compare(offsetsMs: readonly number[], isAlone: boolean, told = offsetsMs.length): boolean {
     const isEnough = told >= FEWEST_CLOCKS && offsetsMs.length > 1;
@@ -141,14 +155,15 @@ export class WallClock {
     const away = clocks.filter(
       (each) => this.isFar(each) && Math.sign(each - this.#offsetMs) === way,
     );
-    // Require a strict majority. With only half, the peer could alternate between two times indefinitely.
+    // Adopt the median time only if a strict majority of the clocks is far from ours. If half were enough, the peer
+    // could alternate between two times indefinitely.
     return 2 * away.length > clocks.length && this.#adopt(median);
   }
 
   /**
-   * Corrects our time like {@link compare}, but accepts any number of untrusted clocks. The majority's time is adopted
-   * only if the system clock agrees with it, or if we used that time before the system clock jumped. Returns whether
-   * our time changed.
+   * Corrects this peer's wall-clock time like {@link compare}, but from clocks that are not trusted, however few. The
+   * majority's time is adopted only if we have evidence of our own for it: the system clock agrees with it, or we used
+   * that time before the system clock jumped. Returns whether our time changed.
    */
   confirm(offsetsMs: readonly number[]): boolean {
     if (offsetsMs.length === 0) return false;
@@ -180,14 +195,14 @@ export class WallClock {
 
   /**
    * Handles a jump of the system clock by `byMs` relative to the monotonic clock, which means that the clock was set or
-   * the machine slept. Returns whether our time changed.
+   * the machine slept. Returns whether this peer's own wall-clock time changed.
    *
-   * Our time follows a large jump forward, because time really passes during a sleep. It follows a jump back only if
-   * that undoes a jump forward or if we are alone, because existing records would otherwise appear to be in the far
-   * future.
+   * The peer's time follows a large jump forward, because time really passes during a sleep. It follows a jump back
+   * only if that undoes a jump forward, or if the peer is alone. Otherwise existing member records would appear to be
+   * in the far future.
    *
-   * If the system clock was already known to be wrong, that known error does not count as part of the jump, and a jump
-   * forward does not carry it into our time.
+   * If the system clock was already known to be wrong, only the change of its error counts as the jump. After a jump
+   * forward, the peer's time still excludes the known error.
    */
   step(byMs: number, isAlone: boolean): boolean {
     this.#systemOffsetMs += byMs;
@@ -214,8 +229,9 @@ export class WallClock {
   }
 
   /**
-   * Like {@link faultOf}, but for claims about this peer. It validates against the time of most other peers, which may
-   * be hours from ours, so that we refute exactly the claims that they would accept.
+   * Validates a record that another peer has sent about this peer, and returns the reason for rejecting it, if any.
+   * Unlike {@link faultOf}, it uses the time of most other peers, which may be hours from ours. So we refute exactly
+   * the records that those peers would accept.
    */
   ownFaultOf(record: MemberRecord, now: number): RejectionReason | undefined {
     const commonOffsetMs = this.commonMs(now) - now;

@@ -36,7 +36,7 @@ describe.each([
   ["a member's near cache", "use", "allowsCache"],
   ["a holder's reads of its own shards", "useOwn", "allowsOwn"],
 ] as const)("a lease for %s", (_, method, permission) => {
-  test("a member's first read requests a read lease, and cannot be served under that lease yet", () => {
+  test("a member that has no read lease requests one at its first read, and that read is not yet covered by the lease", () => {
     const { [method]: use, asked } = member();
     expect(use(5)).toBe(false);
     expect(asked).toEqual(["renew a at 5"]);
@@ -48,7 +48,7 @@ describe.each([
     expect([use(1_249), use(1_250), use(1_000 + LEASE_WAIT_MS)]).toEqual([true, false, false]);
   });
 
-  test("a read lease lasts only 250 ms from the grant's arrival if the grant names a request time in the future", () => {
+  test("a read lease expires 250 ms after its grant arrives if the grant wrongly dates the lease request in the future", () => {
     const { [method]: use, answer } = member();
     answer(9_000, 0);
     expect([use(249), use(250)]).toEqual([true, false]);
@@ -87,7 +87,7 @@ test.each([
   [15, true],
   [-5_000, true],
 ])(
-  "after the wall clock jumps by %i ms, a near-cache lease is still valid: %s",
+  "a forward jump of the wall clock by more than 15 ms invalidates a near-cache lease (jump: %i ms, lease still valid: %s)",
   (jumpMs, isValid) => {
     const { use, answer, clock } = member();
     use(0);
@@ -108,13 +108,13 @@ test("a near-cache lease that was requested before the machine slept is invalid,
   expect(use(41)).toBe(true);
 });
 
-test("a holder that no other member could replace reads its own shards without a lease", () => {
+test("a shard holder needs no read lease for its own shards if no other member could take them over", () => {
   const { useOwn, context, asked } = member();
   context.directory.isReplaceable = false;
   expect([useOwn(0), asked]).toEqual([true, []]);
 });
 
-test("a holder may answer a delayed read of its own shard if its lease was valid when the read was made", () => {
+test("a shard holder may answer a delayed read after its lease has expired, if the lease was valid when the read was issued", () => {
   const { leases, answer } = member();
   answer(0, 900);
   expect(leases.useOwn(249, 900)).toBe(true);
@@ -127,7 +127,7 @@ test("a holder's read lease is not shortened when the grant of an earlier reques
   expect(useOwn(349)).toBe(true);
 });
 
-test("a holder requests a lease from two other holders, and from two more if there is no answer within 40 ms", () => {
+test("a shard holder requests a read lease from two other holders, and from two more if neither answers within 40 ms", () => {
   const { useOwn, asked } = member(["a", "b", "c", "d", "e"]);
   for (const now of [0, 39, 40]) useOwn(now);
   expect(asked).toEqual(["renew a at 0", "renew b at 0", "renew c at 40", "renew d at 40"]);
@@ -167,7 +167,7 @@ describe("a holder without a lease of its own", () => {
     ["caller", false],
     ["itself", false],
   ])(
-    "a holder without a read lease answers reads only from other holders (reader: '%s', answered: %s)",
+    "a shard holder without a read lease answers a read only if another holder sent it (reader: '%s', answered: %s)",
     (reader, isAllowed) => {
       const { leases, answer } = holder();
       expect(leases.mayAnswer(READERS[reader], 0, 0)).toBe(isAllowed);
@@ -182,7 +182,7 @@ describe("a holder without a lease of its own", () => {
     expect(leases.mayRenew(READERS.caller, 0)).toBe(false);
   });
 
-  test("a holder grants a non-holder a near-cache lease only while the holder's own read lease is valid, and then asks to renew its own lease too", () => {
+  test("a shard holder grants a non-holder a near-cache lease only while the holder's own read lease is valid", () => {
     const { leases, answer, asked } = holder();
     answer(0, 1);
     expect([leases.mayRenew(READERS.caller, 50), asked]).toEqual([true, ["renew a at 50"]]);

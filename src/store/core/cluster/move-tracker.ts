@@ -106,8 +106,9 @@ function epochsIn(directory: StoreDirectory, shardCount: number): Map<number, nu
 }
 
 /**
- * Whether a copy listed in the registry was loaded from disk. Such a copy is complete, has a nonzero `holderEpoch`
- * although no holder controls it, and belongs to a member that has not opened the shard.
+ * Whether a member's copy of a shard was loaded from disk, judging by the member's registry entry. Three things show
+ * that: the copy is complete, it records an earlier holder (a nonzero `holderEpoch`) but is not a backup of the current
+ * one, and the member has not opened the shard.
  */
 function isFromDisk({ state, round, holderEpoch }: Listing, claim: Claim | undefined): boolean {
   const hasOpened = claim?.state === "open" || claim?.state === "moving";
@@ -119,8 +120,8 @@ function kindOf(
   shards: number,
 ): Move["kind"] | undefined {
   if (recovered.size > 0) return "recovery";
-  // A failure counts as a failover only if a new copy was made. If the failed member was blocked first, other members
-  // may already have taken over its shards.
+  // A member's failure counts as a failover only if a shard got a new copy as a result. That may not be needed: if the
+  // member was blocked before it failed, other members may already have taken over its shards.
   if (failed.size > 0 && hasNewCopy) return "failover";
   return shards > 0 ? "hand-over" : undefined;
 }

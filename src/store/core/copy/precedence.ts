@@ -7,9 +7,10 @@ import { compareVersions, lastChangeOf } from "../model/store-record.js";
 import type { VersionVector } from "./version-vector.js";
 
 /**
- * Ten minutes, in microseconds. If an outdated copy makes a write within this time after it starts to serve, a merge
- * prefers the value that the copy had missed. Later writes win instead: by then the member with the newer copy is not
- * merely starting late, and its values would undo real work.
+ * Ten minutes, in microseconds: how long the writes to an outdated copy of a shard can be undone, counted from when
+ * that copy starts to serve. In a merge, a write from this period loses to a newer copy's value that the outdated copy
+ * had missed. Later writes win. By then the member with the newer copy is not merely starting late, and its values
+ * would undo real work.
  */
 const GUESSING_PERIOD = 600_000_000;
 
@@ -21,20 +22,23 @@ interface History {
 /** One copy's history, relative to the other copy of the merge. */
 export interface Side extends History {
   /**
-   * The timestamp at which this copy began to serve although it lacked changes that the other copy may have. Infinity
-   * if that never happened.
+   * The timestamp at which this copy of the shard diverged: it began to serve calls while it lacked changes that the
+   * other copy may have. Infinity if that never happened.
    */
   readonly fork: number;
   /**
-   * The timestamp from which this copy's writes win over values that the copy missed while it was outdated. Its earlier
-   * writes may lose to those values.
+   * The end of the period in which this copy's writes can be undone by a merge. A write before this timestamp may lose
+   * to a value that the copy missed while it was outdated. A later write wins over such a value.
    */
   readonly guessesEnd: number;
-  /** The timestamp of the latest delete that this copy missed and whose tombstone the other copy has purged, or 0. */
+  /**
+   * The timestamp of the latest delete that this copy of the shard missed, counting only deletes whose tombstones the
+   * other copy has already purged. 0 if there is none.
+   */
   readonly missedDelete: number;
   /**
-   * Whether the two copies were in sync recently: their version vectors share an entry that is later than every entry
-   * that the other copy has pruned.
+   * Whether the two copies of the shard were in sync recently. That is the case if their version vectors share an
+   * entry, and that entry is newer than every entry that the other copy has pruned from its vector.
    */
   readonly isRecent: boolean;
 }
@@ -64,7 +68,10 @@ function sideOf({ versions, isRecovered }: History, other: VersionVector): Side 
 /** What a merge does with a record that only one copy has. The record survives only if it is `kept` or `revived`. */
 type Fate = "kept" | "revived" | "dropped" | "tooOld" | "doubted";
 
-/** Decides the outcome for a record whose key the other copy lacks. */
+/**
+ * Decides whether a record survives the merge of two copies of a shard, when only one copy has the record's key.
+ * `lacking` describes the copy without the key.
+ */
 export function fateOf(version: Version, lacking: Side): Fate {
   const { record, side } = version;
   if (lacking.versions.hasDropped(record)) return "dropped";
@@ -99,8 +106,8 @@ function refutes(version: Version, guess: Version): boolean {
   if (dependsOnStaleValue(guess)) return beatsGuesses;
   if (absentSince(guess) === 0) return false;
   if (beatsGuesses) return true;
-  // An outdated copy's value does not refute a write that assumed the key was absent. The value may have been deleted
-  // long before the writer's copy opened empty.
+  // The write `guess` assumed that the key was absent. A value from an outdated copy does not prove that assumption
+  // wrong, because the key may have been deleted long before the writer's copy of the shard was started empty.
   return !side.versions.isOld && (absentSince(version) || side.versions.since) < absentSince(guess);
 }
 
@@ -109,7 +116,8 @@ function dependsOnStaleValue({ record, side }: Version): boolean {
 }
 
 /**
- * If the write relied on the key's absence, returns the timestamp at which its copy opened empty. Otherwise returns 0.
+ * If the write assumed that the key was absent, returns the time at which the writer's copy of the shard was started
+ * without data. Otherwise returns 0.
  */
 function absentSince({ record, side }: Version): number {
   return side.versions.isFork(record.guessedSince) ? 0 : record.guessedSince;

@@ -6,7 +6,7 @@ const TIMER_NAMES = [
   // Flushes frames that have been held for batching.
   "linger",
   "compaction",
-  // Reports the near cache's hits to the holders.
+  // Fires when this member should tell the shards' holders which keys it has served from its near cache.
   "hit-report",
   "call-timeout",
   "receipt-release",
@@ -14,9 +14,9 @@ const TIMER_NAMES = [
   // `succession` for a holder that has been replaced.
   "revocation",
   "succession",
-  // Ends the wait for absent members' journals.
+  // Fires when the store stops waiting for absent members to return with their journals.
   "recovery",
-  // Counts how long members have been silent, and retries waiting calls.
+  // At each tick, the store measures how long members have been silent, and retries the calls that are waiting.
   "tick",
   "sweep",
   // Recomputes the placement plan.

@@ -1,11 +1,11 @@
-// Protects a store in a deploy that starts all new replicas and then kills all old ones together. The old replicas
-// are called outgoing, and placement keeps one copy of each shard away from them.
+// Protects a store during a deploy that starts all new processes and then kills all old processes together. The old
+// processes are called outgoing. Shard placement keeps one copy of each shard at a process that is not outgoing.
 
 import type { Site } from "../model/site.js";
 import type { Situation } from "./plan.js";
 import { planOf } from "./plan.js";
 
-/** A holder that takes work. */
+/** A store holder that is in service: it has finished starting, and is not cordoned, unhealthy or leaving. */
 export interface Worker {
   readonly address: string;
   readonly ageMs: number;
@@ -15,12 +15,15 @@ export interface Worker {
 }
 
 /**
- * How many shards would be lost if a deploy killed all older (outgoing) holders together, now or after the planned
- * moves.
+ * How many shards would be lost if a deploy killed all the older holders together. A shard counts if it has no complete
+ * copy at a new holder, or would have none after the planned moves.
  */
 export interface Exposure {
   readonly shardCount: number;
-  /** Whether the placement plan gives at least one of the endangered shards a copy at a new holder. */
+  /**
+   * Whether the planned moves reduce the risk: at least one shard that has no complete copy at a new holder is due to
+   * get one.
+   */
   readonly canShrink: boolean;
 }
 

@@ -1,5 +1,6 @@
-// Estimates how many copies of a store this member has capacity for. A memory shortage alone moves no complete copy, so
-// without this estimate a member that is low on memory would keep its copies and refuse their writes.
+// Estimates how many copies of a store's shards this member has capacity for. A memory shortage does not by itself make
+// placement move a complete copy away. So without this estimate, a member that is low on memory would keep its copies
+// and refuse writes to them.
 //
 // Invariant: the estimate drops immediately, but rises at most once a minute, so that copies do not move back and
 // forth.
@@ -38,21 +39,21 @@ export class OwnRoom {
     if (sizes.length > 0) this.storeBytes = (shardCount * ownBytes) / sizes.length;
     const countIn = (bytes: number): number =>
       Math.floor((USABLE_SHARE * bytes * shardCount) / this.storeBytes);
-    // Treat an allowance of at most `HARMLESS_BYTES` as no capacity, because the memory guard allows that much even
-    // when there is no free memory.
+    // Treat a memory allowance of at most `HARMLESS_BYTES` as no capacity. A store is always allowed that many bytes,
+    // even when the process has no free memory.
     const inMemory = roomBytes > HARMLESS_BYTES ? countIn(roomBytes) : 0;
     const fitsMemory = this.storeBytes <= USABLE_SHARE * roomBytes;
-    // To decide whether the whole store fits in `maxBytes`, count the shards that this member lacks at half their
-    // estimated size, because they may be much smaller. The estimate is lenient because an older member must keep a
-    // copy of every shard while all other holders are new, even if the store is full.
+    // Decide whether the whole store fits in `maxBytes`. The shards that this member lacks count at half their
+    // estimated size, because they may be much smaller. The estimate is optimistic on purpose: during a deploy in which
+    // all other holders are new, this member must keep a copy of every shard, even if the store is full.
     const fitsMaxBytes = ownBytes + (this.storeBytes - ownBytes) / 2 <= rules.maxBytes;
     const measured = {
       inMemory: fitsMemory ? Infinity : inMemory,
       inMaxBytes: fitsMaxBytes ? Infinity : countIn(rules.maxBytes),
     };
     const room = now < this.#mayRiseAtMs ? lesserOf(measured, this.#room) : measured;
-    // Restart the one-minute delay before the estimate may rise. The delay keeps running only while the estimate stays
-    // unchanged at a value below the measured capacity.
+    // The capacity estimate may rise only after it has stayed unchanged and below the measured capacity for a minute.
+    // In any other case, restart that one-minute delay.
     if (isSame(room, measured) || !isSame(room, this.#room)) this.#mayRiseAtMs = now + QUIET_MS;
     this.#room = room;
     return room;

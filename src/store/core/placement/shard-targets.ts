@@ -12,7 +12,7 @@ import type { Site } from "../model/site.js";
 import { deal, leastOf, tieBreakerOf } from "./loads.js";
 import { siteHashOf } from "./sites.js";
 
-/** Computes the target holder of each shard of one store. */
+/** Computes which member should hold each shard of one store. */
 export class ShardTargets implements Placement {
   readonly arriving = new Set<number>();
   readonly #directory: StoreDirectory;
@@ -46,8 +46,8 @@ export class ShardTargets implements Placement {
   }
 
   /**
-   * Invalidates a shard's cached target holder. Called when the shard's claims, its copies or its named next holder
-   * change.
+   * Invalidates the cached choice of which member should hold a shard. Called when the claims on the shard change, when
+   * its copies change, or when its holder names a successor.
    */
   onShardChanged(shard: number): void {
     this.#cachedTargets?.targets.delete(shard);
@@ -59,7 +59,8 @@ export class ShardTargets implements Placement {
     if (this.#cachedTargets?.takers !== takers || this.#cachedTargets.shortages !== shortages)
       this.#cachedTargets = { takers, shortages, targets: new Map() };
     const { targets } = this.#cachedTargets;
-    // Bypass the cache if there are several claims, because which claim wins also depends on their members' stalls.
+    // Bypass the cache if several members claim the shard. The winning claim also depends on which of those members
+    // have stalled, and the cache does not track that.
     if (!targets.has(shard) || this.#directory.claimsOf(shard).size > 1)
       targets.set(shard, this.#find(shard));
     return targets.get(shard);
@@ -77,8 +78,8 @@ export class ShardTargets implements Placement {
     const whole = [...copies].filter(([at, { state }]) => state !== "partial" && takers.has(at));
     if (whole.some(([address]) => address === claimant)) return claimant;
     const [best, listing] = leastOf(whole, (a, b) => this.#compare(a, b, shard)) ?? [];
-    // Leave a new shard at the member that is opening it, even if only its backup's copy is listed. The registry may
-    // list the backup's copy before the holder's own.
+    // If a member is still opening a new shard, leave the shard at that member, even if only the backup's copy is
+    // visible so far. The backup's registry entry may arrive before the holder's own entry.
     const opener = this.#dealtTo(shard) ?? "";
     const isOpening = !copies.has(opener) && directory.claimOf(shard, opener) !== undefined;
     if (isOpening && listing?.state === "current" && !directory.lacksRoom(opener, shard))
@@ -124,7 +125,9 @@ export class ShardTargets implements Placement {
     return address;
   }
 
-  /** Orders listed copies with the most recent first. */
+  /**
+   * A comparator for members' copies of a shard, as the registry describes them. It sorts the most recent copy first.
+   */
   #compare([a, first]: [string, Listing], [b, second]: [string, Listing], shard: number): number {
     const recencyOf = ({ state, round = 0 }: Listing): number =>
       state === "current" ? 1 + round : 0;

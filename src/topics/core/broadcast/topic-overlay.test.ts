@@ -66,7 +66,7 @@ it("a peer sends topic messages to at most 16 non-neighbours that have sent it t
   expect(new Set(linksUsed(lone)).size).toBe(16);
 });
 
-it("a peer whose only neighbour lacks topic support waits until its first publish before it opens a link to a member that supports topics", () => {
+it("a peer whose only neighbour lacks topic support links to a topic-capable member, but not before the peer's first publish", () => {
   const lone = new LoneMessagesCore();
   lone.liveMembers.set("10.0.0.3:7946", { generation: 1, capabilities: 0 });
   lone.neighbours = new Set(["10.0.0.3:7946"]);

@@ -31,7 +31,7 @@ function linksWith(type: TopicFrame["type"], effects): number[] {
   );
 }
 
-test("a peer asks another neighbour for a publisher's messages when the link that recently delivered them closes", () => {
+test("a peer requests a publisher's topic messages from another neighbour when the link that has been delivering them closes", () => {
   const lone = linked();
   lone.hear({
     type: "topic-messages",
@@ -96,7 +96,7 @@ test("a message that arrives through a relay is not sent back to its publisher",
   ]);
 });
 
-test("a peer uses a neighbour's report of a topic log's age only if the neighbour has already dropped the log's first message", () => {
+test("a peer learns the age of a publisher's first topic message from a neighbour's announcement only if the neighbour has already dropped that message", () => {
   const births = [1, 2].map((base) => {
     const lone = linked();
     lone.hear({
@@ -110,7 +110,7 @@ test("a peer uses a neighbour's report of a topic log's age only if the neighbou
   expect(births).toEqual([undefined, linked().now - 400]);
 });
 
-test("a peer asks a neighbour that delivers a duplicate topic message to stop pushing, unless that neighbour also delivered the first copy", () => {
+test("a peer asks a neighbour to stop forwarding topic messages when it delivers a duplicate, unless the same neighbour delivered the first copy", () => {
   const lone = linked();
   const frame = { type: "topic-messages", runs: [runOf()] } as const;
   lone.hear(frame, 1);
@@ -118,7 +118,7 @@ test("a peer asks a neighbour that delivers a duplicate topic message to stop pu
   expect(linksWith("topic-prune", lone.hear(frame, 2))).toEqual([2]);
 });
 
-test("a peer asks a relay to stop pushing while the publisher is sending the peer a burst directly, even if the relay's messages are new", () => {
+test("a peer that receives a burst directly from a publisher asks a relay to stop forwarding that publisher's messages, even if they are not duplicates", () => {
   const lone = linked();
   const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
   const burst = (first: number) =>
@@ -145,7 +145,7 @@ function headAt(head: number): TopicFrame {
   return { type: "topic-heads", heads: [{ ...runOf(), head }], isUrgent: true, isAsking: false };
 }
 
-test("a peer does not request missing topic messages from a second neighbour until a burst from the first neighbour has stopped", () => {
+test("a peer postpones requesting missing topic messages from one neighbour while another neighbour is sending it a burst", () => {
   const lone = linked();
   const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
   lone.hear({ type: "topic-messages", runs: [runOf({ messages })] }, 1);
@@ -158,7 +158,7 @@ test.each([
   ["after the normal timeout, if the peer's timer fires on time", 0, [2]],
   ["only after a longer timeout, if the peer's timer fires late", LATE_TIMER_MS + 1, []],
 ])(
-  "a peer retries an unanswered request for missing topic messages at another neighbour %s",
+  "a peer that gets no answer to its request for missing topic messages asks another neighbour %s",
   (_, lateMs, asked) => {
     const lone = linked();
     expect(linksWith("topic-request", lone.hear(headAt(3), 1))).toEqual([1]);

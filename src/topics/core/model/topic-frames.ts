@@ -45,9 +45,15 @@ export interface SentBatch {
 export interface LogBase {
   /** The lowest sequence number that the sender can still supply. */
   readonly base: number;
-  /** The age of the latest message before `base`; 0 if `base` is 1, or the age is unknown. */
+  /**
+   * The age of the newest message that the sender has dropped, which is the message just before sequence number `base`.
+   * 0 if no message was dropped, or if the age is unknown.
+   */
   readonly lostAgeMs: number;
-  /** The age of the log's first message; 0 if `base` is 1, or the age is unknown. */
+  /**
+   * The age of the first message that was ever published to the log. 0 if the sender has dropped no message (`base` is
+   * 1), or if the age is unknown.
+   */
   readonly bornAgeMs: number;
 }
 
@@ -76,7 +82,7 @@ interface TopicMessages {
 
 /** Announces how many messages of one log the sender has. */
 export interface TopicHead extends LogId, LogBase {
-  /** The highest sequence number up to which the sender is missing no message. */
+  /** The sequence number up to which the frame's sender has received the log's messages without a hole. */
   readonly head: number;
 }
 
@@ -162,14 +168,14 @@ interface TopicDirect {
 }
 
 /**
- * A publisher's request for a delivery confirmation. The receiver confirms once it has received all earlier frames on
- * this link, and has each log up to the sequence number given in `heads`.
+ * A publisher's request for an acknowledgement. The receiver acknowledges when two conditions hold: it has received all
+ * earlier frames on this link, and it has the messages of each topic log in `heads` up to the given sequence number.
  */
 export interface TopicCheck {
   readonly type: "topic-check";
   /**
-   * The ID that the receiver returns in its confirmation. If a long delivery check is split over several frames, the ID
-   * is 0 in all but the last frame.
+   * The ID that the receiver returns in its acknowledgement. If this request for acknowledgement is too long for one
+   * frame and is split, the ID is 0 in all but the last frame.
    */
   readonly id: number;
   readonly heads: readonly TopicHead[];

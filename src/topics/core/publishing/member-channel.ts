@@ -11,8 +11,8 @@ import type { DirectLog } from "../state/own-logs.js";
 import { headOf, RUN_HEAD_BYTES } from "../state/topic-runs.js";
 
 /**
- * Tells the member how many messages of a log without retention it will never receive. If `count` is 0, it only reports
- * the log's next sequence number.
+ * A report to a member of how many messages it will never receive from one publisher on a topic without retention. If
+ * `count` is 0, the report only announces the next sequence number.
  */
 interface Missed {
   readonly type: "missed";
@@ -26,8 +26,9 @@ interface Missed {
 }
 
 /**
- * What a publisher can queue for a member, apart from delivery checks: a batch of messages, a query for the member's
- * latest sequence number on a topic, or a report of missed messages.
+ * An item in a publisher's outgoing queue to one member: a batch of messages, a query for the member's latest sequence
+ * number on a topic, or a report of missed messages. The queue also holds requests for acknowledgement, which have
+ * their own type, `Check`.
  */
 export type DirectItem =
   | {
@@ -46,19 +47,22 @@ interface Check {
 }
 
 /**
- * The maximum number of logs for which we count the messages that a lagging member has lost. For any further log, the
- * member detects the loss from the sequence number of the next message that it receives.
+ * The maximum number of topic logs (one per publisher and topic) for which we count the messages that a lagging member
+ * has lost. For any further log, the member detects the loss from the sequence number of the next message that it
+ * receives.
  */
 const MAX_MISSED_LOGS = 262_144;
 
 /**
- * A publisher's queue for one member. It holds the messages and delivery checks that the member has not yet confirmed.
+ * A publisher's outgoing queue for one member. It holds messages, and requests to acknowledge them (delivery checks),
+ * until the member has acknowledged them.
  */
 export class MemberChannel {
   readonly address: string;
   /**
-   * `lastId` is the ID of the latest delivery check that was queued for the member. `confirmedId` is the ID of the
-   * latest check that the member has confirmed.
+   * The publisher numbers its requests for acknowledgement (delivery checks). `lastId` is the number of the latest
+   * request that was queued for the member. `confirmedId` is the number of the latest request that the member has
+   * answered.
    */
   lastId = 0;
   confirmedId = 0;
@@ -114,7 +118,7 @@ export class MemberChannel {
 
   addCheck(id: number, logs: readonly HeldLog[]): void {
     this.lastId = id;
-    // Queue only one delivery check for a lagging member. When the member confirms that check, we know that it has
+    // Queue only one request for acknowledgement for a lagging member. Its answer to that request shows that it has
     // recovered.
     if (!this.isLagging || this.#items.length === 0) this.#items.push({ type: "check", id, logs });
     else for (const held of logs) this.#uncheckedLogs.add(held);
@@ -129,8 +133,8 @@ export class MemberChannel {
   }
 
   /**
-   * Marks the member as lagging and drops the messages that are queued for it. Further messages are only counted as
-   * missed, until the member confirms a delivery check.
+   * Marks the member as lagging, and drops the messages that are queued for it. Further messages are counted as missed
+   * instead of queued, until the member answers a request for acknowledgement (a `check` item).
    */
   lag(): void {
     const items = this.#items;
@@ -147,8 +151,9 @@ export class MemberChannel {
   }
 
   /**
-   * Handles the member's confirmation of the delivery check `id`, and removes everything that was queued up to that
-   * check. Returns true if the member was lagging, in which case the caller must call `recover`.
+   * Handles the member's answer to the request for acknowledgement (delivery check) `id`. Removes everything that was
+   * queued up to that request. Returns true if the member was marked as lagging, in which case the caller must call
+   * `recover`.
    */
   onConfirm(id: number, now: number): boolean {
     const index = this.#items.findIndex((item) => item.type === "check" && item.id === id);
@@ -162,8 +167,8 @@ export class MemberChannel {
 
   /**
    * Resumes normal delivery to a member that was lagging. First queues reports of how many messages the member has
-   * missed, unless the member has restarted. Then queues one delivery check that covers the retained logs whose checks
-   * were skipped during the lag.
+   * missed, unless the member has restarted. Then queues one request for acknowledgement. That request covers the
+   * topics with retention for which such requests were skipped during the lag.
    */
   recover(id: number): void {
     const generation = this.#context.membership.generationOf(this.address);
@@ -180,7 +185,8 @@ export class MemberChannel {
   }
 
   /**
-   * Sends as many of the queued messages and delivery checks as the link accepts. Returns true if some remain unsent.
+   * Sends as many of the queued messages and requests for acknowledgement as the link accepts. Returns true if some
+   * remain unsent.
    */
   send(linkId: number, now: number): boolean {
     const { send, hasRoom } = this.#context;
@@ -207,8 +213,8 @@ export class MemberChannel {
   }
 
   /**
-   * Sends the next queued batches, loss reports and queries in one frame, stopping before the next delivery check.
-   * Returns the frame's approximate size in bytes.
+   * Sends the next queued message batches, reports of missed messages, and queries in one frame. Stops at the next
+   * request for acknowledgement (a `check` item). Returns the frame's approximate size in bytes.
    */
   #sendDirect(linkId: number, now: number): number {
     const runs: DirectRun[] = [];
@@ -257,7 +263,8 @@ export class MemberChannel {
 }
 
 /**
- * Builds a report of a log's next sequence number, from which a subscriber can count the messages that it has missed.
+ * Builds a report that tells a subscriber the next sequence number of one publisher on one topic. From that number, the
+ * subscriber can count the messages that it has missed.
  */
 export function positionOf({ id, head, activeAtMs, bornAtMs }: DirectLog): Missed {
   return { type: "missed", log: id, next: head + 1, count: 0, publishedAtMs: activeAtMs, bornAtMs };

@@ -94,8 +94,8 @@ export class MemberChannels {
   }
 
   /**
-   * Called after a member has confirmed a delivery check. Closes the member's outgoing queue if nothing in it is left
-   * unconfirmed.
+   * Called after a member has acknowledged messages. Closes the member's outgoing queue if nothing in the queue is left
+   * unacknowledged.
    */
   onConfirmed(channel: MemberChannel): void {
     if (channel.isEmpty) this.#close(channel);
@@ -131,8 +131,9 @@ export class MemberChannels {
   }
 
   /**
-   * Retries sends, and looks for members that have stalled or returned. `isPressed` means that the publish queue is at
-   * least half full, which shortens the time after which a silent member counts as stalled.
+   * Retries pending sends. Also checks for members that have stopped acknowledging messages, or have returned after a
+   * failure. `isPressed` means that the publish queue is at least half full, which shortens the time after which a
+   * silent member counts as stalled.
    */
   onTimeout(isPressed: boolean, now: number): void {
     if (now < this.nextAtMs) return;

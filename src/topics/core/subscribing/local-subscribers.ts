@@ -1,5 +1,5 @@
-// Manages this peer's subscribers: where each starts to read, which messages it receives, and when its positions
-// expire.
+// Manages this peer's topic subscribers: where each starts to read, which messages it receives, and when its read
+// position for an idle publisher is discarded.
 
 import type { LogBatch } from "../model/batch-groups.js";
 import type { LogId } from "../model/topic-frames.js";
@@ -15,16 +15,19 @@ import { TopicPositions } from "./topic-positions.js";
 export type ReadFrom = "now" | "retained" | TopicPositions;
 
 export interface LocalSubscribersContext extends PartsContext {
-  /** Asks the publisher of a log without retention for the log's latest sequence number. */
+  /** Asks a publisher for the sequence number of its latest message on a topic without retention. */
   query(log: LogId, now: number): void;
 }
 
-/** For a subscriber that resumed from a cursor: the cursor's positions in logs that this peer does not have yet. */
+/**
+ * Tracks a subscriber that resumed from a cursor. `unmatched` holds the cursor's positions in those topic logs (one per
+ * publisher and topic) that this peer does not have yet.
+ */
 interface Resumption {
   readonly unmatched: readonly QueuedPosition[];
   /**
-   * The time at which the subscriber gets a gap for each log that its cursor names and that this peer has still not
-   * found. Undefined while this peer is joining.
+   * The deadline for finding the topic logs (one per publisher and topic) that the subscriber's cursor refers to. After
+   * it, the subscriber is notified of a gap for each log that is still missing. Undefined while this peer is joining.
    */
   dueAtMs: number | undefined;
 }
@@ -62,7 +65,8 @@ export class LocalSubscribers {
     remote.announce(selector, now);
     const logs = this.#logsOf(selector);
     const positions = this.#positionsOf(selector, from, logs, now);
-    // Allow for clock skew, because the cursor may have been created on another machine.
+    // Convert the cursor's start time to our monotonic time. Subtract a margin for clock skew, because the cursor may
+    // have been created on another machine.
     const cursorSinceMs = now + positions.sinceWallMs - membership.wallMs(now) - MAX_CLOCK_LEAD_MS;
     const isOfConcern = (lost: LostMessages): boolean =>
       from instanceof TopicPositions
@@ -120,8 +124,8 @@ export class LocalSubscribers {
   }
 
   /**
-   * Reports a gap of unknown size to local subscribers for each log without retention that the failed member published.
-   * Only the publisher had the log's latest messages, so the loss cannot be counted.
+   * Reports a gap of unknown size to local subscribers, for each topic without retention on which the failed member
+   * published. The lost messages cannot be counted, because only that member knew its latest messages.
    */
   onMemberFailed(address: string): void {
     for (const reader of this.#readers) {
@@ -139,8 +143,8 @@ export class LocalSubscribers {
   }
 
   /**
-   * Reports gaps to subscribers that resumed from a cursor. A subscriber gets one gap for each log that its cursor
-   * names and that this peer has not found by the deadline.
+   * Reports gaps to subscribers that resumed from a cursor. A cursor holds a position in each of several topic logs. If
+   * this peer has not found such a log by the deadline, the subscriber gets one gap for it.
    */
   update(now: number): void {
     const joinEndMs = this.#resumptions.size > 0 ? this.#joinEndMs(now) : undefined;
@@ -163,8 +167,8 @@ export class LocalSubscribers {
   }
 
   /**
-   * Expires the subscribers' positions in logs that have been idle for so long that their publishers will soon forget
-   * them. Returns false if no subscriber had a position.
+   * Discards the subscribers' read positions in idle topic logs (one log per publisher and topic). A log counts as idle
+   * when its publisher is about to forget it. Returns false if no subscriber had any position.
    */
   sweep(now: number): boolean {
     const { membership } = this.#context;
@@ -224,8 +228,8 @@ export class LocalSubscribers {
   }
 
   /**
-   * For each log without retention that a resumed cursor names, asks the publisher for the log's latest sequence
-   * number. Returns the deadline for the answers.
+   * Asks publishers for their latest sequence numbers, on behalf of a subscriber that resumed from a cursor. Only the
+   * cursor's topics without retention are queried. Returns the deadline for the answers.
    */
   #query(resumption: Resumption, now: number): number {
     for (const { log } of resumption.unmatched) if (log.isDirect) this.#context.query(log, now);
