@@ -22,7 +22,7 @@ export function invalidator(peer: Peer, name: string, cache: Cache): (key: strin
   const isCache = typeof cache?.delete === "function" && typeof cache.clear === "function";
   checkOption("cache", isCache, "an object with the methods delete and clear");
   const topic = peer.topic(`cache/${name}`);
-  // Subscribe now, so that the caller gets the error if there are too many topics.
+  // Subscribe here, outside the async loop below, so that `invalidator` itself throws if there are too many topics.
   const events = topic.subscribe();
   const clear = keepContext(() => cache.clear());
   const remove = keepContext((key: string) => cache.delete(key));

@@ -284,7 +284,8 @@ describe("invalid protobuf is dropped", () => {
     fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), almost, cut), (bytes) => {
         const { record, rejections } = decode(bytes);
-        // Oversized unknown fields cause a rejection, but only the fields are dropped, not the record.
+        // Ignore `metadata-too-large` rejections. For those, the decoder drops only the oversized unknown fields, and
+        // keeps the record.
         const fatal = rejections.filter(({ reason }) => reason !== "metadata-too-large");
         expect(fatal.length).toBe(record === undefined ? 1 : 0);
         if (record === undefined) return;

@@ -15,7 +15,8 @@ export const LEGACY_BASE: MeshBase = {
   maxUnsentBytes: 0,
   isAllowed: undefined,
   membership: {
-    // An empty address matches no member, so even a request to this peer itself is unsupported.
+    // The peer's own address is left empty, so that no request is treated as local. A request to this peer itself then
+    // fails as unsupported, like any other.
     address: "",
     statusOf: () => "legacy",
     generation: () => 0,

@@ -102,8 +102,8 @@ function ofHolder(name: string, help: string, key: keyof Fullness): MetricDefini
 }
 
 /**
- * Returns the failed store calls by store and reason. Stores beyond the label limit share one label value and yield
- * several samples, which the counter adds up.
+ * Returns the number of failed store calls by store and reason. If there are too many stores for each to get its own
+ * label value, the remaining stores share one value, and the counter adds up their samples.
  */
 function readFailedCalls(peer: MeasuredPeer): Sample[] {
   const samples: Sample[] = [[{ store: OTHER_NAMES, reason: "full" }, 0]];

@@ -62,8 +62,8 @@ export class PeerRuntime {
   /** Callbacks that run when a shutdown, leave or stop begins, so that adapters can flush their buffered messages. */
   readonly beforeEnd = new Set<() => void>();
   /**
-   * The components that the runtime runs leave stages on, stops, and collects statistics from. They are stopped in this
-   * order.
+   * The peer's components, in the order in which they are stopped. The runtime also calls them in each stage of a
+   * leave, and collects their statistics.
    */
   readonly #parts: readonly Feature[];
   readonly #values: ValuesContext;
@@ -145,10 +145,9 @@ export class PeerRuntime {
   }
 
   /**
-   * Returns the features (topics, requests, stores and so on), after checking that the peer can send their messages. A
-   * peer that uses the legacy protocol cannot.
+   * Returns the peer's features (topics, requests, stores and so on), after checking that the peer can use them.
    *
-   * @throws GossipError INVALID_OPTION
+   * @throws GossipError INVALID_OPTION if the peer uses the legacy protocol, which cannot carry their messages.
    */
   get usable(): Features {
     this.mesh.checkUsable();
@@ -181,9 +180,9 @@ export class PeerRuntime {
   }
 
   /**
-   * Whether the leave has reached its last stage, or the peer is stopping. Until then the peer keeps resolving key
-   * owners: while a leave waits for running requests, other members still regard this peer as an owner, and its
-   * handlers may look up owners.
+   * Whether the leave has reached its last stage, or the peer is stopping. Until then, the peer still answers lookups
+   * of key owners. This matters while a leave waits for running requests: other members still regard this peer as an
+   * owner, and its handlers may look up owners.
    */
   get #hasGone(): boolean {
     return this.#leaveStage === "flush" || this.isStopping;
@@ -201,8 +200,8 @@ export class PeerRuntime {
   }
 
   /**
-   * Reschedules overdue timers. Call this whenever the application reads the peer's state, because the read may be the
-   * first activity since a timer failed to fire.
+   * Reschedules overdue timers. Call this whenever the application reads the peer's state. If a timer has failed to
+   * fire, such a read may be the first chance to notice it.
    */
   checkWake(): void {
     this.engine.checkWake();
@@ -395,8 +394,8 @@ export class PeerRuntime {
   }
 
   /**
-   * Emits `member-updated` for members whose `degraded` health has changed. The events are deferred by a microtask so
-   * that they follow those still queued in the engine, which may include the member's join.
+   * Emits `member-updated` for members that have become degraded or have recovered. The events are deferred by a
+   * microtask, so that they come after any events that are still queued in the engine, such as the same member's join.
    */
   #onDegradedChanged(addresses: readonly string[]): void {
     this.members.onChanged();
@@ -415,7 +414,10 @@ export class PeerRuntime {
     this.#onOwnersChanged();
   }
 
-  /** Called when key ownership may have changed, or when this peer has started or stopped resolving key owners. */
+  /**
+   * Called when the owners of keys may have changed. Also called when the other members drop or list this peer again,
+   * because a peer that they do not list reports no owners.
+   */
   #onOwnersChanged(): void {
     this.ownership.onChanged();
     this.watchers.onChanged();

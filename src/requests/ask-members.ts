@@ -17,8 +17,8 @@ export interface MembersQuestion {
   readonly name: string;
   readonly value: Uint8Array;
   /**
-   * Returns the live members that must answer, each with its generation. Members that are added while the call is
-   * pending are asked too.
+   * Returns the live members that must answer, each with its generation. If the result gains members while the call is
+   * pending, the new members are asked too.
    */
   members(): ReadonlyMap<string, number>;
   readonly spares?: Spares;

@@ -26,8 +26,9 @@ export class ShardCaller {
   readonly #count: number;
   readonly #order: KeyOrder;
   /**
-   * The last notification that this caller sent about each shard that its requests are waiting for. It records the
-   * notified member's claim and the earliest deadline sent, and is used to avoid duplicate notifications.
+   * When a request waits for a shard to open, this caller notifies the member that is about to open it. To avoid
+   * duplicate notifications, this map keeps, for each shard, the notified member's claim on the shard and the earliest
+   * deadline that was sent.
    */
   readonly #needs = new Map<number, Deadline & { readonly claim: string }>();
 
@@ -105,7 +106,10 @@ export class ShardCaller {
     };
   }
 
-  /** Notifies the member that is about to open the shard that a request is waiting, and for how long it can wait. */
+  /**
+   * Tells the member that is about to open the shard that a request is waiting for the shard, and how long that request
+   * can wait.
+   */
   #announceNeed(shard: number, { endsAtMs, hasSignal }: Deadline): void {
     const { requests, environment } = this.#groups.context;
     const opener = this.#openerOf(shard);
@@ -125,9 +129,9 @@ export class ShardCaller {
   }
 
   /**
-   * Returns the member that is expected to open the shard. If exactly one member claims the shard and has not opened it
-   * yet, that member is returned. If no member claims it, the result is a candidate that has just started and is still
-   * waiting for older members to find it.
+   * Returns the member that is expected to open the shard, if there is one. That is the only member that claims the
+   * shard, provided that it has not opened the shard yet. If no member claims the shard, it is a newly started member
+   * that can hold shards, but is still waiting to be contacted by any existing cluster.
    */
   #openerOf(shard: number): { address: string; claim: string } | undefined {
     const { directory } = this.#groups;
@@ -162,8 +166,8 @@ function isListening({ isAdmitted, reserveWeight }: Candidacy): boolean {
 }
 
 /**
- * Throws a NOT_OWNER refusal, which makes the caller retry, if the error shows that the request only waited and never
- * ran. Rethrows any other error.
+ * Rethrows `error`, unless it shows that the request only waited for its shard and never ran. In that case, throws
+ * NOT_OWNER instead, which makes the caller retry.
  */
 function asRefusal(error: unknown): never {
   const code = thrownCode(error);

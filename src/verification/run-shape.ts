@@ -51,12 +51,12 @@ export interface RunShape {
   readonly isCrowded: boolean;
 }
 
-/** The ping period, and the virtual time for which faults are injected, in most random simulations. */
+/** The timing of most random simulations: the ping period, and how long faults are injected (in virtual time). */
 const FAST_PERIOD_MS = 200;
 const FAST_END_MS = 20_000;
 /**
- * The ping period, and the virtual time for which faults are injected, in the few random simulations that cover days.
- * Those exercise long sleeps, the expiry of dead members, and clock errors.
+ * The timing of the few random simulations that cover days: the ping period, and how long faults are injected (in
+ * virtual time). These simulations exercise long sleeps, the expiry of dead members, and clock errors.
  */
 const SLOW_PERIOD_MS = 200_000;
 const SLOW_END_MS = 75 * 3_600_000;
@@ -144,8 +144,8 @@ function drawSize(random: Random, protocol: FailureDetection, isSlow: boolean): 
 }
 
 /**
- * Draws whether the simulation has one of three things: legacy peers (`originals`), a second cluster (`strangers`), or
- * two peers with the same address (`hasTwin`). Legacy peers are never combined with the other two, because a legacy
+ * Draws at most one special group for the simulation: legacy peers (`originals`), a second cluster (`strangers`), or
+ * two peers with the same address (`hasTwin`). Legacy peers cannot be combined with the other two, because a legacy
  * peer merges with every member that it learns of.
  */
 function drawGroups(random: Random, peers: number, protocol: FailureDetection) {

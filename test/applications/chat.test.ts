@@ -4,11 +4,10 @@ import { Deployment } from "./deployment.js";
 
 test("a chat server with 1,500 rooms delivers every message through a rolling restart and a crash", async () => {
   const deployment = new Deployment(new URL("chat-server.ts", import.meta.url));
-  /** The most recently fetched send counts of each publisher. */
+  /** How many messages each publisher has sent, as of the last time that the test asked. */
   const sent = {};
   /**
-   * For each subscribing server, a snapshot of all publishers' send counts from when the server's subscriptions became
-   * ready.
+   * For each server, how many messages every publisher had already sent when that server's subscriptions became ready.
    */
   const sentBefore = new Map();
   let crashed = "";

@@ -1,4 +1,5 @@
-// An RPC gateway and its workers. A worker's handler calls another handler, which any worker may run.
+// A test application with an RPC gateway and its workers. A worker that handles a request makes a nested request, which
+// any worker may answer.
 
 import { setTimeout } from "node:timers/promises";
 import { defineRequest } from "gossip";

@@ -5,8 +5,9 @@ import type { Measured } from "./measure.js";
 
 const MEBIBYTE = 1_024 * 1_024;
 /**
- * With default limits, no attack may crash a process, or exceed these two thresholds: the attacked agent's memory
- * growth, and the fraction of samples in which an honest member is missing from a member list.
+ * The most damage that an attack may do to an agent with default limits, besides which no process may crash. The first
+ * constant limits the agent's memory growth. The second limits the fraction of samples in which an honest member is
+ * missing from a member list.
  */
 const MOST_GROWTH_BYTES = 200 * MEBIBYTE;
 const MOST_MISSING_SHARE = 0.01;

@@ -100,8 +100,8 @@ test("migrating sessions from Redis and back logs no user out and undoes no logo
   const platform = new Platform(programWithoutPeer(), env);
   await startReplicas(platform);
   const users = await logInMany(platform, USERS);
-  // These users send requests only at the end of the test, and in the migration steps where the manual says to wait for
-  // one session lifetime.
+  // These users are mostly idle. They send a request only at the end of the test, and whenever the test simulates the
+  // migration guide's wait of one session lifetime.
   const idle = users.splice(0, IDLE_USERS);
   const traffic = new Traffic(platform, users);
 

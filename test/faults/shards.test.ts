@@ -24,7 +24,7 @@ async function settled(members) {
   }, 60_000);
 }
 
-test("counters stay in step with their database through a split, a pause and a restart: shards that cache the counters never continue from a stale value", async () => {
+test("counters stay in step with their database through a split, a pause and a restart, because no shard continues from a stale cached value", async () => {
   await using network = await Network.build(3);
   const { hosts } = network;
   const database = mkdtempSync(join(tmpdir(), "ledger-"));

@@ -58,7 +58,7 @@ forEachFailureDetection(() => {
     },
   );
 
-  test("non-legacy peers list a legacy peer that restarts under a new name, even after the other legacy peers have deleted it", async () => {
+  test("non-legacy peers list a legacy peer that restarts under a new name, even after the other legacy peers have deleted that peer", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
     const before = cluster.original(1);
     for (const name of ["second", "third", "fourth"]) before.updateSelfInfo({ name });

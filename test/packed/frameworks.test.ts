@@ -72,7 +72,7 @@ async function mainOf(replicas: Replicas, index: number, path: string): Promise<
 }
 
 test.each(["express.mjs", "express.cjs", "fastify.mjs", "nest.js"])(
-  "%s keeps its sessions and rate limit counters through a restart and a kill of its replicas (the file is the program of a framework guide)",
+  "%s keeps its sessions and rate limit counters through a restart and a kill of the replicas that run this example program",
   async (file) => {
     const replicas = await Replicas.of(FOLDER, file);
     await replicas.startBoth();

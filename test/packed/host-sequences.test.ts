@@ -86,7 +86,7 @@ test.each([WINDOW_MS, 0])(
       },
       { method: ["increment", "increment", "increment", "get", "decrement", "resetKey"] },
       async (store, { method, key }) => {
-        // express-rate-limit only decrements a hit that it has counted before.
+        // Increment first, because express-rate-limit calls `decrement` only for a hit that it has already counted.
         if (method === "decrement") await store.increment(key);
         const hits = await store[method](key);
         return hits && [hits.totalHits, secondsOf(hits.resetTime - Date.now())];

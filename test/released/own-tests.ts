@@ -29,14 +29,14 @@ interface Selection {
 const REPLACES_AN_INTERNAL = "a journal stays while the process lacks file descriptors";
 const SKIPPED_OF_0_4 = [
   REPLACES_AN_INTERNAL,
-  // This test is skipped because it asserts that a failed write deletes the old value. Release 0.3.0 did not lose the
-  // value, so later builds need not keep that behaviour.
+  // This test is skipped because it asserts that a failed write deletes the old value. That is a data loss which
+  // release 0.3.0 did not have, so later builds need not reproduce it.
   "a cache write that fails with (STORE_FULL|INVALID_VALUE) deletes the old value",
 ];
 const SKIPPED_OF_0_5 = [
   REPLACES_AN_INTERNAL,
-  // This test is skipped because it asserts that a 1 ms timer cuts a shutdown short and loses data. Release 0.4.0 did
-  // not lose the data, so later builds need not keep that behaviour.
+  // This test is skipped because it asserts that a 1 ms timer cuts a shutdown short and loses data. That is a data loss
+  // which release 0.4.0 did not have, so later builds need not reproduce it.
   "a watchdog's timer ends the process",
 ];
 

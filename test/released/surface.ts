@@ -14,8 +14,8 @@ import { entriesOf, gossip, outputOf, packagesOf, startAgent } from "./build.js"
 type Names = string[];
 
 /**
- * Released names that are allowed to be missing, because they cannot coexist with their replacements. The upgrade notes
- * list them.
+ * Public names from earlier releases that the current build may lack, because they cannot coexist with their
+ * replacements. The upgrade notes list them.
  */
 const SUPERSEDED = [
   // These statistics were renamed without an alias. They appear in a flat list of counters, so an alias would be

@@ -5,8 +5,8 @@ import { runCoordinator } from "../../src/adapters/cron.js";
 import { Simulator } from "../../src/simulator/index.js";
 
 /**
- * Starts the first member. Returns it with a function that adds a second member, and a function that returns the logged
- * warnings that mention `where`.
+ * Starts the first of two members. In the result, `add` starts the second member, and `warnings` returns the logged
+ * warnings that mention the cron option `where`.
  */
 async function start() {
   const warn = vi.fn();
@@ -31,7 +31,7 @@ test.each([
   ["older", 4_000],
   ["newer", 61_000],
 ])(
-  "gossip/cron logs exactly one warning when the %s of two members owns jobs but never called `runCoordinator`",
+  "gossip/cron logs exactly one warning about a member that owns jobs but never called `runCoordinator` (the %s of two members)",
   async (age, withinMs) => {
     const { sim, first, add, warnings } = await start();
     const second = await add();

@@ -56,7 +56,7 @@ test("a degraded member stays listed but owns no key, and its health is visible 
   expect(peer.stats().epochChanges).toBe(1);
 });
 
-test("a caller's report of failed calls is dropped when the caller dies, and otherwise expires", async () => {
+test("a report that calls to a member have failed is dropped when the reporting peer crashes, and otherwise expires", async () => {
   const { sim, report, health } = cluster();
   await report([1, 2], "failed");
   sim.crash(sim.peer(1));

@@ -100,7 +100,7 @@ test("a seed and another member that restart together open no empty shards while
 });
 
 test.each([3_000, 3_300, 3_600])(
-  "a seed peer that restarts after %i ms opens no empty shards while another member has their state, even when shard requests with short deadlines are waiting",
+  "a seed that restarts after %i ms opens no shard empty while another member has the shard's state, even if waiting requests have short deadlines",
   async (awayMs) => {
     const sim = new Simulator({ seed: 1, peers: 3 });
     const [seed, caller] = [sim.peer(0), sim.peer(2)];
@@ -169,7 +169,7 @@ describe("a peer on a fixed port without seeds", () => {
     ];
 
     test.each(calls)(
-      "a peer without seeds does not let its 2 s startup wait for other members delay %s beyond a 100 ms timeout",
+      "a peer without seeds cuts short its 2 s startup wait for other members, so that %s succeeds within a 100 ms timeout",
       async (_, call) => {
         const sim = new Simulator({ seed: 1, peers });
         await settle(sim, call(sim.peer(0), { timeoutMs: 100 }));
@@ -177,7 +177,7 @@ describe("a peer on a fixed port without seeds", () => {
     );
 
     test.each(calls)(
-      "a peer without seeds does not let its 2 s startup wait for other members delay %s beyond an abort signal at 1.2 s",
+      "a peer without seeds cuts short its 2 s startup wait for other members, so that %s succeeds before being aborted at 1.2 s",
       async (_, call) => {
         const sim = new Simulator({ seed: 1, peers });
         await settle(sim, call(sim.peer(0), { signal: abortAfter(sim, 1_200) }));
@@ -221,7 +221,7 @@ describe("a peer on a fixed port without seeds", () => {
 });
 
 test.each([0, 2])(
-  "a peer that joins through a legacy seed opens empty shards only if no other member holds them (other non-legacy members: %i)",
+  "a peer that joins through a legacy seed opens shards empty only if no other member has their state (other non-legacy members: %i)",
   async (natives) => {
     const seedsOf = (index: number) => (index > natives ? [] : [natives + 1]);
     const sim = new Simulator({
@@ -270,7 +270,7 @@ describe("a peer whose other seed addresses have no running peer", () => {
     expect([stageAfter(sim, 9_900), stageAfter(sim, 5_500)]).toEqual(["seeking", "alone"]);
   });
 
-  test("refused connections do not make a peer start alone if its seeds are static addresses, or a DNS name that omits the peer's own address", () => {
+  test("a peer does not start a cluster alone when its seeds refuse connections, if they are static addresses or a DNS name that omits the peer", () => {
     expect(stageAfter(start(addresses), 60_000)).toBe("seeking");
     expect(stageAfter(start([NAME], ips.slice(1)), 60_000)).toBe("seeking");
   });
@@ -281,7 +281,7 @@ describe("a peer whose other seed addresses have no running peer", () => {
     expect(stageAfter(sim, 60_000)).toBe("seeking");
   });
 
-  test("refused connections to its seeds do not make a peer start alone if its data directory lists earlier members", () => {
+  test("a peer whose data directory lists earlier members does not start a cluster alone when its seeds refuse connections", () => {
     const sim = start([NAME]);
     sim.peer(1).start();
     sim.runFor(5_000);

@@ -103,7 +103,7 @@ scenario(
 );
 
 scenario(
-  "two clusters merge when a seed connects them, but not when one cluster merely reuses the address of the other's dead member",
+  "two clusters merge when a seed connects them, but not when a peer of one cluster takes over a dead member's address from the other",
   {
     peers: 12,
     start: "seeded",
@@ -158,7 +158,7 @@ scenario(
 );
 
 alone(
-  "a peer warns about an incoming link without a cluster ID only when the same caller still has no ID 11 s later",
+  "a peer warns about a caller that has no cluster ID only when that caller connects again 11 s later, still without an ID",
   ({ stage, subject, forger }) => {
     forger.links(subject, unusedAddressOf(1), { process: 7, isMerging: true, clusterIds: [500] });
     stage.pass(DELIVERY_MS);

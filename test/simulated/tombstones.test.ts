@@ -72,7 +72,7 @@ describe("a tombstone", () => {
 });
 
 describe("stale records of a dead peer that other members relay", () => {
-  test("a new peer that learns of a dead member from a stale record removes that member once it is declared failed, and never lists it again", () => {
+  test("a new peer that lists a dead member because of a stale record later removes that member for good", () => {
     const sim = new Simulator({ seed: 1, peers: 8, start: "stopped" });
     const [late, dead] = [sim.peer(7), sim.peer(5)];
     for (const peer of sim.peers.slice(0, 7)) sim.restart(peer);
@@ -91,7 +91,7 @@ describe("stale records of a dead peer that other members relay", () => {
   });
 
   test.each(["cut off", "paused"] as const)(
-    "peers do not list a dead member again when a peer returns with stale records after being %s for longer than the tombstone's lifetime",
+    "a dead member is not listed again when stale records arrive from a peer that was %s for longer than the tombstone's lifetime",
     (how) => {
       const options = { deadRetentionMs: 60_000 };
       const sim = new Simulator({ seed: 1, peers: 10, start: "converged", options });

@@ -10,9 +10,8 @@ import { TRIAL_PERIOD_MS } from "../../routing/core/routing-timing.js";
 /** A request name that no member handles. A "no handler" reply proves that the member's event loop is running. */
 const PING = "gossip/ping";
 /**
- * A degraded member is pinged before it receives a trial call. These ping failures do not mean that the member is
- * unresponsive, so the trial call is still allowed: the member has no handler for the ping, or does not support
- * requests.
+ * The failure reasons of a ping that still allow a trial call to a degraded member. They mean only that the member has
+ * no handler for the ping, or does not support requests. They do not mean that it is unresponsive.
  */
 const NOT_SILENT: ReadonlySet<FailureReason | undefined> = new Set(["no-handler", "unsupported"]);
 
@@ -32,8 +31,8 @@ export class TrialCalls {
   }
 
   /**
-   * Returns whether a call may be sent to the degraded member at `address`. The member is pinged first, so that no call
-   * is wasted on a stalled process.
+   * Returns whether a trial call may be sent to the degraded member at `address`. The member must first answer a ping,
+   * so that no call is wasted on a stalled process. If a trial is due, this method starts that ping and returns false.
    */
   take(address: string): boolean {
     const trial = this.#trials.get(address);

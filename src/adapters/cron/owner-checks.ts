@@ -8,9 +8,10 @@ import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 
 /**
- * How long a job's owner has to call `runCoordinator` before a warning is logged. An owner that started before this
- * peer has usually finished starting, so its grace period is short, and counts from this peer's own `runCoordinator`
- * call. An owner that started later, as in a deploy, may still be starting.
+ * How long a job's owner may take to call `runCoordinator` before this peer logs a warning. `older` applies to an owner
+ * that started before this peer. It is short, because such an owner has usually finished starting, and it counts from
+ * this peer's own `runCoordinator` call. `newer` applies to an owner that started later, as in a deploy, and so may
+ * still be starting.
  */
 const GRACE_MS = { older: 3_000, newer: 60_000 };
 const MAX_CONFIRMED = 1_024;
@@ -21,7 +22,10 @@ export interface CoordinatorView {
   probe(address: string): Promise<unknown>;
 }
 
-/** When this member skips a job because another member owns it, checks that the owner has called `runCoordinator`. */
+/**
+ * Checks that a job's owner has called `runCoordinator`. A check starts when this member skips a job because another
+ * member owns it.
+ */
 export class OwnerChecks {
   readonly #peer: Peer;
   readonly #coordinator: CoordinatorView;

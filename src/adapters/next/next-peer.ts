@@ -57,12 +57,14 @@ function shutDownWithServer(peer: Promise<Peer>, options: ShutdownOptions): void
       (listener) => listener.name === "cleanup" && process.listeners("SIGINT").includes(listener),
     );
   if (cleanUp === undefined) {
-    // Do not warn for a custom server, which has a different process title and handles the signals itself.
+    // The signal listener of Next.js was not found. Warn about that only under Next.js's own server, recognised by its
+    // process title. A custom server handles the signals itself.
     if (process.title.startsWith("next-server") && !process.env["NEXT_MANUAL_SIG_HANDLE"])
       warnOfMissing(peer, process.cwd(), "signal listener", "a stop hands no keys over");
     return;
   }
-  // Before Next.js 16.2, its signal listener takes no parameter and exits the process with code 0.
+  // The exit code with which the signal listener of Next.js calls `process.exit` after closing the server. Before
+  // Next.js 16.2, the listener takes no parameter and uses code 0.
   const closedCode = cleanUp.length === 0 ? 0 : SIGTERM_CODE;
   const close = (onClosed: () => void): void => {
     const { exit } = process;

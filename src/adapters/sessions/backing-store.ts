@@ -19,7 +19,11 @@ export interface BackingEvents {
   onUncertainWrite(id: string): void;
 }
 
-/** @throws GossipError INVALID_OPTION */
+/**
+ * Checks that the `backing` option is a session store with the methods get, set and destroy.
+ *
+ * @throws GossipError INVALID_OPTION if it is not.
+ */
 export function checkBacking(backing: BackingStore | undefined): void {
   checkOption(
     "backing",
@@ -74,7 +78,11 @@ export class Backing {
     return this.call("touch", [id, withLiveCookie(JSON.parse(JSON.stringify(session)))]);
   }
 
-  /** @throws GossipError INVALID_OPTION */
+  /**
+   * Checks that the backing session store has the given method.
+   *
+   * @throws GossipError INVALID_OPTION if it does not.
+   */
   checkMethod(method: keyof BackingStore): void {
     if (typeof this.#store[method] === "function") return;
     const message = `the backing store has no method ${method}, and the cluster may have only some of its sessions: query your database instead`;

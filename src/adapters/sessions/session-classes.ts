@@ -22,8 +22,8 @@ export function sessionClasses(
     .map((path) => cache[path]?.exports);
   if (host?.Cookie !== undefined && otherCopies.length === 0)
     return { Session: host.Session, cookiePrototype: host.Cookie.prototype };
-  // In a bundle, the classes can only be taken from a newly generated session. This costs one extra call of the
-  // application's `genid`.
+  // The module cache has no single copy of express-session, for example in a bundled application. So generate a sample
+  // session and take the classes from it. This costs one extra call of the application's `genid`.
   const sample = Object.create(request);
   generate(sample);
   return {

@@ -149,8 +149,9 @@ function memberMethods({ peer, members, reach, events, slots }: AdminServicePart
   return {
     listMembers(request, { protocolName }) {
       const { limit, after } = request;
-      // Limit the response's size for gRPC clients, which reject large responses. Clients of other RPC protocols get
-      // that limit only if they set `after` to request a further page. The plain HTTP API has no size limit.
+      // gRPC clients reject large responses, so their member list is always limited in size. For other RPC protocols,
+      // the limit applies only when the client asks for a further page by setting `after`. The plain HTTP API has no
+      // size limit.
       const isLimited = protocolName === "grpc" || (protocolName !== undefined && after !== "");
       const maxBytes = isLimited ? MAX_LIST_BYTES : Number.POSITIVE_INFINITY;
       const all = peer.details();

@@ -42,8 +42,8 @@ export const CAPABILITIES = {
    */
   registryBundles: 32_768,
   /**
-   * When the application subscribes and then publishes or makes a request, the peer sends the subscription first. The
-   * peer also accepts several batches of topic messages that are sent as one group.
+   * The peer supports two topic features. It sends a new subscription before any message or request that the
+   * application issues after subscribing. It also accepts several batches of topic messages that are sent as one group.
    */
   topicOrder: 65_536,
   /**

@@ -1,7 +1,7 @@
 // A protobuf reader. It throws on malformed input, and the caller catches the error. Malformed input is rare, so this
 // is cheaper than checking a result after every field.
 
-/** Up to this length, a loop over the bytes is faster than calling the decoder. */
+/** Strings of up to this many bytes are decoded with a loop, which is faster than `TextDecoder` at that length. */
 const MAX_SHORT_TEXT = 64;
 /** One reusable array of character codes for each length, so that decoding a short string allocates only the string. */
 const CODES_BY_LENGTH = Array.from({ length: MAX_SHORT_TEXT + 1 }, (_, length) =>

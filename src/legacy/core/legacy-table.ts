@@ -132,9 +132,9 @@ export class LegacyTable {
   }
 
   /**
-   * Called after this machine slept or stalled for `forMs`. After a long pause, the records of members that have not
-   * answered since `sinceMs` are not sent to other peers until those members answer again. They may have died, and a
-   * legacy peer that receives a dead member's record lists it for ever.
+   * Called after this machine slept or stalled for `forMs`. After a long pause, we stop sending the records of members
+   * that have not answered since `sinceMs`, until those members answer again. They may have died during the pause, and
+   * a legacy peer that receives a dead member's record lists that member for ever.
    */
   onAway(forMs: number, sinceMs: number): void {
     if (forMs < AWAY_MS) return;
@@ -176,12 +176,13 @@ export class LegacyTable {
   }
 
   /**
-   * Stores the record that a live member sent about itself, even if its version is lower than the stored one. The
-   * stored version is then kept as the entry's `ceiling`, at or below which relayed records are distrusted.
+   * Stores the record that a live member sent about itself, even if its version is lower than the stored version. In
+   * that case the stored version becomes the entry's `ceiling`: we distrust records of this member that other peers
+   * relay, up to that version.
    *
-   * A delayed answer is the exception: it does not replace a newer record that arrived during the call. An answer
-   * counts as delayed if its version is below the stored version, but at least `askedVersion`, the version that we had
-   * stored when the call began.
+   * Exception: a delayed answer does not replace a newer record that arrived during the call. `askedVersion` is the
+   * version that we had stored when the call began. An answer counts as delayed if its version is at least
+   * `askedVersion`, but below the stored version.
    */
   adoptFirstHand(held: MemberEntry, record: PeerRecord, askedVersion: number): void {
     const claim: Claim = { record, source: "first-hand" };
@@ -281,9 +282,9 @@ export class LegacyTable {
 }
 
 /**
- * Computes an entry's `ceiling`, the version at or below which relayed records are distrusted, after the member has
- * sent its own record. If that record is older than the stored one or conflicts with it, the ceiling rises to the
- * stored version. If the record's version is above the ceiling, the ceiling is reset to -1.
+ * Computes an entry's new `ceiling` after a member has sent us its own `record`. Records of that member that other
+ * peers relay are distrusted up to the ceiling's version. If `record` is older than the stored record or conflicts with
+ * it, the ceiling rises to the stored version. If `record` is above the ceiling, the ceiling is reset to -1.
  */
 function raisedCeiling(entry: MemberEntry, record: PeerRecord): number {
   const held = entry.claim.record;

@@ -1,4 +1,5 @@
-// Builds the data that the modules of a node share.
+// Builds the state that the modules of one peer's membership protocol share, such as the member table, links and
+// queues.
 
 import { NodeCounters } from "../../base/core/node-counters.js";
 import { RejectionCounter } from "../../base/core/rejection.js";

@@ -5,9 +5,9 @@ import type { Rejection } from "../../base/core/rejection.js";
 import type { ReadyLink } from "../core/links/link-details.js";
 
 /**
- * The rate limit for frames of application messages is this multiple of `maxFramesPerSecond`. It is higher because
- * sequential requests need one frame each. Peers without the `requestHeaders` capability limit these frames to
- * `maxFramesPerSecond` itself.
+ * Frames that carry application messages have their own rate limit: this factor times `maxFramesPerSecond`. That limit
+ * is higher than for other frames, because sequential requests need one frame each. Older peers, which lack the
+ * `requestHeaders` capability, do not apply the factor.
  */
 export const MESSAGE_FRAMES_FACTOR = 25;
 
@@ -43,8 +43,8 @@ export interface MessageLinks {
 }
 
 /**
- * The message layer (the mesh) as membership sees it, or a proxy for it when membership runs in a worker thread.
- * Membership calls `drain` after calling the other methods.
+ * The interface through which membership notifies the layer that carries application messages (the mesh). When
+ * membership runs in a worker thread, a proxy implements it. Membership calls `drain` after calling the other methods.
  */
 export interface MessageSide {
   onLinkReady(link: ReadyLink): void;

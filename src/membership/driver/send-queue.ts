@@ -9,9 +9,9 @@ const FRAME_BYTES = 200;
 const RECORD_BYTES = 8;
 
 /**
- * Queues frames of records, and estimates their memory. The records in a member list frame are in the table anyway, so
- * only the frame itself counts. A rumor's metadata counts too, because its record may be replaced in the table while it
- * waits, leaving the queue with the only reference.
+ * Queues the frames of member records for one link, and estimates the memory that they use. The estimate ignores the
+ * metadata in a member list frame, because the member table holds those records anyway. It includes the metadata of a
+ * rumor, because the table may replace that record while the rumor is queued.
  */
 export class SendQueue {
   readonly #rumors: Rumors[] = [];

@@ -24,8 +24,8 @@ export class NativeEngine extends Engine {
   protected readonly bridge: LegacyBridge;
   protected readonly driver: NativeDriver;
   /**
-   * The number of exchanges that had found identical member lists when the latest member joined. If the current number
-   * is higher, another member's list has matched ours since that join.
+   * The count of member list exchanges that had found both lists identical, taken when the latest member joined. If the
+   * count has risen since, our list has matched another member's list after that join.
    */
   #matchesBefore = 0;
   #hasMatched = false;

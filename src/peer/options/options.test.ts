@@ -102,7 +102,7 @@ test("explicit pingPeriodMs and probeTimeoutMs options override those of the pro
   expect(options).toMatchObject({ timing: { pingPeriodMs: 300 }, probeTimeoutMs: 40 });
 });
 
-test("option validation rejects a maxConnections below the number of concurrent calls that a peer may make", () => {
+test("option validation rejects a maxConnections below maxExchanges + 2 * maxDials", () => {
   const limits = { maxExchanges: 2, maxDials: 3 };
   const withConnections = (maxConnections: number) => {
     return resolveOptions({ address: ADDRESS, limits: { ...limits, maxConnections } });

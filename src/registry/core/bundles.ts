@@ -55,7 +55,10 @@ export function sizeOfBundle(bundle: Bundle): number {
   return bytes;
 }
 
-/** Returns an upper bound for the unpacked size of one entry of a bundle. It avoids building the entry's key. */
+/**
+ * Returns an upper bound for the size of one change in a bundle (a compact group of changes) after unpacking. The bound
+ * is computed without building the change's full key.
+ */
 export function sizeOfSibling({ table, key }: Change, { number, value }: Sibling): number {
   return sizeOf({ table, key, value }) + `${number} `.length;
 }

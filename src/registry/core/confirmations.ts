@@ -13,8 +13,9 @@ import type { RegistryLinks } from "./registry-links.js";
 
 const RETRY_BACKOFF = { baseMs: 100, maxMs: 2_000 };
 /**
- * How long a busy registry waits without a new acknowledgement before it retries a confirmation request, as a multiple
- * of the pause between batches. The wait is long because acknowledgements wait for the next batch at each hop.
+ * How long a busy registry waits for a further acknowledgement before it resends a confirmation request. The unit is
+ * the pause between two batches of registry changes. The wait is long because each hop delays an acknowledgement until
+ * its next batch.
  */
 const BUSY_RETRY_PAUSES = 25;
 
@@ -29,16 +30,18 @@ export interface Waiter {
 }
 
 /**
- * A confirmation request that this peer has sent. Each transmission, including a retry, has a new round number.
- * Acknowledgements that carry `firstRound` or a later number count for this request.
+ * A request from this peer that the other members confirm that they have its registry changes. Each transmission,
+ * including a retry, gets a new round number. An acknowledgement counts for this request if it carries `firstRound` or
+ * a later number.
  */
 interface OwnRequest {
   readonly firstRound: number;
   readonly waiters: Set<Waiter>;
   readonly confirmation: ConfirmationTally;
   /**
-   * For each member that has acknowledged, the version that the member reported for its own entries. When our copy of
-   * those entries reaches that version, the member counts as confirmed and is removed from this map.
+   * The members that have acknowledged but do not count as confirmed yet. Each maps to the version of its own registry
+   * entries that it reported. A member is confirmed, and removed from this map, when our replica of its entries reaches
+   * that version.
    */
   readonly acks: Map<string, Head>;
 }
@@ -78,9 +81,9 @@ export class Confirmations {
    */
   readonly #open = new Set<string>();
   /**
-   * This peer's confirmation requests in flight. A new request starts only when all responsive members have
-   * acknowledged the earlier ones; members with a blocked event loop are not awaited. Otherwise a stream of new
-   * requests could starve a slow member.
+   * This peer's confirmation requests in flight. A new request starts only after all members have acknowledged the
+   * earlier requests, so that a stream of new requests cannot starve a slow member. Members with a blocked event loop
+   * are not awaited.
    */
   #own: OwnRequest[] = [];
   #queued = new Set<Waiter>();
@@ -91,7 +94,10 @@ export class Confirmations {
   /** When we last sent a request, or last received an acknowledgement that was still missing. */
   #progressAtMs = 0;
   #askedAtMs = 0;
-  /** The generation in which each member last acknowledged any request. */
+  /**
+   * For each member that has acknowledged any of our confirmation requests, the member's generation (process instance)
+   * at its latest acknowledgement.
+   */
   readonly #acknowledged = new Map<string, number>();
   #queuedAtMs = 0;
   #round = 0;
@@ -138,8 +144,9 @@ export class Confirmations {
 
   add(waiter: Waiter, now: number): () => void {
     const waiters = this.#queued;
-    // If the new caller ignores some members, recheck the requests in flight. They may be waiting only for ignored
-    // members, in which case the new caller's request can start immediately.
+    // A new confirmation request normally waits for the requests in flight. If this caller does not need confirmations
+    // from some members, recheck those requests. They may be waiting only for those members, in which case the new
+    // request can start immediately.
     this.#isDue ||= waiter.ignores !== undefined;
     waiters.add(waiter);
     this.#queuedAtMs = now;
@@ -163,9 +170,10 @@ export class Confirmations {
     if (owner === context.address) return;
     const last = this.#heard.get(owner)?.frame;
     const isFromAsker = links.used.get(linkId)?.address === owner;
-    // Deduplicate by `round`, which numbers a member's confirmation requests. A request with the latest known round is
-    // dropped. A request with a lower round is dropped only if it was relayed and is less than 1,024 rounds behind.
-    // Other lower rounds are accepted, so that a forged high round cannot suppress the member's real requests.
+    // Drop duplicate and stale requests. Each member numbers its confirmation requests in `round`. A request is a
+    // duplicate if its number equals the latest that we know. It is stale if it was relayed and its number is lower by
+    // less than 1,024. Any other lower number is accepted, so that a forged high number cannot suppress the member's
+    // real requests.
     const behind = last?.head.generation === generation ? last.round - frame.round : -1;
     if (behind === 0) this.#heard.get(owner)?.heardOn?.add(linkId);
     if (behind === 0 || (behind > 0 && behind < 1_024 && !isFromAsker)) return;
@@ -244,9 +252,9 @@ export class Confirmations {
   }
 
   /**
-   * Records a member's acknowledgement, which carries the version (`head`) of that member's own entries. Only the first
-   * version reported for each request is kept, because our copy may never catch up with the latest version of a member
-   * that keeps writing.
+   * Records a member's acknowledgement of our confirmation requests. `head` is the version of that member's own
+   * registry entries, which our replica must reach before the member counts as confirmed. Only the first version
+   * reported for each request is kept. Otherwise we might never catch up with a member that keeps writing.
    */
   #onAck(head: Head, round: number, now: number): void {
     const { owner, generation } = head;
@@ -275,8 +283,8 @@ export class Confirmations {
   }
 
   /**
-   * Whether our copy of a blocked member's entries may be stale. This is the case if this peer's own event loop is
-   * marked as blocked too, or if a neighbour has announced a newer copy.
+   * Whether our replica of the registry entries of `address`, a member with a blocked event loop, may be stale. This is
+   * the case if this peer is marked as blocked too, or if a neighbour has announced a newer version of those entries.
    */
   #isBehind(address: string): boolean {
     const { context, links, hasReached } = this.#parts;
@@ -288,9 +296,11 @@ export class Confirmations {
   }
 
   /**
-   * Resends the confirmation request, or postpones the retry. A retry makes relaying members drop the acknowledgements
-   * of the previous attempt. So the retry is postponed for as long as acknowledgements keep arriving, in two cases: the
-   * registry is busy, or this peer has direct links to all members of a cluster larger than a full mesh.
+   * Resends the confirmation request, or postpones the resend. Resending has a cost: members that relay
+   * acknowledgements drop those of the previous attempt. So while acknowledgements keep arriving, the resend is
+   * postponed in two cases:
+   * - The registry is busy.
+   * - The cluster is too large for a full mesh, but this peer has direct links to all members.
    */
   #retry(now: number): void {
     const { batching, context, links } = this.#parts;
@@ -329,11 +339,12 @@ export class Confirmations {
     const { context, links, hasReached } = this.#parts;
     const request = this.#heard.get(asker);
     if (request?.heardOn === undefined) return;
-    // Do not forward the confirmation request until we have the requester's changes. No member can acknowledge without
-    // those changes, so the request is forwarded together with our announcement of them.
+    // Unless the confirmation request is a retry, wait to forward it until we have the requester's registry changes. No
+    // member can acknowledge without those changes, so we forward the request together with our announcement that we
+    // have them.
     if (!request.isRetry && !hasReached(request.frame.head)) return;
-    // Forward a retry on spare links too (links to members that are not neighbours), because a retry suggests that the
-    // overlay is broken. This is not done if all members are linked directly.
+    // A retry suggests that the overlay is broken, so forward it also on links to members that are not overlay
+    // neighbours. That is unnecessary if all members are linked directly.
     const takesSpares = request.isRetry && context.direct.addresses === undefined;
     for (const link of links.used.values()) {
       if (request.heardOn.has(link.linkId) || link.address === asker) continue;
@@ -345,8 +356,9 @@ export class Confirmations {
   }
 
   /**
-   * Sends the acknowledgements that are ready for one member's confirmation request. Returns false if this peer cannot
-   * acknowledge that request yet, because it lacks that member's changes.
+   * Sends the acknowledgements that are ready for the confirmation request of the member `asker`: our own, and those
+   * that we relay. Returns false if this peer cannot give its own acknowledgement yet, because it has not received all
+   * of the asker's registry changes.
    */
   #answer(asker: string): boolean {
     const { context, links, hasReached, commit } = this.#parts;

@@ -19,8 +19,8 @@ const NOBODY: Owners = new Map();
 
 interface Table {
   /**
-   * The values by key. A key with a single owner, which is the usual case, is stored as a plain object, because a Map
-   * would double its memory.
+   * The table's values by key. Usually only one member has set a key. That member and its value are then stored as a
+   * plain object, because a Map would take twice the memory.
    */
   readonly entries: Map<
     string,

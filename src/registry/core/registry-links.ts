@@ -19,24 +19,25 @@ import {
 } from "./registry-frames.js";
 
 /**
- * Non-urgent announcements, which only repair lost changes, are delayed by this multiple of the pause between batches.
+ * The delay of non-urgent announcements, as a multiple of the pause between two batches of registry changes. These
+ * announcements only serve to repair lost changes.
  */
 const LAZY_PAUSES = 10;
 /**
- * The minimum interval at which pending announcements are flushed on all links. This can be rare, because most
- * receivers already have the announced changes.
+ * The minimum interval between two flushes of the pending version announcements on all links. Flushes can be
+ * infrequent, because most receivers already have the announced registry changes.
  */
 const FULL_ROUND_MS = 3_000;
 /**
- * The number of postponed withdrawals at which they are sent on a link. A withdrawal announces that this peer has
- * dropped its copy of the entries of a member that left. It only frees memory at the receiver, so it normally waits to
- * be sent with another announcement.
+ * Postponed withdrawals are sent on a link when this many have accumulated. A withdrawal announces that this peer has
+ * dropped its replica of a departed member's registry entries. It only frees memory at the receiver, so it normally
+ * waits to be sent with another announcement.
  */
 const MAX_WITHDRAWN = 32;
 
 /** A request for one member's entries that this peer has sent to a neighbour, and that is not fully answered yet. */
 export interface Fetch {
-  /** The sequence number of our copy when the fetch was sent. */
+  /** The sequence number up to which we had the member's entries when we sent this request. */
   readonly seq: number;
   readonly askedAtMs: number;
   received?: Delta & { readonly changes: Change[]; byteLength: number; offset: number };
@@ -54,7 +55,10 @@ export class RegistryLink extends ReplicaLink<Fetch> {
    * carries a consistent state of those entries.
    */
   readonly transfers = new Map<string, { readonly delta: Delta; offset: number }>();
-  /** The members whose entries have changed in our copy since we last announced their version on this link. */
+  /**
+   * The members whose registry entries have changed in our replica since we last announced the version of those entries
+   * on this link.
+   */
   readonly unannounced = new Set<string>();
   readonly takesBundles: boolean;
   usedSinceMs = 0;
@@ -64,8 +68,8 @@ export class RegistryLink extends ReplicaLink<Fetch> {
    */
   wasDirect = false;
   /**
-   * Whether we skipped an announcement on this link because the member at the other end was not a neighbour. If that
-   * member becomes a neighbour, we send it the versions of all our copies.
+   * Whether we skipped a version announcement on this link, because the member at the other end was not an overlay
+   * neighbour. If that member becomes a neighbour, we send it our versions of all members' registry entries.
    */
   isBehind = false;
 
@@ -86,8 +90,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   readonly #copies: ReadonlyMap<string, OwnerEntries>;
   readonly #batching: Batching;
   /**
-   * The members whose latest changes must be announced immediately, because this peer may be our neighbours' only
-   * source for those changes.
+   * The members whose latest registry changes this peer must announce immediately, because its neighbours may have no
+   * other source for those changes.
    */
   readonly #urgent = new Set<string>();
   /** A lazily computed cache of the addresses of the links in use. */
@@ -122,8 +126,9 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   /**
-   * Whether the registry can do without a link. A link is spare if it leads to a member that is not a neighbour, and
-   * the overlay reaches all members without that link.
+   * Whether the registry can stop using a link. A link to an overlay neighbour is always needed. Any other link is
+   * spare after `IDLE_LINK_MS` of use, or when this peer sends directly to all members and has links to all its
+   * neighbours.
    */
   isSpare({ address, usedSinceMs }: RegistryLink, now: number): boolean {
     const { members, direct } = this.#context;
@@ -134,7 +139,10 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     );
   }
 
-  /** Whether our batches also go to a member that is not a neighbour, such as the seed just after a join. */
+  /**
+   * Whether this peer also sends its registry changes to a member that is not an overlay neighbour, such as its seed
+   * just after joining.
+   */
   maySendToSeed(now: number): boolean {
     const { neighbours } = this.#context.members;
     return [...this.used.values()].some(
@@ -170,8 +178,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   /**
-   * Announces that this peer has dropped its copy of a member's entries. If that member failed and later comes back,
-   * neighbours must not try to fetch its entries from this peer.
+   * Announces that this peer has dropped its replica of the registry entries of `owner`. Neighbours then do not try to
+   * fetch those entries from this peer if `owner` comes back after a failure.
    */
   withdraw(owner: string, now: number): void {
     for (const link of this.used.values()) link.unannounced.add(owner);
@@ -270,8 +278,9 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   #sendAllHeads(link: RegistryLink): void {
     const heads = [...this.#copies.values()].flatMap(({ head }) => (head.seq > 0 ? head : []));
     link.isBehind = false;
-    // Send the pending announcements first, because they include the copies that we have dropped. The receiver limits
-    // how many announced copies it records for one link.
+    // Send the pending announcements before the full list of versions. They tell the receiver which members' entries we
+    // have dropped. That frees capacity for the list, because the receiver records only a limited number of versions
+    // for each link.
     this.announceOn(link);
     this.#sendHeads(link, heads);
   }

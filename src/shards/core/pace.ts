@@ -3,8 +3,8 @@
 
 const MIN_CONCURRENCY = 4;
 /**
- * Operations faster than this do not raise the concurrency limit. They gain nothing from more concurrency, and a higher
- * limit has a cost: every shard that is moving is paused.
+ * Operations faster than this do not raise the concurrency limit, because they gain nothing from more concurrency. A
+ * higher limit would only pause more shards at once, since a shard is paused while it moves.
  */
 const QUICK_MS = 25;
 

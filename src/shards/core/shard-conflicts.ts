@@ -20,8 +20,8 @@ export class ShardConflicts {
   }
 
   /**
-   * Checks for a conflict on a shard that is open or has failed to open. Returns true if our copy has lost and is being
-   * closed.
+   * Checks whether another member also holds a shard that is open here, or that failed to open here. Returns true if
+   * this member has lost that conflict and is closing the shard.
    */
   settleHeld(slot: Slot, wasStalled: boolean, now: number): boolean {
     const { candidate } = this.#slots;
@@ -43,8 +43,8 @@ export class ShardConflicts {
   }
 
   /**
-   * Checks for a conflict on a closed shard. Returns false if there is none, so that the shard moves or reopens as
-   * usual.
+   * Handles a shard that this member has closed, in case another member holds the same shard. Returns false if there is
+   * no such conflict, so that the shard moves or reopens as usual.
    */
   settleClosed(slot: Slot, wasStalled: boolean, mayWait: boolean, now: number): boolean {
     const slots = this.#slots;
@@ -73,8 +73,8 @@ export class ShardConflicts {
   }
 
   /**
-   * Whether we are still waiting for the winner of a conflict to acknowledge the merge of our losing copy's state.
-   * `taker` is the winner's claim, which has fetched that state.
+   * Called at a member that lost a conflict over a shard. Returns true while the winner has fetched this member's state
+   * for the shard, but has not yet acknowledged merging it. `taker` identifies the winner's claim on the shard.
    */
   isUnacknowledged({ shard, id }: Slot, taker: ClaimRef): boolean {
     const claim = this.#slots.claimOf(shard, taker);
@@ -145,8 +145,9 @@ export class ShardConflicts {
   }
 
   /**
-   * Whether a conflict over the shard is confirmed to be real. Until a registry confirmation has completed, a rival's
-   * claim may be just a stale entry of an earlier holder.
+   * Whether another member really holds this shard too. Its claim in `rivals` may be just a stale registry entry of an
+   * earlier holder. So the conflict counts as certain only after this member has synchronised its registry with all
+   * members, or if this member has stalled.
    */
   #isCertain(slot: Slot, rivals: readonly ClaimRef[], wasStalled: boolean): boolean {
     if (rivals.length === 0) slot.rivalRound = undefined;

@@ -33,8 +33,8 @@ export class StepAside {
   }
 
   /**
-   * Starts a period in which this member yields its shards to other members. The period doubles each time that the
-   * failures recur, because each return of the member may interrupt the work again.
+   * Starts a period in which this member lets other members take its shards. The period doubles each time that the
+   * failures recur, because each attempt to take the shards back may interrupt their work again.
    */
   begin(now: number, firstMs = FIRST_ASIDE_MS): void {
     if (now < this.untilMs) return;

@@ -16,7 +16,9 @@ vi.mock("../../base/core/random.js", async (importOriginal) => {
   };
 });
 
-/** Returns the violations in a cluster of four after two peers, including the seed, have crashed. */
+/**
+ * Crashes two of four peers, including the seed, and returns the violations that the dial checker reports afterwards.
+ */
 function violations(): string[] {
   const sim = new Simulator({ seed: 1, peers: 4 });
   const found: string[] = [];

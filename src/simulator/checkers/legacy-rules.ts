@@ -17,21 +17,21 @@ import { InvariantChecker } from "./invariant-checker.js";
 interface OwnVersions {
   highest: number;
   current: number;
-  /** Identifies the run of the process that wrote `current`. */
+  /** Identifies the process instance that wrote the version in `current`. It changes when the peer restarts. */
   life: number;
   /** Whether the peer has restarted with a version no higher than one that its earlier process had reached. */
   fell: boolean;
 }
 
 /**
- * How long after a fault or stall a member's removal is still excused: the exchange and ping timeouts, plus some
- * queueing.
+ * For this long after a fault or stall, the checker accepts that a running member is removed. The value is the sum of
+ * the exchange and ping timeouts, plus a margin for queueing.
  */
 const TROUBLE_MS = DEFAULT_TIMING.exchangeTimeoutMs + DEFAULT_TIMING.pingTimeoutMs + 2_000;
 /** A process with a longer CPU backlog than this counts as stalled. */
 const STALL_MS = 100;
 
-/** The rules of the legacy protocol. */
+/** Checks the invariants of the legacy protocol during a simulation. */
 export class LegacyRules extends InvariantChecker<PeerRecord> {
   protected readonly merge = merge;
   protected readonly isSame = sameRecord;
@@ -39,7 +39,10 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
   readonly #ownVersions = new Map<string, OwnVersions>();
   /** When each process was last affected by a fault or a stall. */
   readonly #troubles = new Map<SimProcess, number>();
-  /** If the latest simulated event was the arrival of an answer, its sender and its receiver. Otherwise undefined. */
+  /**
+   * The sender and the receiver of the answer that arrived in the latest simulated event. Undefined if that event was
+   * not an answer.
+   */
   #answer: { readonly to: SimPeer; readonly from: SimProcess | undefined } | undefined;
 
   onStep(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void {
@@ -160,8 +163,8 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
     if (core === undefined) return;
     const { live, dead, candidates, seeds, calls } = core.sizes;
     const limits = this.limits;
-    // The limit on concurrent calls: the periodic exchanges, plus `maxDials` calls each for the dial queue, the seeds
-    // and the leave.
+    // The most calls that a peer may have in flight: `maxExchanges` periodic exchanges, plus up to `maxDials` calls for
+    // each of three purposes (queued dials, dialling seeds, and announcing a leave).
     const maxCalls = limits.maxExchanges + 3 * limits.maxDials;
     const isWithin =
       live <= limits.maxMembers &&

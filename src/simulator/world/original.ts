@@ -170,7 +170,10 @@ export class SimOriginal {
     });
   }
 
-  /** Merges the records in order, and waits for a ping of each unknown address. Then calls `onEnd`. */
+  /**
+   * Merges the records in order, and then calls `onEnd`. At each record with an unknown address, it pings that address
+   * and waits for the outcome before it continues.
+   */
   #mergeRecords(records: readonly PeerRecord[], onEnd: () => void, start = 0): void {
     for (let index = start; index < records.length; index += 1) {
       const record = records[index];

@@ -27,8 +27,8 @@ import type { SimWorld } from "./sim-transport.js";
 import { checkSimulatorOptions, type SimulatorOptions } from "./simulator-options.js";
 
 /**
- * How many microtask ticks run before virtual time advances. This is the longest promise chain that can settle between
- * steps.
+ * How many microtask ticks the simulator runs before it advances virtual time. A promise chain longer than this does
+ * not settle between two simulation steps.
  */
 const SETTLE_TICKS = 64;
 

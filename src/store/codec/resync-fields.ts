@@ -1,5 +1,6 @@
-// Encodes, decodes and validates the fields that occur only in resync frames, with which a holder sends its copy to a
-// backup: values packed as raw bytes, and hashes that stand for records that the backup should already have.
+// Encodes, decodes and validates the two fields that occur only when a holder resynchronises a backup with its copy of
+// a shard. One field carries values packed as raw bytes. The other carries hashes in place of records that the backup
+// should already have.
 
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";

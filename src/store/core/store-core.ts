@@ -1,7 +1,7 @@
-// One store at one member, as a pure state machine. It connects this member's calls, its holder role and its local
-// copies to the channels that lead to other members.
+// The pure state machine of one store at one member. It combines this member's own calls to the store, the shards that
+// it serves, and its local shard copies, and connects them to other members.
 //
-// Invariant: a link's frames are handled in order, and every batch of a copy transfer and every `writes` frame is
+// Invariant: a link's frames are handled in order. Every batch of a shard transfer and every `writes` frame is
 // acknowledged.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
@@ -32,8 +32,9 @@ import { Timers } from "./model/timers.js";
 import { Sweep } from "./sweep.js";
 
 /**
- * Frames with a write timestamp more than this far ahead of the wall clock (35 years, in microseconds) are rejected.
- * The limit ensures that a holder can still generate a timestamp above any forged timestamp that it has accepted.
+ * How far a write timestamp may be ahead of the wall clock, in microseconds (35 years). Frames with a later timestamp
+ * are rejected as forged. This ensures that a holder can always generate a timestamp above any timestamp that it has
+ * accepted.
  */
 const STAMP_HEADROOM = 2 ** 50;
 /**
@@ -49,7 +50,7 @@ export class StoreCore {
   readonly missing: MissingHolders;
   readonly gate: RecoveryGate;
   handoff: LastCopyHandoff | undefined;
-  /** Undefined at a member that does not hold the store. */
+  /** This member's role as a holder of the store's shards. Undefined if the member only calls the store. */
   holder: Holder | undefined;
   readonly shortage: OwnShortage;
   readonly cache: NearCache;
@@ -123,8 +124,9 @@ export class StoreCore {
   }
 
   /**
-   * Hands all copies of this leaving member to the first `candidates` that accept them. The candidates are members that
-   * have not opened the store, and keep the copies until a holder takes them over.
+   * Called when this member leaves and no other holder can take its shard copies. Sends all the copies to the first
+   * `candidates` that accept them. The candidates are members that have not opened the store. They only keep the copies
+   * until a holder takes them over.
    */
   handOffLastCopies(candidates: string[], onEnd: () => void): void {
     const copies = Array.from(this.copies.all.values(), ({ copy }) => copy);
@@ -179,8 +181,8 @@ export class StoreCore {
     }
     this.handoff?.update(now);
     this.calls.update(now);
-    // Skip the holder's update while this leaving member hands its last copies to other members, because the holder
-    // would take those copies back.
+    // While this leaving member hands its last shard copies to other members, do not run its holder logic, which would
+    // take those copies back.
     if (this.handoff === undefined) this.holder?.update(now);
     this.channels.own.flush(now);
     this.holder?.budget.update(now);
@@ -188,13 +190,14 @@ export class StoreCore {
     if (this.usage.slabs.needsCompaction) this.#timers.setIfEarlier("compaction", now);
     if (this.holder !== undefined || this.copies.all.size > 0) this.#sweep.schedule(now);
     this.channels.flush(now);
-    // The mesh sends frames only after this update, so the journal is written before they leave.
+    // Write the journal now. The frames that this update has queued are sent only after it returns, so the changes are
+    // in the journal before any of those frames is sent.
     this.copies.log?.flush();
   }
 
   /**
-   * Returns the store's next timer deadline. The mesh calls this after it has processed all pending events, so all
-   * input counts as handled from here on.
+   * Returns the store's next timer deadline. It also clears the flag for unhandled input, because the peer calls this
+   * method only after it has processed all pending events.
    */
   nextAtMs(): number {
     this.#hasInput = false;
@@ -259,9 +262,9 @@ export class StoreCore {
   }
 
   /**
-   * Handles a new holder's request to take control of this member's copy. If this member was the previous holder, it
-   * refuses until all near caches have dropped the entries that it gave them. That keeps the new holder from writing
-   * while those entries are still in use.
+   * Handles a new holder's request to take control of this member's copy of a shard. A member that was the shard's
+   * previous holder refuses until all near caches have dropped the entries that it served. Otherwise the new holder
+   * could write while stale entries are still cached.
    */
   #onAdopt(channel: Channel, frame: AdoptFrame, now: number): void {
     const { shard, round } = frame;

@@ -17,7 +17,7 @@ export interface Segment {
 export class JournalSegments {
   readonly #disk: Disk;
   readonly #stem: string;
-  /** Oldest first. */
+  /** The journal's current segments, oldest first. */
   #segments: Segment[];
   /** Obsolete files, which are removed before the next segment is created. */
   #obsoleteNames: string[];
@@ -126,7 +126,7 @@ export class JournalSegments {
     this.#old.set(name, bytes);
   }
 
-  /** Removes the files that have missed changes. Never throws. */
+  /** Removes the outdated journal files, which lack some of the store's changes. Never throws. */
   removeOld(): void {
     this.#obsoleteNames.push(...this.#old.keys());
     this.#old.clear();
@@ -145,8 +145,8 @@ export class JournalSegments {
   }
 
   /**
-   * Stops using all current segments. If they contain all copies, they are marked as outdated, and replace any earlier
-   * outdated files. Otherwise they are removed. Never throws.
+   * Stops using the current journal segments. If they contain all of this member's shard copies, they are kept but
+   * marked as outdated, and any earlier outdated files are removed. Otherwise the segments are removed. Never throws.
    */
   abandon(hasAllCopies: boolean): void {
     this.close();
@@ -154,8 +154,8 @@ export class JournalSegments {
       this.removeOld();
       this.markAsOld();
     } else this.#obsoleteNames.push(...this.#segments.splice(0).map(({ name }) => name));
-    // Create an empty segment. Library version 0.4.0 ignores the outdated files, so it finds only this empty segment,
-    // and reports the data loss.
+    // Create an empty segment, in case the next start runs library version 0.4.0. That version ignores the files that
+    // are marked as outdated. When it finds only an empty segment, it reports that data was lost.
     succeeds(() => this.#create());
     this.close();
     void this.#disk.sync();

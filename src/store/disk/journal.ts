@@ -30,15 +30,15 @@ const SLOW_SYNC_MS = 3_000;
 const HAND_OVER_MS = 60_000;
 const RETRY_BACKOFF = { baseMs: 2_000, maxMs: 60_000 };
 /**
- * When a compaction starts: if the journal's files exceed `timesData` times the size of the data plus `spareBytes`, or
- * if the journal has at least `segments` segments when it is opened. Including the compaction's own segment, the files
- * stay below about three times the data.
+ * The thresholds that start a compaction. One starts when the journal's files grow beyond
+ * `timesData * dataSize + spareBytes`. One also starts if the journal has at least `segments` segments when it is
+ * opened. With these values, the files stay below about three times the data size, even during a compaction.
  */
 const COMPACTED_AT = { timesData: 1.5, spareBytes: 8 * 1_024 * 1_024, segments: 5 };
 /**
- * How much a compaction writes in one event-loop iteration. It writes at least `bytes`, or `bytesAtStart` while the
- * opening of the journal waits for the compaction. To keep up with a busy store, it also writes at least `timesWritten`
- * times what the store has written since the previous iteration.
+ * The minimum amount that a compaction writes in one event-loop iteration. It is normally `bytes`, and `bytesAtStart`
+ * while `open` is waiting for the compaction. To keep up with a busy store, the compaction also writes at least
+ * `timesWritten` times the bytes that the store has written since the previous iteration.
  */
 const PAGE = { bytes: 64 * 1_024, bytesAtStart: 512 * 1_024, timesWritten: 4 };
 
@@ -61,7 +61,10 @@ export interface JournalParts {
   announce(isQuick: boolean): void;
   copies(): Copy[];
   roster(): Roster;
-  /** Runs a callback inside the peer's event processing, so that the store updates its state afterwards. */
+  /**
+   * Runs a callback as an event of the peer's state machine, so that the store reacts to the callback's changes
+   * afterwards.
+   */
   run(call: () => void): void;
   onFailed(fault: string): void;
   warn(fault: string): void;
@@ -73,14 +76,17 @@ export class Journal implements ChangeLog {
   readonly #block = new BlockWriter();
   readonly #timers: JournalTimers;
   /**
-   * The description of the disk failure because of which the files lack changes. It is cleared when the files have been
+   * Describes the disk failure that made the journal files miss changes. It is cleared when the files have been
    * rewritten.
    */
   #failure: string | undefined;
   #isSlow = false;
   /**
-   * The state of the journal's files. `complete`: they have all copies. `partial`: they lack some copies. `outdated`:
-   * they have all copies, but possibly as of before a failure, and are being rewritten.
+   * What the journal's files contain:
+   * - `complete`: all of this member's shard copies.
+   * - `partial`: only some of the copies.
+   * - `outdated`: all copies, but possibly without the changes made since a disk failure. The files are being
+   *   rewritten.
    */
   #files: "partial" | "outdated" | "complete";
   /** Whether a record has changed since the last flush. */
@@ -89,8 +95,8 @@ export class Journal implements ChangeLog {
   #compaction: Iterator<void> | "written" | "syncing" | undefined;
   #bytesSincePage = 0;
   /**
-   * The ratio of the bytes that the last compaction wrote to the records' counted size. It can exceed 1, because keys
-   * may be longer in UTF-8.
+   * The bytes that the last compaction wrote, divided by the size that the store accounts for those records in memory.
+   * The ratio can exceed 1, because keys may be longer in UTF-8.
    */
   #expansion = 1;
   /** The wall clock minus the monotonic clock, as recorded in the files. */
@@ -103,8 +109,8 @@ export class Journal implements ChangeLog {
   /** Whether this journal is suspended only because it is slow while the other holders' journals are fast. */
   #hasYielded = false;
   /**
-   * Whether the files contain copies that this member has handed over, which the next start would load as outdated
-   * copies.
+   * Whether the journal files still contain shards that this member has handed over to other members. The next start
+   * would load those shards as outdated copies.
    */
   #hasOldCopies = false;
   /** Resolves the promise with which {@link open} waits until its compaction has written all copies. */
@@ -150,8 +156,8 @@ export class Journal implements ChangeLog {
       return this.#onError(error);
     }
     if (this.#isClosed) return;
-    // Each start adds a segment. If there are many segments, opening waits until a compaction has finished. A process
-    // that keeps crashing would otherwise never finish a compaction.
+    // Each process start adds a journal segment. If there are many segments, wait here until a compaction has finished.
+    // Otherwise a process that keeps crashing would never finish one.
     const hasManySegments = this.#parts.segments.count >= COMPACTED_AT.segments;
     const mustRewrite = this.#failure !== undefined || hasManySegments || differs;
     if (mustRewrite && this.#files === "complete") this.#files = "outdated";
@@ -168,8 +174,8 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * Records that a copy is dropped from memory, but leaves it in the files for the next start to load as an outdated
-   * copy. A running compaction would drop that copy, so the compaction is aborted.
+   * Called when a shard's copy is dropped from memory but must stay in the journal files, so that the next start loads
+   * it as an outdated copy. Aborts any running compaction, which would remove that copy from the files.
    */
   keepAsOld(shard: number): void {
     const { segments } = this.#parts;
@@ -195,13 +201,14 @@ export class Journal implements ChangeLog {
     segments.abandon(false);
     if (!wouldFit || !spare.canBeWritten()) return false;
     segments.removeOld();
-    // This leaves an empty segment, from which the next start detects the loss.
+    // Leave only an empty journal segment behind. If the next start finds that segment, it knows that data was lost.
     segments.abandon(false);
     return true;
   }
 
   /**
-   * Fails the journal because one of its files was removed. Appends to a removed file would otherwise keep succeeding.
+   * Called when one of the journal's files has been removed. Marks the journal as failed, because appends to the
+   * removed file would keep succeeding and hide the loss.
    */
   onFileRemoved(): void {
     if (this.#parts.segments.isOpen) this.#fail("one of its files has been removed");
@@ -296,8 +303,8 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * True while this member hands its shards over. The files then contain copies that are no longer in memory, so they
-   * must not be rewritten.
+   * True while this member hands its shards over to other members. The journal files must not be compacted then,
+   * because they contain shards that are no longer in memory.
    */
   get #isHandingOver(): boolean {
     return this.#hasOldCopies && this.#parts.isRetiring() && this.#timers.has("hand-over");
@@ -438,9 +445,10 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * Handles a disk error. If the disk is full, outdated files are removed to make space, but only after a retry has
-   * failed too. The delay reveals whether another program is filling the disk: that program would by then have taken
-   * the spare space that this journal released, and removing the files would not help.
+   * Handles a disk error. If the disk is full, outdated files are removed to make space, but only when a retry has
+   * failed too. The reason for waiting is that another program may be filling the disk. By the time of the retry, that
+   * program would have used up the reserve space that this journal released, which shows that removing the files would
+   * not help.
    */
   #onError(error: unknown): void {
     const isRetry = this.#failure !== undefined && !this.#isClosed;

@@ -16,7 +16,7 @@ import { mergeStoreFile, writeStoreFile } from "./store-file.js";
 import type { StoreFolder } from "./store-folder.js";
 import { StrandedJournals } from "./stranded-journals.js";
 
-/** The files of one store. No method rejects. */
+/** Manages the files of one store. Its async methods never reject. */
 export class StoreDisk {
   /** True after the files have been loaded. A stop saves the copies only if this is set. */
   isLoaded = false;
@@ -66,17 +66,18 @@ export class StoreDisk {
   }
 
   /**
-   * Stops journaling. Used when the application opens the store with journaling turned off, after this member has
-   * already loaded its journal because other members needed it.
+   * Stops writing the journal. This is needed if this member first loaded the journal because other members needed its
+   * data, and the application later opens the store with journaling turned off.
    */
   endJournal(): void {
     this.#keeper.end();
   }
 
   /**
-   * Cleans up the files of earlier runs if the journal is turned off or failed at the start. Those files are removed,
-   * except that snapshots are only marked as outdated while the journal is still failing. Call it only after the copies
-   * have backups, because until then the files are needed after a crash.
+   * Cleans up the files of earlier runs when the journal is turned off or has failed at the start. If it is turned off,
+   * all those files are removed. Otherwise the snapshot files are removed if the journal has recovered, and only marked
+   * as outdated if it has not. Call this only after the shard copies have backups, because until then the files are
+   * needed to recover from a crash.
    */
   removeOutdated(): void {
     this.#folder.queue(async () => {
@@ -91,8 +92,8 @@ export class StoreDisk {
   }
 
   /**
-   * Closes the journal, and saves the copies to a snapshot file. The store must have stopped. The journal is kept next
-   * to that file. The snapshot also allows a rollback to library version 0.3.0.
+   * Closes the journal, and saves this member's shard copies to a snapshot file. Call it only after the store has
+   * stopped. The journal files are kept too. The snapshot also makes it possible to downgrade to library version 0.3.0.
    */
   close(): void {
     this.#stranded.close();
@@ -101,7 +102,7 @@ export class StoreDisk {
     const { clock } = this.#folder;
     const markStopped = (): Promise<void> => this.#keeper.markStopped();
     this.#folder.queue(() => this.#save());
-    // If the clean-shutdown marker cannot be written, the next start treats the directory as after a crash.
+    // Ignore a failure to write the clean-shutdown marker. The next start then simply assumes that the process crashed.
     this.#folder.queue(() =>
       withTimeout(clock, saveTimeoutMs(0), undefined, markStopped).catch(() => {}),
     );
@@ -121,8 +122,8 @@ export class StoreDisk {
     }
     const { journal } = this;
     if (journal === undefined) return;
-    // Remove the snapshot file before the store's next write. Otherwise, after a crash and a rollback, library version
-    // 0.3.0 would restore deleted keys from it.
+    // Remove the snapshot file before the store's next write. If the process crashed and were then downgraded to
+    // library version 0.3.0, that version would load the stale snapshot and restore deleted keys.
     await new Promise<void>((resolve) => journal.whenSynced(resolve));
     if (journal.fault !== undefined || this.#store.stage === "stopped") return;
     await this.#remove([name]);
@@ -130,8 +131,8 @@ export class StoreDisk {
   }
 
   /**
-   * Passes the copies loaded from disk to the store's core. If a leaving holder has already handed copies to this
-   * member, they are merged into the loaded copies, so that the journal has them too.
+   * Passes the shard copies loaded from disk to the store's core. A leaving holder may already have sent shard data to
+   * this member. That data is merged into the loaded copies, so that it is written to the journal too.
    */
   #handToCore(): void {
     const { copies, usage } = this.#store.core;

@@ -12,8 +12,8 @@ const MAX_LOOKUPS = 64;
 const LOOKUP_TIMEOUT_MS = 10_000;
 /**
  * The settings of a DNS query: the timeout of the first try at a name server, and the number of tries. Each later try
- * waits longer. The timeout is short so that a dead first name server leaves enough time to ask the second before an
- * anti-entropy exchange times out (`exchangeTimeoutMs`).
+ * waits longer. The timeout is short in case the first name server is dead. The second server must then be asked before
+ * the anti-entropy exchange that needs the address times out (`exchangeTimeoutMs`).
  */
 const QUERY = { timeout: 1_000, tries: 3 };
 /** The query settings for asking a single fallback server, after another server has declined to answer. */
@@ -88,7 +88,7 @@ export class NameResolver {
 
   #startNext(): void {
     for (const lookup of this.#waiting) {
-      // A name that needs no DNS query does not wait for a slot.
+      // The limit on concurrent look-ups does not apply to a name that needs no DNS query.
       if (this.#running.size >= MAX_LOOKUPS && !lookup.isLocal) continue;
       this.#waiting.delete(lookup);
       this.#running.add(lookup);

@@ -65,8 +65,8 @@ function decisionOf(error: NodeJS.ErrnoException): TlsDecision {
   if (/_ALERT_(HANDSHAKE_FAILURE|DECRYPT_ERROR|ILLEGAL_PARAMETER)$/.test(code)) {
     return { cause: "wrong-key", reason: TLS_REFUSAL_REASONS["wrong-key"] };
   }
-  // An error code without an `ERR_` or errno prefix is a certificate error, so the other side used a certificate
-  // instead of a key.
+  // An error code that is neither `ERR_...` nor an errno name comes from certificate verification. It means that the
+  // other side presented a certificate instead of using a shared key.
   if (!/^(ERR_|E[A-Z]+$)/.test(code)) return NO_KEY;
   return keysDecision(error);
 }

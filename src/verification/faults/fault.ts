@@ -54,8 +54,8 @@ export function firstOf({ sim }: Stage, { place }: PlannedFault): SimPeer {
 }
 
 /**
- * Returns the group of peers that a fault affects. They are consecutive in the peer list, and never include all peers
- * of a cluster that has several.
+ * Returns the group of peers that a fault affects. They are consecutive in the peer list. At least one peer is left
+ * out, unless the cluster has only one peer.
  */
 export function groupOf(stage: Stage, fault: PlannedFault): SimPeer[] {
   const { peers } = stage.sim;

@@ -141,9 +141,9 @@ async function blackOut(
   for (const peer of peers) cluster.sim.cutPower(peer);
   await load.drain();
   load.onPowerCut(cutAtMs - UNSYNCED_MS);
-  // If a member joined just before the power cut, the other members may have lost their record of that member. Its
-  // shard copies are then merged with theirs as if a split had healed, so tolerate the stale results that a split
-  // permits.
+  // If a member joined just before the power cut, the other members may have forgotten that member. Its shard copies
+  // are then merged with the other members' copies as if a split had healed. So accept the stale results that are
+  // allowed after a split.
   if (hasNewcomer) load.excuses = { isSplit: true };
   await bringBack(cluster, load, peers);
 }

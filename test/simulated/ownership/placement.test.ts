@@ -47,7 +47,7 @@ test.each([
   [undefined, "member-failed"],
   [true, "again"],
 ])(
-  '`requestOwner` with idempotent: %s has the outcome %s when the key\'s owner crashes (the next owner would answer "again")',
+  '`requestOwner` with idempotent: %s has the outcome %s when the key\'s owner crashes during the request ("again" means that the next owner answered)',
   async (idempotent, outcome) => {
     const scene = await startScene(2);
     const { peer } = scene.peer(1);

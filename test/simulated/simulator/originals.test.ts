@@ -23,9 +23,9 @@ test.each(["crash", "killHost"] as const)(
     sim[fault](dead);
     const firstMs = sim.runUntil(() => listing() < sim.peers.length, { withinMs: 15_000 });
     expect(firstMs).toBeDefined();
-    // If the peers did not notify each other, each would need up to twelve ping periods to detect the failure through
-    // its round-robin exchanges. The limit is three periods, because a notified peer first waits for its pending
-    // exchange.
+    // The peer that detects the failure notifies the other peers. Each of them first waits for its pending exchange, so
+    // allow three ping periods. Without the notification, each peer would need up to twelve periods, because it
+    // contacts the members round-robin.
     expect(sim.runUntil(() => listing() === 0, { withinMs: 3 * PING_PERIOD_MS })).toBeDefined();
   },
 );

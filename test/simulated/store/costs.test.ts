@@ -20,8 +20,8 @@ async function largeStore(options = {}) {
 }
 
 /**
- * Returns a set of the observed numbers of empty shard tables. The empty tables are counted after each event that the
- * peer's state machine processes.
+ * Counts how many of the shard tables are empty after each event that a peer's state machine processes. Returns the set
+ * that collects these counts.
  */
 function watchEmptied(tables) {
   const counts = new Set([0]);
@@ -34,7 +34,7 @@ function watchEmptied(tables) {
 }
 
 test.each([{}, { dataDir: "disk" }])(
-  "a store's results for deduplicating retries expire after about a minute, however often their shards move (peer options: %o)",
+  "the write results that a store keeps to deduplicate retries expire after about a minute, even if shards keep moving (peer options: %o)",
   async (peerOptions) => {
     const { sim, store, run, open } = await cluster(3, { peerOptions });
     await run(Promise.all(range(50).map((key) => store.set(`${key}`, 1))));

@@ -31,7 +31,7 @@ async function callersOf(
   return links.map(({ link }) => link.caller);
 }
 
-test("the transport counts all connections whose certificates have the same peer ID as one caller, including a renewed certificate", async () => {
+test("the transport counts connections as one caller if their certificates have the same peer ID, even after a certificate is renewed", async () => {
   const authority = await TestAuthority.make();
   const one = { peerIds: ["127.0.0.1:1"] };
   const [first, renewed] = [await authority.issue(one), await authority.issue(one)];

@@ -29,8 +29,8 @@ export const LENIENT_SERVICE: typeof AdminService = {
 };
 
 /**
- * Returns the statistics that were renamed, under their old names, which `flatFigures` omits. Old names of per-kind
- * counters are not returned, because a client that sums all kinds would count the same events twice.
+ * Returns renamed statistics under their old names, for older clients. `flatFigures` has only the new names. Counters
+ * that are split by kind get no old name, because a client that sums all kinds would count the same events twice.
  */
 export function deprecatedFigures({ queues }: PeerStats): Record<string, number> {
   const { length, limit } = queues.deadMembers;

@@ -35,8 +35,8 @@ export class RemoteHandlers {
   }
 
   /**
-   * Serves one `Handle` stream. It takes the next request only when the client reads, so no requests are buffered in
-   * the stream.
+   * Serves one `Handle` stream, over which an admin client receives cluster requests and answers them. The next request
+   * is dequeued only when the client reads, so no requests are buffered in the stream.
    */
   async *stream(
     input: AsyncIterable<HandleRequest>,
@@ -97,7 +97,10 @@ export class RemoteHandlers {
     });
   }
 
-  /** Answers a request that a poll returned. Returns false if that request is not open. */
+  /**
+   * Passes on an admin client's answer to a request that the client fetched by polling. Returns false if no such
+   * request is waiting for an answer.
+   */
   answer(answer: AnswerRequest): boolean {
     for (const [name, lease] of this.#leases) {
       if (!lease.handler.answer(answer)) continue;

@@ -30,7 +30,10 @@ export function plainJson<S extends DescMessage>(schema: S, message: MessageShap
   return json as JsonObject;
 }
 
-/** Whether the message is written as a single value, such as a time, rather than as an object. */
+/**
+ * Whether this protobuf message type appears in the JSON output as a single value, such as a time, rather than as an
+ * object.
+ */
 export function isPlainValue({ typeName }: DescMessage): boolean {
   return typeName.startsWith("google.protobuf.") || isTextOrBytes(typeName);
 }

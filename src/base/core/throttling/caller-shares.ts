@@ -55,10 +55,11 @@ export class CallerShares {
   }
 
   /**
-   * Frees capacity for one more connection or link of `caller`. Below the limit it returns "free". At the limit it
-   * evicts an idle connection or link, and searches the heaviest users first. If none is idle, it evicts the heaviest
-   * user's newest connection or link, provided that this user has at least two more than `caller`. Returns "made" after
-   * an eviction, and "none" if nothing could be evicted.
+   * Tries to free capacity for one more connection or link of `caller`. At the limit, it evicts an idle connection or
+   * link, starting with the callers that use the most. If none is idle, it evicts the newest one of the heaviest
+   * caller, provided that this caller has at least two more than `caller`.
+   *
+   * Returns "free" if the limit was not reached, "made" after an eviction, and "none" if nothing could be evicted.
    */
   makeRoomFor(caller: string): "free" | "made" | "none" {
     if (this.total < this.limit) return "free";

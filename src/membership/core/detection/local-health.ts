@@ -5,7 +5,10 @@
 /** The highest, and worst, local health score. */
 const WORST = 8;
 
-/** A score from 0 (good) to {@link WORST}. */
+/**
+ * This peer's local health, as in Lifeguard: a score from 0 (good) to {@link WORST}. A higher score lengthens the
+ * peer's failure detection timeouts.
+ */
 export class LocalHealth {
   score = 0;
 

@@ -44,8 +44,8 @@ export class LongAbsence implements Module {
   }
 
   /**
-   * True if this peer has been isolated or asleep for longer than tombstones are kept, or may have been. Its member
-   * list may then be out of date.
+   * True if this peer may have been isolated or asleep for longer than tombstones are kept. Its member list may then be
+   * out of date.
    */
   isLong(now: number): boolean {
     return now - this.#heardAtMs + this.#sleptMs > this.#context.timing.deadRetentionMs;
@@ -96,8 +96,8 @@ export class LongAbsence implements Module {
    * or only a clock adjustment.
    */
   #isSettled(link: LinkState, answered: number | undefined, now: number): boolean {
-    // Only the ack of a probe that was sent after the jump proves that an old link is alive. Any other frame may have
-    // been buffered since before the sleep.
+    // A link that predates the clock jump counts as alive only if it acks a probe sent after the jump. Any other frame
+    // may have been in a buffer since before the machine slept.
     const isOutlasting = this.#predatesClockJump(link) && this.#isAskedSince(link, answered);
     if (this.#asked === undefined) return isOutlasting || !this.#predatesClockJump(link);
     if (isOutlasting && this.#asked.delete(link.id)) this.#aliveLinkCount += 1;

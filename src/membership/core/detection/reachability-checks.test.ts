@@ -80,7 +80,7 @@ test.each([
   },
 );
 
-test("concurrent requests about one member share one reachability check, and each requester gets the result once", () => {
+test("concurrent requests to check one member's reachability share a single probe, and each requester gets the result once", () => {
   checks.begin(BOB, asker(1), NOW);
   checks.begin(BOB, undefined, NOW);
   checks.begin(BOB, asker(2), NOW);
@@ -191,7 +191,7 @@ test.each([
   ["refused", "refused"],
   ["accepted", "probe"],
 ])(
-  "a peer that rechecks a member's closed port dials only once when the dial is %s",
+  "a peer rechecks a member's closed port with a single dial (the dial's outcome: %s)",
   (outcome, next) => {
     checks.recheckPort(BOB, NOW);
     checks.onPortProbe(BOB, outcome, NOW);

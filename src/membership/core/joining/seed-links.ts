@@ -67,7 +67,8 @@ export class SeedLinks implements Module {
   }
 
   /**
-   * Marks a seed as answered once the exchange with it has completed, because by then the seed is in our member list.
+   * Marks a seed as having answered when our exchange of member lists with it has completed. Waiting until then ensures
+   * that the seed is in our member list.
    */
   #markAnsweredIfDone(link: LinkState, now: number): void {
     if (link.purpose?.type !== "seed" || !link.isReady) return;

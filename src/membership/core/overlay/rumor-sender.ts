@@ -1,7 +1,8 @@
-// Sends the queued rumors over the overlay, and starts the rumors that originate here. When only one forwarded rumor is
-// queued, it is first sent to just two neighbours, which is enough to reach all members. The copies for the other
-// neighbours only guard against loss. They are delayed until the pending network input has been read, because that
-// input may show that a neighbour already has the rumor.
+// Sends the queued rumors over the overlay, and starts the rumors that originate here.
+//
+// If the queue holds just one rumor to forward, that rumor first goes to only two neighbours, which is enough to reach
+// all members. Sending it to the other neighbours only guards against loss. Those sends wait until the pending network
+// input has been read, because that input may show that a neighbour already has the rumor.
 
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";

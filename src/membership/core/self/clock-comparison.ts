@@ -14,8 +14,8 @@ export interface ClockComparisonContext {
   readonly wallClock: WallClock;
   readonly links: LinkTable;
   /**
-   * After a clock jump, the time that a link reported counts again only if the link receives a frame at least one ping
-   * period after the jump.
+   * After our clock jumps, the time reported over a link is ignored until a frame arrives on that link at least
+   * `pingPeriodMs` after the jump.
    */
   readonly timing: { readonly pingPeriodMs: number };
   /** True while no other member is listed. */
@@ -50,7 +50,10 @@ export class ClockComparison {
   #comparedAtMs = Number.NEGATIVE_INFINITY;
   /** True if a linked peer has reported its time since we last compared clocks. */
   #isUnseen = false;
-  /** The hash of the set of links at the last comparison, if all of them agreed with our time. Otherwise undefined. */
+  /**
+   * If all linked peers agreed with our time at the last clock comparison, this is the hash of the set of their links.
+   * Otherwise it is undefined.
+   */
   #agreeing: number | undefined;
 
   constructor(context: ClockComparisonContext) {
@@ -131,9 +134,9 @@ export class ClockComparison {
   }
 
   /**
-   * The clocks reported by the peers that we dialled, or by all linked peers if `areDialled` is false. Each host has
-   * one vote, because a malicious host may run many members. Peers on our own host share this machine's clock, which
-   * counts anyway, so they vote (once per address) only if no other host is linked.
+   * Returns the clocks that linked peers have reported, for a vote on the correct time. If `areDialled` is true, only
+   * peers that we dialled count. Each host gets one vote, because a malicious host may run many members. Peers on our
+   * own host merely repeat our own clock, so they count (once per address) only if no other host is linked.
    */
   #reportedClocks(areDialled: boolean): {
     readonly clocks: readonly number[];

@@ -76,8 +76,8 @@ export class Refutation implements Module {
   readonly #rejoinBackoff = new RejoinBackoff();
   #round: Round = { asked: new Set(), isOpen: false, timely: new Set() };
   /**
-   * The members whose probe may still be retried if its link ends. Each member gets one retry in each round of probes
-   * that we send before rejoining.
+   * The members that we may still probe a second time if the link closes during the first probe. Each member gets one
+   * such retry in each round of probes that we send before rejoining.
    */
   #repeatable = new Set<string>();
   /**
@@ -95,16 +95,16 @@ export class Refutation implements Module {
     "probe-answered": ({ address, isTimely, sentAtMs }, now) => {
       if (isTimely) this.onTimely(address, now, sentAtMs);
     },
-    // While we wait to rejoin, retry a probe once if its link ends. After a stall, we may have sent the probe on a link
-    // that the other side has closed, but whose goodbye we have not read yet.
+    // While we wait to rejoin, retry a probe once if its link closes. After a stall, we may have sent the probe on a
+    // link that the other side had already closed, before we read its closing frame.
     "probe-lost": ({ address }, now) => {
       if (this.#rejoinBackoff.isOn && this.#repeatable.delete(address))
         this.#context.prober.probe(address, now);
     },
     stalled: ({ durationMs }, now) => {
       this.#stalledAtMs = now;
-      // A stall this long explains why other peers may declare us failed next. Forget the probes missed in earlier
-      // outages, so that we do not blame our network for that declaration.
+      // If other peers now declare us failed, a stall this long is the likely cause. Forget the probes that we missed
+      // in earlier outages, so that we do not wrongly conclude that our network is bad.
       if (durationMs >= this.#context.timing.probeTimeoutMs) this.#outcomes.length = 0;
     },
   };
@@ -133,7 +133,8 @@ export class Refutation implements Module {
       rumorSender.announce(risen, now);
       return;
     }
-    // Until we refute the declaration, we store it as every other peer does, so that our fingerprint matches theirs.
+    // Until we refute the declaration of our failure, we store it as every other peer does. That keeps the hash of our
+    // member list equal to theirs.
     const { incarnation, status, expiresAt, failureNote } = claim;
     table.merge({ ...own, incarnation, status, expiresAt, failureNote });
     if (!this.#rejoinBackoff.isOn) this.#beginRejoinBackoff(claim, now);
@@ -141,15 +142,18 @@ export class Refutation implements Module {
   }
 
   /**
-   * Whether we refute this claim about us immediately, without first probing our watchers. We do so for an unconfirmed
-   * failure claim, unless we failed recently. We also do so for a claim that we have left or are forgotten, which no
-   * watcher can have observed.
+   * Whether we refute this claim about us immediately, without first probing our watchers. We never do while we are
+   * waiting to rejoin. Otherwise, we do in two cases:
+   * - The claim says that we have left or are forgotten, which no watcher can have observed.
+   * - The claim says that we have failed, we have not failed recently, and either the claim is unconfirmed or this
+   *   process is overloaded.
    */
   #canRefuteAtOnce({ status }: MemberRecord, claimKind: ClaimKind, now: number): boolean {
     if (this.#rejoinBackoff.isOn) return false;
     if (status !== "failed") return true;
-    // If this process keeps stalling, overload explains why it was declared failed. The same load would delay the
-    // probes that normally precede a rejoin.
+    // If this process keeps stalling, it was probably declared failed because of overload. It may then refute even a
+    // confirmed declaration immediately, because the overload would also delay the probes that normally precede a
+    // rejoin.
     const isOverloaded =
       this.#context.health.score > 1 && now - this.#stalledAtMs < TROUBLE_MEMORY_MS;
     return (claimKind !== "passed" || isOverloaded) && !this.#rejoinBackoff.hasFailedLately(now);
@@ -172,9 +176,9 @@ export class Refutation implements Module {
   }
 
   /**
-   * True if several members that are still live missed our probes. This excludes stalls and splits, neither of which is
-   * a reason to delay rejoining. A stalled peer sees no missed probes, and in a split our side declares the other
-   * side's members failed.
+   * Whether our own network seems to be bad: several members that we still list as live have missed our probes. Stalls
+   * and splits do not match this test, and are no reason to delay a rejoin. A stalled peer sees no missed probes, and
+   * in a split the unreachable members are declared failed.
    */
   #isOwnNetworkAtFault(now: number): boolean {
     const { table } = this.#context;
@@ -196,9 +200,9 @@ export class Refutation implements Module {
     const [firstMs, lastMs] = [misses[0]?.atMs ?? 0, misses.at(-1)?.atMs ?? 0];
     const acks = recent.filter(({ isTimely, atMs }) => isTimely && atMs > firstMs && atMs < lastMs);
     const steady = acks.map(({ address }) => address).filter((address) => !missing.has(address));
-    // Also treat a single member that acks steadily as evidence of a split. The majority test alone fails after two
-    // splits in a row, because the acks from the healthy time between them outnumber the acks from our side of the
-    // current split.
+    // We assume a split if most acks come from members that missed no probe, or if one such member has acked often. The
+    // second test is needed after two splits in a row: the acks from the healthy time between the splits then outnumber
+    // the acks from our side of the current split.
     const isOften = (one: string) => steady.filter((other) => other === one).length >= FEW_RETURNS;
     return 2 * steady.length > acks.length || steady.some(isOften);
   }
@@ -212,8 +216,8 @@ export class Refutation implements Module {
     const incarnation = this.#context.table.live(address)?.record.incarnation;
     if (incarnation === undefined) return;
     this.#outcomes.push({ address, incarnation, isTimely, atMs });
-    // Keep the outcomes in send order. When an outage ends, the acks of new probes arrive before the old probes time
-    // out.
+    // Sort the outcomes by the time at which their probes were sent. They can arrive out of order: when an outage ends,
+    // new probes are acked before the old probes time out.
     this.#outcomes.sort((one, other) => one.atMs - other.atMs);
     if (this.#outcomes.length > MAX_OUTCOMES) this.#outcomes.shift();
   }
@@ -229,9 +233,9 @@ export class Refutation implements Module {
   }
 
   /**
-   * True if most members miss most of our probes, yet acks keep resuming. Our own network is then likely bad. A clean
-   * outage or a stall looks different: all acks stop, and then all resume. A split also makes acks (from our side)
-   * alternate with misses (from the other side), so `#isOwnNetworkAtFault` is used to exclude a split.
+   * Whether our own network seems to be flaky: most members miss most of our probes, yet acks keep resuming. In a clean
+   * outage or a stall, by contrast, all acks stop and then all resume. A split also produces alternating acks and
+   * misses, so `#isOwnNetworkAtFault` is used to rule out a split.
    */
   #hasFlakyConnection(now: number): boolean {
     const recent = this.#recentOutcomes(now);
@@ -301,8 +305,8 @@ export class Refutation implements Module {
 
   /**
    * Whether we may rejoin now, after having been declared failed. `isSound` is true if most watchers acked the latest
-   * round of probes. Our connection is assessed again here, because an idle peer sends few probes, so a bad connection
-   * often shows only in the probes before a rejoin.
+   * round of probes. The method first rechecks whether our network is flaky. An idle peer sends few probes, so a bad
+   * network often shows only in the probes that precede a rejoin.
    */
   #mayRejoin(isSound: boolean, now: number): boolean {
     if (this.#hasFlakyConnection(now)) {
@@ -315,9 +319,9 @@ export class Refutation implements Module {
   #beginRound(now: number): void {
     const neighbours = this.#context.table.neighbours();
     const answered = [...neighbours].filter((address) => this.#hasAnswered(address)).length;
-    // If most neighbours have never answered, accept an ack from any member. Those neighbours may be dead or may not
-    // exist. While we are declared failed we declare nobody else failed, so we would otherwise wait for their acks
-    // indefinitely.
+    // If most neighbours have never answered us, let an ack from any member count towards our rejoin. Those neighbours
+    // may be dead or may not exist. We cannot declare them failed while we are declared failed ourselves, so we would
+    // otherwise wait for their acks indefinitely.
     const isOpen = 2 * answered < neighbours.size;
     const others = isOpen ? this.#someThatAnswered() : [];
     const asked = others.length > 0 ? new Set(others) : neighbours;
@@ -334,7 +338,7 @@ export class Refutation implements Module {
     return some;
   }
 
-  /** True when that member is listed, and has answered us before. */
+  /** True if the member at `address` is listed as live, and has answered us before. */
   #hasAnswered(address: string): boolean {
     const { table, peerStatistics } = this.#context;
     return (

@@ -25,7 +25,7 @@ test("the rejoin back-off is inactive before the peer has been declared failed",
   expect(rejoinBackoff.onRound(true, START_MS)).toBe(false);
 });
 
-test("a peer that found its own connection to be bad rejoins only after three seconds of successful probes, even after its first failure", () => {
+test("a peer that detected its own network to be bad needs three seconds of successful probes to rejoin, even after its first failure", () => {
   const rejoinBackoff = new RejoinBackoff();
   rejoinBackoff.begin(START_MS);
   rejoinBackoff.onBadLine();
@@ -35,7 +35,7 @@ test("a peer that found its own connection to be bad rejoins only after three se
   expect(rejoinBackoff.onRound(true, START_MS + 3_000)).toBe(true);
 });
 
-test("after its first failure, a peer rejoins at the first round of probes that most watchers ack, and not before", () => {
+test("a peer that is declared failed for the first time rejoins as soon as most of its watchers ack its probes, and not before", () => {
   const rejoinBackoff = new RejoinBackoff();
   rejoinBackoff.begin(START_MS);
   expect(rejoinBackoff.isOn).toBe(true);
@@ -95,7 +95,7 @@ describe("a round of probes that most watchers do not ack in time", () => {
     return Number.POSITIVE_INFINITY;
   }
 
-  test("during the rejoin back-off, a failed round of probes cancels the progress of two successful rounds, but does not restart the back-off", () => {
+  test("a failed round of probes sets a peer's progress towards rejoining back by two successful rounds, but does not reset it", () => {
     expect(secondsOut([true])).toBe(10);
     expect(secondsOut([true, true, true, true, true, false])).toBe(16);
   });
@@ -118,7 +118,7 @@ test("a failure declaration that arrives during the rejoin back-off does not cou
   expect(failAndReturn(rejoinBackoff, START_MS + 20_000)).toBe(20_000);
 });
 
-test("after an unconfirmed failure, a peer rejoins at the first successful round of probes, and its rejoin back-off does not grow", () => {
+test("an unconfirmed report of a peer's failure neither delays the peer's rejoin nor lengthens its next rejoin back-off", () => {
   const rejoinBackoff = new RejoinBackoff();
   failAndReturn(rejoinBackoff, START_MS);
   for (let index = 1; index < 10; index += 1) {
@@ -129,7 +129,7 @@ test("after an unconfirmed failure, a peer rejoins at the first successful round
   expect(failAndReturn(rejoinBackoff, START_MS + 20_000)).toBe(10_000);
 });
 
-test("a failure counts towards a peer's next rejoin back-off even if it is confirmed only after the peer has rejoined", () => {
+test("a peer's failure lengthens its next rejoin back-off, even if the failure is confirmed only after the peer has rejoined", () => {
   const rejoinBackoff = new RejoinBackoff();
   rejoinBackoff.begin(START_MS);
   expect(rejoinBackoff.onRound(true, START_MS)).toBe(true);

@@ -7,8 +7,8 @@ import type { TableChange } from "./membership-table.js";
 /** A chain of this many crashes is a loop. */
 const LOOP_CRASHES = 3;
 /**
- * A crash that comes this long after the previous crash does not count towards the same crash loop. Kubernetes waits up
- * to 5 minutes between restarts.
+ * Two crashes that are at least this far apart do not belong to the same crash loop. The value must exceed the pause
+ * between restarts, which is up to 5 minutes on Kubernetes.
  */
 const CHAIN_GAP_MS = 15 * 60_000;
 /**
@@ -42,14 +42,18 @@ interface Crash extends CrashLoop {
   isRestarted?: boolean;
 }
 
-/** The recent crashes of other members. A process has crashed if it failed or was replaced, without having left. */
+/**
+ * The recent crashes of other members. A process counts as crashed if, without announcing a leave, it was declared
+ * failed or was replaced by a new process.
+ */
 export class CrashHistory {
   /** The recent crashes, oldest first. */
   #crashes: Crash[] = [];
 
   /**
-   * Processes a table change, and returns the crash loop that it starts or continues, if any. `wallMs` is the
-   * wall-clock time in milliseconds since 2024, like a generation.
+   * Records any crash that a change of the member table reveals, and returns the crash loop that this crash starts or
+   * continues, if any. `wallMs` is the current wall-clock time in milliseconds since 2024, the unit in which a member's
+   * generation gives its start time.
    */
   onChange({ before, after }: TableChange, wallMs: number, now: number): CrashLoop | undefined {
     if (before === undefined || after === undefined) return undefined;
@@ -86,9 +90,9 @@ export class CrashHistory {
   }
 
   /**
-   * Finds the earlier crash whose process was replaced by the process in `record`. A process at another address can
-   * replace only a process that crashed before it started, so replicas that are killed together do not count as a crash
-   * loop.
+   * Finds the crash that precedes this one in a crash loop: the crash of the process that the process in `record`
+   * replaced. A process at a different address counts as a replacement only if it started after that crash. So replicas
+   * that are killed together do not count as a crash loop.
    */
   #predecessorOf(record: MemberRecord, startedAtMs: number, now: number): Crash | undefined {
     const older = this.#chainEnds(now).filter(({ generation }) => generation < record.generation);

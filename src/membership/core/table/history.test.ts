@@ -8,7 +8,7 @@ const ADDRESS = addressOf(1);
 const MAX_STEPS = 32;
 const MAX_SUBJECTS = 256;
 
-test("the history keeps events such as missed probes separately for each member, in order and with their times", () => {
+test("the member history keeps events such as missed probes separately for each member, in order and with their times", () => {
   const history = new History();
   history.add(ADDRESS, { type: "probe-missed" }, 10);
   history.add(addressOf(2), { type: "out-of-reach" }, 11);
@@ -21,14 +21,14 @@ test("the history keeps events such as missed probes separately for each member,
   expect(history.of(addressOf(3))).toEqual([]);
 });
 
-test("the history keeps only the latest 32 events of a member", () => {
+test("the member history keeps only the latest 32 events of each member", () => {
   const history = new History();
   for (let at = 0; at < 100; at += 1) history.add(ADDRESS, { type: "probe-missed" }, at);
   const times = history.of(ADDRESS).map(({ atMs }) => atMs);
   expect(times).toEqual(Array.from({ length: MAX_STEPS }, (_, index) => 100 - MAX_STEPS + index));
 });
 
-test("the history evicts the events of the least recently changed member when it exceeds its limit of members", () => {
+test("the member history, when it tracks too many members, evicts the events of the member that changed least recently", () => {
   const history = new History();
   const add = (index: number) => history.add(addressOf(index), { type: "probe-missed" }, index);
   for (let index = 0; index < MAX_SUBJECTS; index += 1) add(index);

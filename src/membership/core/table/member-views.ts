@@ -123,8 +123,8 @@ export function memberOf(record: MemberRecord, status: Member["status"]): Member
 }
 
 /**
- * Caches the phase and health read from metadata that has many keys. Such metadata is stored as bytes, and would
- * otherwise be decoded on each access.
+ * Caches a member's lifecycle phase and health, which are read from its metadata. Only metadata with many keys is
+ * cached, because such metadata is stored as bytes and would otherwise be decoded on each access.
  */
 const KNOWN = new WeakMap<MemberRecord["metadata"], Availability>();
 

@@ -19,7 +19,7 @@ export function ringPositions(address: string): RingPositions {
   return RING_SEEDS.map((seed) => hashText(address, seed));
 }
 
-/** A member with its places on the rings. */
+/** A member with its position on each of the hash rings that determine its neighbours. */
 export interface RingMember {
   readonly address: string;
   readonly positions: RingPositions;
@@ -35,7 +35,10 @@ export class NeighbourSearch {
     this.#around = around;
   }
 
-  /** Considers a member. Returns whether it is nearer, on any ring, than the neighbours found so far. */
+  /**
+   * Makes `member` the predecessor or successor on each ring on which it is nearer than the one found so far. Returns
+   * whether that happened on any ring.
+   */
   offer(member: RingMember): boolean {
     if (member.address === this.#around.address) return false;
     let isNearer = false;
@@ -61,7 +64,7 @@ export class NeighbourSearch {
     );
   }
 
-  /** Considers a member on one ring only. */
+  /** Makes `member` the predecessor or successor on the given ring, if it is nearer than the one found so far. */
   offerOn(ring: number, member: RingMember): void {
     if (member.address === this.#around.address) return;
     if (this.#isNearer(ring, member, this.#after[ring], false)) this.#after[ring] = member;

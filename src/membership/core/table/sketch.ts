@@ -89,7 +89,10 @@ export function differenceOf(
   return isDecoded ? { ours: onlyOurs, theirs: onlyTheirs } : undefined;
 }
 
-/** Adds an element to the symbols (`sign` 1) or removes it (`sign` -1). */
+/**
+ * Adds a set element to (`sign` 1) or removes it from (`sign` -1) each cell of the lookup table that the element maps
+ * to.
+ */
 function applyItem(symbols: readonly CodedSymbol[], item: SketchItem, sign: 1 | -1): void {
   eachSymbolOf(item, symbols, (symbol) => change(symbol, item, sign));
 }

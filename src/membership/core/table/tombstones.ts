@@ -24,7 +24,7 @@ export class Tombstones {
     return this.#byExpiry[0];
   }
 
-  /** Whether this record would be evicted before all others. */
+  /** Whether `record`, if it were added, would be the first tombstone to be evicted. */
   isBeforeAll(record: MemberRecord): boolean {
     const { first } = this;
     return first === undefined || compareExpiry(record, first) <= 0;

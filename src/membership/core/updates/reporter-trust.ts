@@ -1,8 +1,9 @@
 // Decides whether to apply another peer's (the reporter's) failure declarations immediately. Records are unsigned, so
-// an invented declaration looks the same as a declaration that most watchers confirmed. A live member refutes it,
-// however, so we judge each reporter by how often its declarations were refuted. A late refutation does not count
-// against the reporter: the member really was unreachable, as in a split, and a grace period would have changed
-// nothing.
+// an invented declaration looks the same as one that most watchers confirmed. But a live member refutes a false
+// declaration, so we judge each reporter by how often its declarations were refuted.
+//
+// Only prompt refutations count. A late refutation means that the member really was unreachable, as in a split, so
+// waiting for a grace period would have changed nothing.
 
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import { RecentCounts } from "../../../base/core/collections/recent-counts.js";
@@ -43,8 +44,8 @@ export class ReporterTrust {
   #missedAtMs = Number.NEGATIVE_INFINITY;
 
   /**
-   * After `limit` failure declarations from one peer have been refuted promptly, that peer's declarations are not
-   * applied immediately any more.
+   * `limit` is the number of promptly refuted failure declarations after which we stop applying their sender's
+   * declarations immediately.
    */
   constructor(limit: number, timing: TrustTiming) {
     this.#timing = timing;
@@ -77,8 +78,9 @@ export class ReporterTrust {
     this.#believed.delete(address);
     if (!isSameBoot || now - believed.atMs > this.#timing.graceMs) return;
     this.#wrong.add(`${believed.from} ${address}`, now);
-    // Count the refutation against the reporter in general only if none of our own probes went unanswered recently.
-    // Otherwise a split may just have healed, so we keep trusting the reporter's declarations about other members.
+    // The refutation has already reduced our trust in the reporter's declarations about this one member. Let it affect
+    // all of the reporter's declarations only if none of our own probes went unanswered recently. If some did, a split
+    // may just have healed, and the declaration may have been honest.
     if (now - this.#missedAtMs > this.#timing.maxSuspicionMs) this.#wrong.add(believed.from, now);
   }
 

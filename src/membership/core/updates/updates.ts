@@ -105,7 +105,10 @@ export class Updates implements Module {
     }
   }
 
-  /** `first` means that the rumor originates at the sender. */
+  /**
+   * Handles one record that arrived as a rumor. `first` is true if the sender originated the rumor and did not just
+   * forward it.
+   */
   #onRumor(
     link: LinkState,
     sent: SentRecord,
@@ -123,8 +126,8 @@ export class Updates implements Module {
     // are always forwarded. Otherwise a peer without a link to the leaving member, such as a peer that has just
     // started, would miss the leave and declare that member failed.
     const isToldToAll = table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";
-    // Do not forward a failure rumor that was queued during our own stall. It reached the other peers long ago, and may
-    // have been refuted by now.
+    // Do not forward a failure rumor that waited in our input queue while this process was stalled. The other peers
+    // received that rumor long ago, and it may have been refuted by now.
     const isOld = record.status === "failed" && control.congestion.isCatchingUp(now);
     const passOn = !isToldToAll && !isOld;
     const claimKind = unconfirmed ? "reported" : "passed";
@@ -140,8 +143,8 @@ export class Updates implements Module {
   }
 
   /**
-   * Handles a record received in an exchange. If the record says that its member has failed, we cannot know how many
-   * watchers confirmed the failure.
+   * Handles a record received in an exchange of member lists. If the record shows its member as failed, the failure
+   * counts as unconfirmed, because the record does not say how many watchers confirmed it.
    */
   #onExchanged(record: MemberRecord, link: LinkState, now: number): void {
     const { address: from } = link;
@@ -161,8 +164,8 @@ export class Updates implements Module {
   }
 
   /**
-   * Applies the pending failure reports and deferred info changes that their member has not refuted within the grace
-   * period.
+   * Applies the failure reports, and the deferred changes of name or metadata, whose grace period has expired without a
+   * refutation from the member concerned.
    */
   onTimeout(now: number): void {
     const { table, rumors } = this.#context;
@@ -177,9 +180,9 @@ export class Updates implements Module {
   }
 
   /**
-   * Called when the last link to a member has ended. If another peer reported that the member left or restarted, and
-   * the report was deferred only because the member still answered us, it takes effect now. The report then explains
-   * the lost link, so no failure is inferred.
+   * Called when the last link to a member has ended. Another peer may have reported that the member left or restarted,
+   * and we may have deferred that report because the member still answered us. Such a report is applied now. It
+   * explains the lost link, so the member is not treated as failed.
    */
   #onPeerLost(address: string, now: number): void {
     const waiting = this.#failureReports.of(address);
@@ -194,8 +197,9 @@ export class Updates implements Module {
   }
 
   /**
-   * Called when a member misses our probe. A member that answers us gets an extra long grace period to refute a report
-   * of its failure. If such a report is pending, this shortens its grace period to the usual length.
+   * Called when a member misses our probe. An unconfirmed report of that member's failure may be pending, with an
+   * extended grace period because the member still answered us. The grace period is then cut back to the usual length,
+   * unless the cluster is small enough for a full mesh.
    */
   #onMissed(address: string, sentAtMs: number, now: number): void {
     this.#reporterTrust.onMissed(now);
@@ -208,10 +212,10 @@ export class Updates implements Module {
   }
 
   /**
-   * The time that a member gets to refute an unconfirmed failure report. It is shorter right after another member has
-   * failed, because further reports are then probably true too. This speeds up detection when a whole zone is lost. All
-   * the zone's failures then arrive as unconfirmed reports, because the watchers cannot rule out that they are cut off
-   * themselves.
+   * Returns how long a member may take to refute an unconfirmed report of its failure. The time is shorter right after
+   * another member has failed, because further reports are then probably true too. This speeds up detection when a
+   * whole zone is lost. In that case all reports are unconfirmed, because the watchers cannot tell whether they are cut
+   * off themselves.
    */
   #doubtedGraceMs(address: string, now: number): number {
     const { table, timing, control } = this.#context;
@@ -221,7 +225,10 @@ export class Updates implements Module {
     return Math.max(graceMs, control.congestion.extraWaitMsFor(address));
   }
 
-  /** An estimate of the time for a report to reach a running member, and for its refutation to come back. */
+  /**
+   * Estimates how long a failure report takes to reach the accused member, plus the time for that member's refutation
+   * to come back.
+   */
   #refutationMs(): number {
     const { table, timing, peerStatistics } = this.#context;
     const tripsMs = [...table.neighbours()].map((each) => peerStatistics.of(each).roundTripMs ?? 0);
@@ -244,9 +251,9 @@ export class Updates implements Module {
     }
     if (!this.#context.admission.admits(record, from, now)) return false;
     const listed = this.#listedUnder(record);
-    // Treat a record with the status `failed` as a third party's declaration even if the failed member itself sent it.
-    // A member stores and passes on declarations of its own failure until it refutes them. Of the dead statuses, only
-    // `left` originates with the member.
+    // A `failed` record always counts as another peer's declaration, even if its sender is the accused member itself.
+    // That member stores and forwards declarations of its own failure until it refutes them. `left` is the only dead
+    // status that a member declares about itself.
     if (listed !== undefined && (from !== record.address || record.status === "failed")) {
       if (record.status === "failed" && this.#isCutOff(from)) return false;
       if (claimKind !== "passed" || this.#isDoubtful(record, listed, from, now)) {
@@ -264,8 +271,8 @@ export class Updates implements Module {
   }
 
   /**
-   * Merges a record and forwards it, using the delta `sent` if possible. Returns whether the record contained anything
-   * newer.
+   * Merges a member record into the table and forwards it. If possible, it forwards `sent`, the record as it was
+   * received, which may contain only the changed fields. Returns whether the record contained anything newer.
    */
   #merge(
     record: MemberRecord,
@@ -295,8 +302,8 @@ export class Updates implements Module {
     if (!passOn || !links.hasReadyBeside(from)) return true;
     const isAsSent = waiting === undefined && merged.version === sent?.version;
     const pauseMs = isJoin ? massJoin.pauseMs(now) : undefined;
-    // Forward a failure as confirmed only if we received it as confirmed. Other peers may still list the member even if
-    // we do not, and they would apply a confirmed failure immediately.
+    // Forward a failure as confirmed only if we received it as confirmed. Receivers apply a confirmed failure
+    // immediately, and some of them may still list the member as live even if we do not.
     const isToldConfirmed = record.status === "failed" && claimKind === "passed";
     const isUnconfirmed = merged.status === "failed" && !isToldConfirmed;
     rumors.add(isAsSent ? sent : wholeRecord(merged), from, isUnconfirmed, now, pauseMs);
@@ -308,8 +315,9 @@ export class Updates implements Module {
   }
 
   /**
-   * If a tombstone for a member that we list as live has already expired on arrival, returns it with a new expiry,
-   * counted from now by our clock. That happens if the sender's clock is far off.
+   * Renews a tombstone that has already expired when it arrives, if we still list its member as live. The new expiry is
+   * counted from now by our clock. A tombstone arrives expired if the sender's clock is far off. Any other record is
+   * returned unchanged.
    */
   #withRenewedExpiry(told: MemberRecord, now: number): MemberRecord {
     const { wallClock } = this.#context;
@@ -319,8 +327,8 @@ export class Updates implements Module {
   }
 
   /**
-   * If `record` is a tombstone for a member that we list as live, and is newer than our live record of that member,
-   * returns our live record. Otherwise returns undefined.
+   * Returns our live record of a member if `record` is a newer tombstone for the same member. Otherwise returns
+   * undefined.
    */
   #listedUnder(record: MemberRecord): MemberRecord | undefined {
     const listed = this.#context.table.live(record.address)?.record;
@@ -333,9 +341,10 @@ export class Updates implements Module {
   }
 
   /**
-   * Whether a change of a member's name or metadata must be deferred. A change is deferred if the member exceeds its
-   * rate limit for changes. A change reported by a third party is also deferred while the member's info is disputed.
-   * The same applies in a full mesh while the member answers us, because it then sends us its changes itself.
+   * Whether a change of a member's name or metadata must be deferred. That is the case if the member exceeds its rate
+   * limit for changes. A change that another peer reports is also deferred in two more cases:
+   * - The member has recently refuted several such changes.
+   * - The cluster is a full mesh and the member answers us, so it would send us a real change itself.
    */
   #mustWait(record: MemberRecord, from: string, now: number): boolean {
     const { table } = this.#context;
@@ -351,8 +360,8 @@ export class Updates implements Module {
   }
 
   /**
-   * Defers an info change. The member is notified, and the change takes effect after the grace period unless the member
-   * refutes it.
+   * Defers a change of a member's name or metadata. If another peer reported the change, the member is notified. The
+   * change takes effect after a grace period, unless the member refutes it.
    */
   #holdChange(
     record: MemberRecord,
@@ -425,8 +434,8 @@ export class Updates implements Module {
     const isDoubted = claimKind !== "passed";
     const isUnconfirmed = isDoubted && record.status === "failed";
     const usualMs = isUnconfirmed ? this.#doubtedGraceMs(record.address, now) : timing.graceMs;
-    // Give the member a longer grace period, `maxSuspicionMs`, if it still answers us. Another peer's unconfirmed
-    // report is then no stronger evidence than a suspicion that nobody confirms.
+    // If the accused member still answers us, give it a longer grace period (`maxSuspicionMs`) to refute an unconfirmed
+    // report of its failure. Such a report is weak evidence, like a suspicion that no other watcher confirms.
     const isWeak = isUnconfirmed && from !== undefined && this.#isAnswering(record.address, now);
     const graceMs = isWeak ? Math.max(usualMs, timing.maxSuspicionMs) : usualMs;
     const held = this.#failureReports.hold({ record, from, isDoubted, reason }, now, graceMs);

@@ -1,8 +1,8 @@
-// Manages the copies of a store at this member, and handles the frames that their holders send.
+// Manages this member's copies of a store's shards, and handles the frames that the shards' holders send.
 //
-// Invariant (fencing): a holder takes control of a copy with an `adopt` frame, and a copy accepts writes only from the
-// holder that did so last. A holder also merges the copy before it serves. So a write from an earlier holder is either
-// included in that merge, or refused and never acknowledged.
+// Invariant (fencing): a holder takes control of a copy by sending an `adopt` frame. The copy then accepts writes only
+// from that holder. A new holder also merges the copy's data into its own before it serves. So a write from an earlier
+// holder is either included in that merge, or refused and never acknowledged.
 
 import { GENERATION_EPOCH_MS } from "../../../base/core/members/own-record.js";
 import { claimKey } from "../../../shards/core/shard-entries.js";
@@ -48,8 +48,8 @@ export interface LocalCopy {
   feed: BackupFeed;
   listed: Listing | undefined;
   /**
-   * The unfinished transfers in which leaving members hand their last copy of this shard to this member, keyed by the
-   * sender's channel. The transfers are aborted when a holder takes control of the local copy.
+   * The unfinished transfers of this shard from leaving members that have its last copy, keyed by the sender's channel.
+   * They are aborted when a holder takes control of the local copy.
    */
   readonly handoffs: Map<Channel, Merge>;
 }
@@ -90,9 +90,9 @@ export class LocalCopies {
   log: ChangeLog | undefined;
   readonly #context: Context;
   /**
-   * The clock that was used to compute the expiry times of copies loaded from disk: the wall clock's offset from the
-   * monotonic clock at that time, and whether that wall clock has since proved wrong. Defined only while loaded copies
-   * wait to be merged.
+   * Describes the wall clock from which the expiry times of copies loaded from disk were computed. `offsetMs` is its
+   * offset from the monotonic clock during the load. `isWrong` is set if that wall clock later proves wrong. The field
+   * is defined only while loaded copies wait to be merged.
    */
   #loadClock: { readonly offsetMs: number; isWrong: boolean } | undefined;
   /** Copies whose expiry times were already unreliable when they were loaded, even if `#loadClock` proves correct. */
@@ -102,7 +102,10 @@ export class LocalCopies {
     this.#context = context;
   }
 
-  /** False while this member leaves, drains or is cordoned. */
+  /**
+   * Whether this member accepts shards of the store. False if it is not a holder, and while it is leaving, draining or
+   * cordoned.
+   */
   get takesWork(): boolean {
     const { directory, mesh } = this.#context;
     const { address } = mesh.membership;
@@ -132,8 +135,8 @@ export class LocalCopies {
   }
 
   /**
-   * Merges a copy from an absent member's disk into the local copy. If the local copy already has all of its holder's
-   * acknowledged writes, the loaded copy is discarded instead.
+   * Merges `copy`, which was loaded from an absent member's disk, into this member's copy of the same shard. If this
+   * member's copy is already in sync with the shard's holder, `copy` is discarded instead.
    */
   takeIn(copy: Copy, now: number): void {
     const local = this.of(copy.shard);
@@ -153,9 +156,9 @@ export class LocalCopies {
   }
 
   /**
-   * Checks whether the wall clock was right when copies were loaded from disk. It counts as wrong if the local clock
-   * has been set since then, or if it disagrees with most members. The loaded copies' expiry times are then marked as
-   * unreliable, so that those of other copies replace them.
+   * Checks whether the wall clock was correct when shard copies were loaded from disk. It counts as having been wrong
+   * if the local clock has jumped since then, or if it disagrees with most members. In that case the expiry times in
+   * the loaded copies are marked as unreliable, so that a merge prefers another copy's expiry times.
    */
   checkClock(now: number): void {
     const clock = this.#loadClock;
@@ -170,7 +173,8 @@ export class LocalCopies {
     for (const local of loaded) {
       if (isWrong || this.#doubtfulOnDisk.has(local.copy)) local.copy.onClockStepped();
       else local.copy.onExpiriesChecked();
-      // Detach the copy from its holder, so that the holder asks for the copy's digest and version vector again.
+      // Detach the copy from its holder, so that the holder compares the copy with its own again (by checksum and
+      // version vector).
       if (!local.copy.isHeld) this.#disown(local, now);
     }
   }
@@ -234,9 +238,9 @@ export class LocalCopies {
   }
 
   /**
-   * Handles a holder's request to take control of this member's copy, which fences off earlier holders. The request is
-   * refused unless it comes from the shard's current holder. Otherwise two members could keep taking the copy from each
-   * other forever.
+   * Handles a holder's request to take control of this member's copy of a shard. Accepting the request fences off
+   * earlier holders. Only the shard's current holder is accepted, because two members could otherwise keep taking the
+   * copy from each other forever.
    */
   onAdopt(channel: Channel, { shard, round, holderEpoch }: AdoptFrame, now: number): void {
     const { directory, mesh, missing } = this.#context;
@@ -244,8 +248,8 @@ export class LocalCopies {
     if (isOpenHere || !this.#isCurrentHolder(channel, shard))
       return channel.send({ kind: "refusal", shard, round });
     const local = this.of(shard);
-    // Ignore a stale `adopt` frame that was delayed on an earlier link. `round` is the holder's sequence number for
-    // these frames.
+    // Ignore a stale request to take control of the copy (`adopt` frame), which was delayed on an earlier link. The
+    // holder numbers these requests in `round`.
     if (holderEpoch === local.holderEpoch && round < (local.round ?? round)) return;
     const { summary, receipts } = local.copy;
     const isWorthChecking = channel.dialect.movesByCopy || summary.isRecovered;
@@ -317,9 +321,9 @@ export class LocalCopies {
   }
 
   /**
-   * True if the process is out of memory and the store's records take well over twice `maxBytes`. This is a last
-   * resort: holders react to a memory shortage long before this point, unless they are faulty or unaware of the
-   * shortage.
+   * Whether this backup must refuse further values: the process is out of memory, and the store's records take well
+   * over twice `maxBytes`. Refusing is a last resort. Holders react to a memory shortage long before this point, unless
+   * they are faulty or unaware of the shortage.
    */
   get #isOverrun(): boolean {
     const { guard, usage, rules } = this.#context;
@@ -327,9 +331,9 @@ export class LocalCopies {
   }
 
   /**
-   * Checks a replicated record and returns it. A `touch` record arrives without a value, so the local value is filled
-   * in. If the record cannot be accepted, the copy is detached from its holder, so that the copy stores none of the
-   * frame's records.
+   * Checks a record that a holder has replicated to this member, and returns it. A `touch` record arrives without a
+   * value, so the local value is filled in. If the record cannot be accepted, this member detaches its copy of the
+   * shard from the holder, and so stores none of the records in the same frame.
    */
   #checked(channel: Channel, record: StoreRecord): StoreRecord {
     const { shard, kind } = record;
@@ -342,8 +346,8 @@ export class LocalCopies {
   }
 
   #refuses(channel: Channel, { listed, copy }: LocalCopy, needsRoom: boolean): boolean {
-    // A new holder cannot fence a copy that is not listed in the registry, so such a copy must itself check whether the
-    // sender is still the holder.
+    // A new holder finds copies through the registry, so it cannot fence the old holder off from a copy that is not
+    // listed there. For such a copy, check here whether the sender is still the holder.
     const isReplaced = listed === undefined && !this.#isCurrentHolder(channel, copy.shard);
     return isReplaced || (needsRoom && this.#isOverrun);
   }
@@ -353,8 +357,9 @@ export class LocalCopies {
   }
 
   /**
-   * Returns the copy if the sender still controls it, which means that the channel and `round` match the latest
-   * accepted `adopt` frame. Otherwise sends a refusal.
+   * Returns the local copy of the shard if the sender is the holder that controls it. That is the case if the channel
+   * and the `round` number match the latest accepted takeover (`adopt` frame). Otherwise sends a refusal and returns
+   * undefined.
    */
   #adopted(channel: Channel, { shard, round }: Adoption | PageFrame): LocalCopy | undefined {
     const local = this.all.get(shard);

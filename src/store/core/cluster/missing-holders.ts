@@ -16,8 +16,8 @@ const REMEMBERED_MS = 30 * DAY_MS;
  */
 export const MAX_MISSING = 16;
 /**
- * How long a returned holder still counts as missing. After a split heals, the registry entries for all of the other
- * side's copies arrive within this time.
+ * How long a failed holder still counts as missing after it has come back. After a split heals, this allows time to
+ * learn of all the shard copies on the other side through the registry.
  */
 const RETURN_MS = 5_000;
 
@@ -26,7 +26,10 @@ interface Absence {
   backAtMs: number;
 }
 
-/** The missing holders of one store, as known to this member. */
+/**
+ * Tracks the holders of one store that have failed, and that may still return with old copies or with writes of their
+ * own.
+ */
 export class MissingHolders {
   readonly #directory: Pick<StoreDirectory, "holders">;
   readonly #absences = new Map<MissingHolder["address"], Absence>();

@@ -1,8 +1,9 @@
-// Merges another copy into this member's copy, as it arrives in batches (pages). The other copy does not change during
-// the merge.
+// Merges another member's copy of a shard into this member's copy. The other copy arrives in batches (pages), and does
+// not change during the merge.
 //
-// Invariant: a record that one copy lacks is removed only if that copy has seen it, or if the removal is counted as a
-// loss. The version vector grows only with the last page, so an aborted merge marks nothing as seen.
+// Invariant: if only one copy has a record, the merge removes the record only if the other copy has seen it before, or
+// if the removal is counted as a loss. The version vector advances only with the last page, so an aborted merge marks
+// nothing as seen.
 
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import type { Page, Receipt, Summary } from "../model/store-frames.js";
@@ -24,26 +25,29 @@ const DISPUTED_EXPIRY_MS = 60_000;
 /** Counts of the keys that a merge has dropped or changed without proof that this was correct. */
 export interface MergeLosses {
   /**
-   * The number of keys that were dropped because their copy missed a delete that may have been for them. That delete's
-   * tombstone is already purged, so its key is unknown.
+   * The number of keys that were dropped because they may have been deleted. The copy that had them missed some delete
+   * whose tombstone is already purged, so the merge cannot tell which key that delete was for.
    */
   doubted: number;
   /**
-   * The number of keys of an outdated copy that were dropped because they are too old. The other copy has pruned its
-   * version vector, so it cannot tell whether it has deleted them.
+   * The number of keys that were dropped from an outdated copy because they are too old to verify. The up-to-date copy
+   * lacks these keys, and has pruned its version vector, so the merge cannot tell whether they were deleted.
    */
   tooOld: number;
   /**
-   * The number of keys whose latest write was undone. The write had relied on a stale value or on the key's absence,
-   * and the other copy has a change to the key that the write did not know of.
+   * The number of keys whose latest write the merge undid. Such a write was based on a stale value, or on the key being
+   * absent, while the other copy had a change to that key which the writer had not seen.
    */
   undone: number;
   /**
-   * The number of keys that an outdated copy added to a copy that had opened empty. These keys may have been deleted
-   * after the outdated copy was last in sync.
+   * The number of keys that the merge restored from an outdated copy after the shard had restarted empty. Some of these
+   * keys may have been deleted since the outdated copy was last in sync.
    */
   revived: number;
-  /** Keys whose expiry times differ between two disks. */
+  /**
+   * The number of keys whose expiry times differ by more than a minute between two copies that were both loaded from
+   * disk.
+   */
   disputed: number;
 }
 
@@ -58,9 +62,9 @@ export class Merge {
   /** The keys that both copies have. */
   readonly #sharedKeys = new Set<string>();
   /**
-   * The received records and receipts (write results that deduplicate retries), buffered until the last batch arrives.
-   * If the sender goes silent, a complete local copy may start to serve, and it must not then have records without
-   * their receipts.
+   * The received records and receipts (saved write results that deduplicate retries). They are buffered so that both
+   * are applied together when the last batch arrives. If the sender goes silent before that, the local copy may start
+   * to serve, and must not contain records whose receipts are missing.
    */
   #heldBack = nothingHeldBack();
   #hasNewClear = false;
@@ -72,8 +76,8 @@ export class Merge {
   }
 
   add({ summary, records, receipts, isLast }: Page, now: number): void {
-    // Update the other copy's digest from this frame. The summary with which the merge began has no digest if that
-    // copy's stored write results did not fit into the summary's frame.
+    // Take the digest (the checksum of the other copy) from this page. The first message of the merge omits the digest
+    // if the other copy's saved write results were too large to fit in that message.
     this.#summary = { ...this.#summary, digest: summary.digest };
     const { versions, usage } = this.#copy;
     const held = this.#heldBack;
@@ -173,9 +177,9 @@ function nothingHeldBack(): { records: StoreRecord[]; receipts: Receipt[]; bytes
 }
 
 /**
- * Ranks how reliable a copy's expiry times are; higher is better. A copy loaded from disk ranks lowest, because its
- * times depend on the wall clock. A copy without a digest ranks lower than one with a digest, because its clock has
- * jumped.
+ * Ranks how reliable a shard copy's expiry times are; higher is better. A copy loaded from disk ranks lowest, because
+ * its times depend on the wall clock. Among otherwise equal copies, one without a digest (checksum) ranks lower,
+ * because a copy omits its digest after a clock jump.
  */
 function trustIn({ digest, isRecovered }: Pick<Summary, "digest" | "isRecovered">): number {
   return 2 * Number(!isRecovered) + Number(digest !== undefined);

@@ -19,8 +19,8 @@ import type { Job, JobQueue } from "./job-queue.js";
 /** When more frames than this are queued for a link, the calls from that link wait (backpressure). */
 const MAX_UNSENT_FRAMES = 1_024;
 /**
- * The longest time for which a read waits for the holder's lease, as a multiple of `silenceMs`. This is roughly the
- * time needed to declare the other holders failed.
+ * The longest time that a read waits for the holder to get a read lease. The unit is `silenceMs`, the store's timeout
+ * for an unresponsive member. The total is roughly the time needed to declare the other holders failed.
  */
 const CUT_OFF_SILENCES = 6;
 
@@ -59,9 +59,10 @@ export class CallWaits {
   }
 
   /**
-   * Whether there is memory to store this write's result for deduplication. Two kinds of call may run even above the
-   * memory limit. One is a caller's oldest pending call, because it lets the holder drop that caller's earlier results.
-   * The other is a retry, because its result is already stored.
+   * Whether this write may run, given the memory limit on the write results that are saved to deduplicate retries. Two
+   * kinds of call may run even above the limit:
+   * - A caller's oldest pending call, because it lets the holder drop that caller's earlier results.
+   * - A retry whose result is already saved.
    */
   #hasRoomForReceipt({ caller, call }: Job): boolean {
     const { usage, receipts } = this.#copy;
@@ -71,8 +72,8 @@ export class CallWaits {
   }
 
   /**
-   * Whether a read must wait until this holder has a lease. If the lease requests stay unanswered for a long time, the
-   * holder assumes that it is isolated, and serves the read without a lease before the read times out.
+   * Whether a read must wait until this holder has a read lease. The wait is limited: if its lease requests stay
+   * unanswered, the holder assumes that it is isolated, and serves the read without a lease before the read's timeout.
    */
   #needsLease({ call, channel, endsAtMs }: Job, now: number): boolean {
     const { context, leases } = this.#parts;
@@ -83,8 +84,8 @@ export class CallWaits {
   }
 
   /**
-   * Whether a scan of the shard must wait for near caches to be invalidated. A scan must not overtake calls that are
-   * waiting for the invalidation of their own keys.
+   * Whether a call that scans the whole shard must wait for near caches to be invalidated. The scan also waits while
+   * any single-key call is waiting for an invalidation, because it must not overtake that call.
    */
   #hasShardReaders(isWrite: boolean, now: number): boolean {
     const { readers } = this.#parts;
@@ -93,8 +94,8 @@ export class CallWaits {
   }
 
   /**
-   * Whether the call must wait until near caches have dropped its key. Reads wait too, because an eviction or a merge
-   * may already have changed the key.
+   * Whether the call must wait until all near caches have dropped the call's key. This applies to reads too, because an
+   * eviction or a merge may have changed the key while near caches still have the old value.
    */
   #hasKeyReaders({ call: { operation }, channel }: Job, now: number): boolean {
     const { readers } = this.#parts;

@@ -12,7 +12,7 @@ function epochAfter(copies) {
   return nextEpoch({ mesh: { random }, directory }, 0);
 }
 
-test("after a hand-over, the new holder's epoch number is ordered after the previous holder's", () => {
+test("after a shard is handed over, its new holder's epoch (the number of its period in control) is ordered after the previous holder's", () => {
   const next = epochAfter({ giver: holder(FIRST) });
   expect([follows(next, FIRST), follows(FIRST, next), follows(next, next)]).toEqual([
     true,
@@ -21,7 +21,7 @@ test("after a hand-over, the new holder's epoch number is ordered after the prev
   ]);
 });
 
-test("a shard's holder epoch is still ordered after the epoch of a blocked member's copy, even after a hundred failovers", () => {
+test("a new shard holder's epoch number is ordered after the epoch of a blocked member's old copy, even after a hundred failovers", () => {
   let epoch = FIRST;
   for (let crash = 0; crash < 100; crash += 1) {
     const next = epochAfter({ blocked: backup(FIRST), own: backup(epoch) });
@@ -30,19 +30,19 @@ test("a shard's holder epoch is still ordered after the epoch of a blocked membe
   }
 });
 
-test("a shard's holder epochs on the two sides of a split are unordered, even after one side has moved the shard ten times", () => {
+test("the epoch numbers of a shard's holders on the two sides of a split cannot be ordered, even after ten moves on one side", () => {
   const takenOver = epochAfter({ own: backup(FIRST) });
   let returning = FIRST;
   for (let move = 0; move < 10; move += 1) returning = epochAfter({ giver: holder(returning) });
   expect([follows(returning, takenOver), follows(takenOver, returning)]).toEqual([false, false]);
 });
 
-test("a new holder's epoch is ordered neither before nor after a much higher epoch, such as one from a disk or an older version", () => {
+test("a new shard holder's epoch number cannot be ordered against a much higher, unrelated epoch number", () => {
   const next = epochAfter({ giver: holder(FIRST), other: backup(2 ** 47) });
   expect([follows(2 ** 47, next), follows(next, 2 ** 47)]).toEqual([false, false]);
 });
 
-test("a new holder's epoch is ordered after that of a blocked member's copy, even if the previous holder's epoch is unrelated", () => {
+test("a new shard holder's epoch number is ordered after a blocked member's epoch, even if the previous holder's epoch is unrelated to that member's", () => {
   const next = epochAfter({ giver: holder(2 ** 47), blocked: backup(FIRST) });
   expect(follows(next, FIRST)).toBe(true);
 });
@@ -55,19 +55,19 @@ const adoptedIn = (round) => ({ ...backup(FIRST), round });
 
 test.each([
   [
-    "a backup counts as having all acknowledged writes of another backup that the same holder attached earlier",
+    "a shard's backup counts as having all acknowledged writes of an older backup of the same holder",
     adoptedIn(8),
     adoptedIn(7),
     true,
   ],
   [
-    "a backup counts as having all acknowledged writes of another backup that the same holder attached at the same time",
+    "a shard's backup counts as having all acknowledged writes of another backup that began replicating from the same holder at the same time",
     adoptedIn(7),
     adoptedIn(7),
     true,
   ],
   [
-    "a backup does not count as having all writes of another backup that the same holder attached later",
+    "a shard's backup does not count as having all acknowledged writes of a newer backup of the same holder",
     adoptedIn(7),
     adoptedIn(8),
     false,
@@ -85,19 +85,19 @@ test.each([
     true,
   ],
   [
-    "a copy with a later holder epoch has all acknowledged writes of a copy with an earlier epoch",
+    "a shard's copy counts as having all acknowledged writes of a copy that dates from an earlier holder",
     backup(FIRST + 1),
     adoptedIn(8),
     true,
   ],
   [
-    "a copy with an earlier holder epoch may lack writes of a copy with a later epoch",
+    "a shard's copy does not count as having all acknowledged writes of a copy that dates from a later holder",
     holder(FIRST),
     backup(FIRST + 1),
     false,
   ],
   [
-    "a copy with a higher but unrelated holder epoch may lack writes of another copy",
+    "a shard's copy does not count as having another copy's writes merely because its epoch number is much higher",
     holder(2 ** 47),
     backup(FIRST),
     false,

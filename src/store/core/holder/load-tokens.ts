@@ -45,8 +45,9 @@ export class LoadTokens {
   }
 
   /**
-   * Cancels the permissions to load the keys that a write affects. A `fill` that stored nothing reports a failed
-   * loader, and releases only that loader's permission.
+   * Called after a write. Cancels all permissions to load the written keys into the cache. The exception is a `fill` (a
+   * loader's result) that stored nothing: it means that the loader failed, so only that loader's permission is
+   * released.
    */
   onWrite({ name, key, ifVersion }: Operation, hasStored: boolean, now: number): void {
     if (this.#keys.size === 0 || !OPERATIONS[name].changesValue) return;

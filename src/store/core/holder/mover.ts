@@ -17,14 +17,14 @@ import type { MovableShard, Plan } from "./planning.js";
 import { Planning } from "./planning.js";
 
 /**
- * Limits how many shards a holder copies at once: `forSafety` for moves that reduce a risk, and `forBalance` for moves
- * that balance the load. The limits are low because writes to a shard that is being copied wait for two backups. They
- * do not apply while the shards being copied total less than `orBytes`.
+ * Limits how many shards a holder copies to other members at once. `forSafety` applies to moves that reduce a risk, and
+ * `forBalance` to moves that balance the load. The limits are low, because each write to a shard that is being copied
+ * must wait for two backups. They are ignored while the shards being copied total less than `orBytes`.
  */
 const COPYING = { forSafety: 4, forBalance: 1, orBytes: 1_024 * 1_024 };
 /**
- * The limits on concurrent shard transfers while a link is slow. All of a member's links may share one slow network
- * connection, where calls would wait for seconds behind several transfers.
+ * The lower limits on concurrent shard transfers that apply while a link is slow. All of a member's links may share one
+ * slow network connection. Several transfers at once would then delay store calls by seconds.
  */
 const COPYING_SLOWLY = { forSafety: 1, forBalance: 1, orBytes: 96_000 };
 /**
@@ -86,7 +86,8 @@ export class Mover {
   /** Announces the placement inputs that only this member knows: whether it is new, and its capacity. */
   describeSelf(now: number): void {
     const whole = [...this.#copies.all.values()].filter(({ copy }) => copy.versions.isComplete);
-    // Exclude delete tombstones. They are either dropped to make space for values, or not counted towards `maxBytes`.
+    // Do not count the tombstones of deleted keys in a shard's size. The store either drops tombstones to make space
+    // for values, or does not count them towards `maxBytes`.
     const sizes = whole.map(({ copy }) => copy.bytes - copy.records.bytesOf("deleted"));
     this.#measuredBytes = this.#context.usage.recordBytes;
     const isNew = isNewMember(this.#context, now);
@@ -110,8 +111,8 @@ export class Mover {
   }
 
   /**
-   * Announces that this new holder has seen an older holder leave or fail. Holders that joined later did not see that
-   * event, and need the announcement because all holders must plan from the same facts.
+   * If this holder is new and has seen an older holder leave or fail, announces that it is a replacement. All holders
+   * must plan shard placement from the same facts, and holders that joined later did not see the older holder go.
    */
   #announceReplacement(now: number): void {
     if (!this.#notice.isNew || this.#notice.isReplacement) return;
@@ -159,8 +160,9 @@ export class Mover {
         plan.holder !== own ||
         backups.some((site) => !plan.sites.includes(site));
     }
-    // A leaving holder names successors for its shards only after all its own transfers are done. Each successor
-    // immediately starts another transfer, to a new backup, and the leaving holder may run out of time.
+    // A leaving holder names the next holders of its shards only after all its own shard transfers are done. If it
+    // named them earlier, each would immediately start another transfer, to a new backup, and the leaving holder might
+    // run out of time.
     const mayName = own.mayHold || copying.size === 0;
     const allowed = [...successors].filter(([shard]) => mayName || named.has(shard));
     const silent = situation.sites.filter(({ isSilent }) => isSilent).map(({ address }) => address);

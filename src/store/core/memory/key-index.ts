@@ -8,7 +8,7 @@ import { NOWHERE } from "./slabs.js";
 
 const MIN_BUCKETS = 16;
 
-/** The index of one copy's keys. */
+/** A hash table that finds the records of one shard copy by key. */
 export class KeyIndex {
   size = 0;
   readonly #slabs: Slabs;

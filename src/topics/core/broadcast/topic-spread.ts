@@ -1,6 +1,6 @@
-// Broadcasts retained logs to all peers, using Plumtree on logs instead of single messages. Each publisher has a tree
-// of the fastest links. The other links carry only announcements, and a peer requests any range of messages that it has
-// missed.
+// Broadcasts each publisher's log of retained messages to all peers. It uses the Plumtree algorithm, applied to logs
+// instead of single messages. Messages travel along a tree of the fastest links, one tree for each publisher. The other
+// links carry only announcements, so that a peer can request any messages that it has missed.
 
 import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
 import type { ReadyLink } from "../../../membership/core/links/link-details.js";
@@ -23,13 +23,16 @@ import { type IntakeContext, TopicIntake } from "./topic-intake.js";
 import { type LogProgress, TopicLink } from "./topic-links.js";
 
 export interface SpreadContext extends IntakeContext {
-  /** This peer's own logs that contain unconfirmed messages published before the peer joined the cluster. */
+  /**
+   * The logs of messages that this peer published before it joined the cluster, and whose delivery has not been
+   * confirmed yet.
+   */
   readonly unjoinedLogs: ReadonlySet<HeldLog>;
 }
 
 /**
- * Sends the messages of the logs in a `LogTable` to the neighbours, or only announces them. Also answers the
- * neighbours' requests for missing messages.
+ * Sends topic messages from the publishers' logs in a `LogTable` to the neighbours. On some links it only announces the
+ * messages. Also answers the neighbours' requests for missing messages.
  */
 export class TopicSpread {
   readonly #context: SpreadContext;
@@ -69,8 +72,9 @@ export class TopicSpread {
     const { send, table, unjoinedLogs } = this.#context;
     const link = new TopicLink(linkId, address, sinceMs, knowsBatches(capabilities));
     this.#links.set(linkId, link);
-    // Send the hash of our logs even if we have none. We ignored whatever the neighbour sent before we started using
-    // this link, and a differing hash makes it announce its logs again.
+    // Send the hash of our message logs even if we have no logs. If the hash differs from the neighbour's, the
+    // neighbour announces its logs again. We need that, because we ignored everything that it sent before we started
+    // using this link.
     send(linkId, { type: "topics-hash", hash: table.hash });
     for (const held of unjoinedLogs) {
       const first = held.log.pinnedFrom ?? held.log.first;
@@ -93,7 +97,10 @@ export class TopicSpread {
     if (link !== undefined && link.toPush.size > 0) this.#push(link, now);
   }
 
-  /** Discards the repair state and the per-link state of a log that the log table has dropped. */
+  /**
+   * Called when a publisher's message log has been dropped. Discards the state for requesting its missing messages, and
+   * each link's state for that log.
+   */
   forget(held: HeldLog): void {
     this.#intake.repair.forget(held);
     for (const link of this.#links.values()) link.forget(held);
@@ -144,8 +151,8 @@ export class TopicSpread {
   }
 
   /**
-   * Whether each log in `heads` has been sent, up to its given sequence number, to all neighbours that run an older
-   * release without delivery confirmations.
+   * Whether our messages have been sent to all neighbours that run an older release, which cannot confirm delivery.
+   * `heads` maps each message log to the sequence number up to which it must have been sent.
    */
   hasSent(heads: ReadonlyMap<HeldLog, number>): boolean {
     for (const link of this.#links.values()) {
@@ -177,8 +184,8 @@ export class TopicSpread {
     if (bytes > SMALL_BYTES || log.first > log.head) return false;
     const copies = this.#links.size;
     const left = this.#spareCopies.left(now);
-    // Consume the remaining budget for redundant copies even if it is too small for this message. Under steady load the
-    // budget then never accumulates, so all messages follow the broadcast tree.
+    // Use up the remaining budget for redundant sends, even if it is too small to send this message to all neighbours.
+    // Under steady load the budget then never builds up, so messages travel only along the broadcast tree.
     this.#spareCopies.use(Math.min(copies, left), now);
     if (left < copies || this.#spareBytes.left(now) < copies * bytes) return false;
     this.#spareBytes.use(copies * bytes, now);
@@ -230,8 +237,8 @@ export class TopicSpread {
   }
 
   /**
-   * Returns the next range of the log's messages to push on the link. Returns undefined if the neighbour has all
-   * messages, or if the messages are only announced to it.
+   * Returns the next range of the log's messages to push on the link. Returns undefined if the neighbour already has
+   * all messages, or if this link carries only announcements of them.
    */
   #nextRun(link: TopicLink, held: HeldLog, room: number, now: number): TopicRun | undefined {
     const { log, spareHead, isOwn } = held;
@@ -280,8 +287,9 @@ export class TopicSpread {
 }
 
 /**
- * Whether messages that the neighbour has not requested are pushed on this link, rather than only announced. If the
- * link's mode is still `untried` and its trial period is over, this also sets the mode to `eager` or `lazy`.
+ * Whether this link carries the log's new messages themselves (`eager` mode), rather than only announcements of them
+ * (`lazy` mode). A link starts in the `untried` mode, in which the size of the waiting messages decides. After
+ * `SETTLED_MS` in that mode, this function fixes the mode as `eager` or `lazy`.
  */
 function isPushed(link: TopicLink, { has }: LogProgress, held: HeldLog, now: number): boolean {
   const branch = link.branchOf(held);
@@ -291,8 +299,9 @@ function isPushed(link: TopicLink, { has }: LogProgress, held: HeldLog, now: num
   branch.triedAtMs ??= now;
   const isLarge = held.log.bytesAfter(has, SMALL_BYTES) > SMALL_BYTES;
   if (triedAtMs === undefined || now - triedAtMs < SETTLED_MS) return !isLarge;
-  // The link's trial period is over. The neighbour has neither asked us to stop pushing nor requested the messages that
-  // we announced. So make the current choice permanent: announce if the messages are large, and push otherwise.
+  // The link has now been tried for `SETTLED_MS`, and the neighbour has neither asked us to stop pushing messages nor
+  // requested any that we announced. So fix the link's mode: only announce messages (`lazy`) if the waiting messages
+  // are large, and push them (`eager`) otherwise.
   branch.mode = isLarge ? "lazy" : "eager";
   return !isLarge;
 }

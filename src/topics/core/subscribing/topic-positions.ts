@@ -8,7 +8,10 @@ import type { Selector } from "../model/topic-patterns.js";
 /** A position in a log. */
 export interface Position {
   readonly log: LogId;
-  /** The next sequence number to read. Passing 0 to `moveTo` removes the position. */
+  /**
+   * The sequence number of the next message to read. Passing a position with `next: 0` to `moveTo` removes the stored
+   * position.
+   */
   readonly next: number;
 }
 
@@ -21,9 +24,10 @@ export const MAX_POSITIONS = 262_144;
 const MAX_GENERATIONS = 4;
 const MAX_CURSOR_LENGTH = 2 ** 27;
 /**
- * Matches one comma-separated part of a cursor. Each log has a part `[TOPIC/][!]ORIGIN@GENERATION~NEXT`, where `!`
- * marks a log without retention. One further part, `#HASH@SINCE~0`, identifies the subscription. It has this shape so
- * that release 070bc21 parses it as a publisher's position, and so accepts the cursor.
+ * Matches one comma-separated part of a cursor. The position in each publisher's log is written as
+ * `[TOPIC/][!]ORIGIN@GENERATION~NEXT`, where `!` marks a log without retention. One further part, `#HASH@SINCE~0`,
+ * identifies the subscription. That part imitates a position, so that the older release 070bc21 can still parse the
+ * cursor.
  */
 const CURSOR_PART = /^(?:([^,@~/]+)\/)?(!?)([^,@~/]+)@([0-9a-z]{1,11})~([0-9a-z]{1,11})$/u;
 
@@ -83,8 +87,8 @@ export class TopicPositions<Kept extends Position = Position> {
   }
 
   /**
-   * Returns the cursor text before and after the sequence number of one log. If that log has no position, returns the
-   * whole cursor as a single part.
+   * Splits the cursor text around the sequence number of `log`, and returns the text before and the text after that
+   * number. If the cursor has no position for `log`, returns the whole text as a single element.
    */
   textAround(log: LogId): string[] {
     return this.#text(this.of(log)).split("~~");
@@ -112,7 +116,10 @@ export class TopicPositions<Kept extends Position = Position> {
     return [...this.#generations.values()].flat();
   }
 
-  /** Returns the positions in all remembered generations of the log, oldest generation first. */
+  /**
+   * Returns the subscription's position in each remembered generation of a publisher's message log, oldest generation
+   * first.
+   */
   generationsOf(log: LogId): readonly Kept[] {
     return this.#generations.get(this.keyOf(log)) ?? [];
   }
@@ -121,7 +128,10 @@ export class TopicPositions<Kept extends Position = Position> {
     return this.generationsOf(log).find((each) => each.log.generation === log.generation);
   }
 
-  /** Returns a key that identifies a log regardless of its generation. */
+  /**
+   * Returns the map key for a publisher's message log. The key omits the publisher's generation, so it stays the same
+   * when the publisher restarts.
+   */
   keyOf(log: LogId): string {
     return this.selector.isPattern ? `${sourceOf(log)} ${log.topic}` : sourceOf(log);
   }

@@ -26,8 +26,8 @@ export function takeFigures(told: readonly Sample[]): void {
 }
 
 /**
- * Merges the new samples `told` into `known`, replacing all known samples from the first new sample on. Drops samples
- * that are too old.
+ * Merges the newly received samples `told` into the `known` samples. Known samples that are not older than the first
+ * new sample are replaced. Samples older than `FIGURES_KEPT_MS` are dropped.
  */
 export function mergeSamples(known: readonly Sample[], told: readonly Sample[]): readonly Sample[] {
   const [first, last] = [told[0], told.at(-1)];
@@ -59,8 +59,9 @@ export function spanOf(all: readonly Sample[], spanMs: number): readonly Sample[
 }
 
 /**
- * Keeps one sample per `FIGURES_STEP_MS`, and prefers the sample with the most statistics. Otherwise the latest minutes
- * would be drawn more finely than earlier minutes, and the line would seem to become noisy.
+ * Thins out the samples to one per `FIGURES_STEP_MS`, and keeps the sample with the most statistics from each step.
+ * Without this, a chart would show the latest minutes at a finer resolution than earlier minutes, and the line would
+ * seem to become noisy.
  */
 function inSteps(all: readonly Sample[]): readonly Sample[] {
   const steps = new Map<number, Sample>();

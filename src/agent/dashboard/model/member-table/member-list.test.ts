@@ -51,7 +51,7 @@ test("the dashboard's member list combines the selected values of one filter wit
   expect(titles({ filters: new Map([["meta.zone", [""]]]) })).toEqual(["zed", "db", "web-10"]);
 });
 
-test("the member counts on a filter's buttons in the dashboard respect all other filters, but ignore that filter's own selection", () => {
+test("the member count on a dashboard filter's button respects all other filters, but ignores that filter's own selection", () => {
   const filters = new Map([["status", ["live"]]] as const);
   const counts = countValues(MEMBERS, { ...WHOLE_LIST, filters }, ["status", "phase", "meta.zone"]);
   expect(counts.get("status")).toEqual(new Map(Object.entries({ live: 3, failed: 1 })));
@@ -78,7 +78,7 @@ test("the dashboard's member list sorts by round-trip time using both on-demand 
   expect([first?.title, second?.title]).toEqual(["web-9", "web-10"]);
 });
 
-test("the dashboard shows no round-trip time or phase for a dead member, and does not measure its round-trip time", () => {
+test("the dashboard shows no round-trip time or lifecycle phase (such as cordoned) for a dead member, and does not measure its round-trip time", () => {
   const dead = { roundTrip: millis(3), phase: "cordoned" };
   for (const status of [MemberStatus.FAILED, MemberStatus.LEFT]) {
     const view = member({ address: "10.0.0.5:1", status, ...dead });
