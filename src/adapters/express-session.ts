@@ -42,8 +42,8 @@ const READ_SOURCES: readonly ReadFrom[] = ["backing", "both", "cluster"];
 /** Options of {@link sessionStore}. */
 export interface SessionStoreOptions extends StoreAdapterOptions {
   /**
-   * express-session touches a session after each request to extend its lifetime. Such a touch is skipped if it would
-   * extend the session by less than this time, so a session may expire that much earlier. Default: 0.
+   * express-session touches a session after each request to extend its lifetime. Such a touch may be skipped if it
+   * would extend the session by less than this time, so a session may expire that much earlier. Default: 0.
    */
   readonly touchAfterMs?: number | undefined;
   /**
@@ -155,7 +155,7 @@ export class SessionStore extends EventEmitter {
 
   /**
    * Extends a session's lifetime. It never restores an expired or destroyed session. The touch that express-session
-   * makes after each request is deferred, and is sent to the store within a second.
+   * makes after each request is usually deferred, and is then sent to the store within a second.
    */
   touch(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
     this.#expiries.note(session);

@@ -32,8 +32,8 @@ const ADDRESS_TIMEOUT_MS = 1_000;
 
 /**
  * Returns an undici dispatcher that sends each request to a member, round robin. It replaces the URL's host, and keeps
- * the scheme and path. A request that could not connect is retried at the next member; a request that was sent is never
- * retried. Each outcome is passed to {@link Peer.report}.
+ * the scheme and path. A request that could not connect is normally retried at the next member; a request that was sent
+ * is never retried. Each outcome is passed to {@link Peer.report}.
  *
  * ```ts
  * const dispatcher = gossipDispatcher(peer, { origin: "http://api", port: "http", where: "role=api" });

@@ -14,13 +14,13 @@ export interface BackendOptions {
   /** A port, or the metadata key that holds each member's port. */
   readonly port: number | string;
   /**
-   * A member filter. Default: all. Members that are cordoned, not ready or not serving are always
-   * skipped.
+   * A member filter. Default: all. Members that are cordoned, not ready or not serving are skipped, but members with a
+   * blocked event loop are still called if they outnumber the working members.
    */
   readonly where?: MemberFilter | undefined;
   /**
-   * A metadata key, such as `zone`. As long as some member has the same value for this key as this peer, only members
-   * with that value are called.
+   * A metadata key, such as `zone`. As long as some healthy member has the same value for this key as this peer, only
+   * members with that value are called.
    */
   readonly near?: string | undefined;
 }
@@ -30,8 +30,8 @@ export interface Backend {
   readonly member: Member;
   readonly port: number;
   /**
-   * Whether the member is degraded. Such a member receives only occasional trial calls, which test whether it has
-   * recovered.
+   * Whether the member is avoided because it is degraded. Such a member receives only occasional trial calls, which
+   * test whether it has recovered.
    */
   readonly isOnTrial: boolean;
 }
@@ -39,7 +39,7 @@ export interface Backend {
 const MAX_PORT = 65_535;
 
 /**
- * Returns the members that take work and advertise a valid port.
+ * Returns the members that may receive calls and have a valid port.
  *
  * @throws GossipError STOPPED, because a stopped peer's member list is out of date.
  */

@@ -72,7 +72,7 @@ export class RoutedRequest {
   /** Sends the first attempt, and returns the result of undici's `dispatch`. */
   start(targets: Backend[], originOf: (backend: Backend) => string): boolean {
     const body = this.#watchedBody(this.#options.body);
-    // undici consumes a stream body, so a request with such a body cannot be retried.
+    // undici consumes a stream that `#watchedBody` left unwrapped, so a request with such a body cannot be retried.
     const isRepeatable = typeof body !== "object" || body === null || !("pipe" in body);
     const handler =
       this.#handler.onRequestStart === undefined

@@ -110,7 +110,7 @@ test("a rate limiter admits only its local allowance of hits while every store c
   expect((await all).filter(({ status }) => status === "fulfilled")).toHaveLength(RULE.allowance);
 });
 
-test("a rate limiter counts at most 50,000 clients locally, and accepts another client only after an existing client's window has expired", async () => {
+test("a rate limiter counts at most 50,000 clients locally, and has capacity for another client after a client's window has expired", async () => {
   const { clock, store } = world();
   const counts = new LocalCounts(clock);
   for (let client = 0; client < 50_000; client += 1) void counts.hit(store, `${client}`, RULE);

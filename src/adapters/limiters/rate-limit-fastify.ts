@@ -111,9 +111,9 @@ export function fastifyRateLimitStore(
 }
 
 /**
- * Whether every hit must be counted in the store, regardless of the `tolerance` option. That is the case if a setting
- * is a function, which may return a different value for each hit, or if a ban or backoff depends on the exact number of
- * rejected hits.
+ * Whether every hit must be counted in the store, regardless of the `tolerance` option. That is the case if `max` or
+ * `timeWindow` is a function, which may return a different value for each hit, or if a ban or backoff depends on the
+ * exact number of rejected hits.
  */
 function needsExactCounts(settings: FastifySettings): boolean {
   const { max, timeWindow, ban = -1, continueExceeding, exponentialBackoff } = settings;

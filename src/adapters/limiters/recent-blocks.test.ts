@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { RecentBlocks } from "./recent-blocks.js";
 
-test('a rate limiter caches that a client is blocked until the block expires, but caches neither failed reads nor "not blocked" results', async () => {
+test('a rate limiter caches that a client is blocked, but not beyond the end of the block, and caches neither failed reads nor "not blocked" results', async () => {
   const clock = { ms: 0, now: () => clock.ms };
   const read = vi
     .fn(async () => ({ current: 1, ttl: 100 }))

@@ -6,7 +6,8 @@ import { type Hits, REFUSAL_MS } from "./core/hit-tally.js";
 
 /**
  * Reads from the store whether a client is blocked. Concurrent reads of a key share one store call, and a result is
- * cached only if the client is blocked. The whole cache is cleared every `REFUSAL_MS`, which bounds its size.
+ * cached only if the client is blocked. A read clears the whole cache if it was last cleared at least `REFUSAL_MS` ago,
+ * which bounds its size.
  */
 export class RecentBlocks {
   readonly #clock: Clock;

@@ -33,7 +33,7 @@ export const MARKER_PREFIX = "gossip/ended/";
 const MARKER_TTL_MS = 600_000;
 /** The lifetime given to a loaded session whose cookie has expired and has no `maxAge`. */
 const UNKNOWN_TTL_MS = 10_000;
-/** The maximum number of attempts for a write that conflicts with other writes to the same session. */
+/** The maximum number of attempts for a save or logout that conflicts with other writes to the same session. */
 const MAX_ATTEMPTS = 20;
 
 type Entry = StoreEntry<HostObject>;

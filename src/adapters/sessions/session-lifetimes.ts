@@ -4,7 +4,7 @@ import type { StoreEntry } from "../../store/store-types.js";
 import type { HostObject } from "./host-types.js";
 
 /**
- * Lifetimes that differ by less than this are treated as equal, because the session library computes them from the
+ * Lifetimes that differ by at most this much are treated as equal, because the session library computes them from the
  * current time.
  */
 export const TOLERANCE_MS = 250;

@@ -1,4 +1,4 @@
-// Runs this process's writes to a session in call order. Consecutive queued writes of the same kind are merged, because
+// Runs the queued writes to each session in call order. Consecutive queued writes of the same kind are merged, because
 // the latest replaces the earlier ones. So parallel requests neither conflict nor queue up at the database.
 
 interface Batch {

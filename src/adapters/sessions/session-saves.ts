@@ -13,7 +13,10 @@ interface Save {
 /** The stored session and its version, as read by a conditional save. */
 export interface StoredSession {
   readonly value: unknown;
-  /** The version of the session's entry in the cluster's store. Undefined if only a backing store has the session. */
+  /**
+   * The version of the session's entry in the cluster's store. Undefined if the session was read from a backing store
+   * instead.
+   */
   readonly version: number | undefined;
 }
 

@@ -43,8 +43,8 @@ interface Lifetime {
 }
 
 /**
- * A deferred extension of a session's lifetime. It holds no reference to the session object, so that the object can be
- * freed by the next young-generation garbage collection.
+ * A deferred extension of a session's lifetime. Without a backing store, it holds no reference to the session object,
+ * so that the object can be freed by the next young-generation garbage collection.
  */
 interface Touch extends Lifetime {
   readonly version: number;
@@ -59,7 +59,9 @@ export interface SessionRead {
   readonly atMs: number;
 }
 
-/** Batches touches, the store calls that extend a session's lifetime. Only the latest touch of each session is sent. */
+/**
+ * Batches touches, the store calls that extend a session's lifetime. A batch holds at most one touch for each session.
+ */
 export class SessionTouches {
   readonly #store: Store;
   readonly #report: Report;

@@ -1,4 +1,4 @@
-// Tracks this process's HTTP/1 requests, so that a shutdown without the option `servers` can wait for them.
+// Tracks this process's HTTP/1 requests, so that `shutDownOnSignal` without the option `servers` can wait for them.
 
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Server, ServerResponse } from "node:http";
@@ -51,7 +51,7 @@ export class RunningRequests {
 
   /**
    * Resolves when every request that is running at the time of the call has finished, or has turned out to be a
-   * long-lived stream.
+   * long-lived stream. It also resolves if `signal` is aborted.
    */
   async finished(signal: AbortSignal): Promise<void> {
     const awaited = [...this.#responses];

@@ -111,8 +111,8 @@ export class Shutdown {
   }
 
   /**
-   * Runs the shutdown. If the application listed no servers, the caller passes `requests`, a tracker of running HTTP
-   * requests, and the shutdown waits for those requests to finish.
+   * Runs the shutdown. If the application listed no servers, `shutDownOnSignal` passes `requests`, a tracker of running
+   * HTTP requests, and the shutdown waits for those requests to finish.
    */
   async run(requests?: RunningRequests): Promise<void> {
     const isHurried =

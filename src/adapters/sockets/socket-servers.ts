@@ -23,9 +23,9 @@ const RESPONSE = "socket.io response";
 const OLDER_TOPIC = "socket.io";
 const HAS_NAMESPACE = "socket.io has namespace";
 /**
- * The prefix of a socket.io server's uid on gossip releases after 070bc21. Such a server also publishes each message on
- * `OLDER_TOPIC`, so that older servers receive it. Newer servers recognise these duplicates by the prefix, and skip
- * them.
+ * The prefix of a socket.io server's uid on gossip releases after 070bc21. While the cluster has older members, such a
+ * server also publishes each message on `OLDER_TOPIC`, so that older servers receive it. Newer servers recognise these
+ * duplicates by the prefix, and skip them.
  */
 const UID_PREFIX = "gossip ";
 

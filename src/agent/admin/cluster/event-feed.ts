@@ -14,7 +14,10 @@ import { memberMessage, timestampOf } from "../common/messages.js";
 import type { WatchBuffer } from "../common/watch-buffer.js";
 import type { LoggedEvent } from "./event-log.js";
 
-/** Yields events until the client disconnects. */
+/**
+ * Yields events until the client disconnects or the log closes. With `pastOnly`, it yields only the events that are
+ * already in the log.
+ */
 export async function* watchEvents(
   log: WatchBuffer<LoggedEvent>,
   { cursor, latest, pastOnly, withStores }: WatchEventsRequest,
@@ -60,7 +63,10 @@ function startOfLatest(
   return positions[Math.max(0, positions.length - count)] ?? log.end;
 }
 
-/** Creates the marker that is sent in place of events that have been evicted from the log. */
+/**
+ * Creates the marker that is sent in place of events that were evicted from the log, or that belong to an earlier run
+ * of the agent.
+ */
 function gap(
   log: WatchBuffer<LoggedEvent>,
   position: number,

@@ -72,8 +72,8 @@ export class MemberFeed {
   }
 
   /**
-   * Yields a snapshot of the member list, and then its changes until the client disconnects. `isPicked` filters the
-   * members.
+   * Yields a snapshot of the member list, and then its changes until the client disconnects. The snapshot is skipped if
+   * the stream can resume from `cursor`. `isPicked` filters the members.
    */
   async *watch(
     cursor: string,

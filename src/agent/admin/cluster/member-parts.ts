@@ -8,8 +8,8 @@ const MEMBER_BYTES = 200;
 const MOST_UNIT_BYTES = 3;
 
 /**
- * Splits `members` into lists of at most `maxBytes` each, and always yields at least one list. A list exceeds
- * `maxBytes` only if it has a single member.
+ * Splits `members` into lists whose estimated size is at most `maxBytes`, and always yields at least one list. A list
+ * exceeds that limit only if it has a single member.
  */
 export function* inParts(
   members: readonly MemberDetail[],
@@ -31,8 +31,8 @@ export function* inParts(
 }
 
 /**
- * Returns an upper bound on the member's encoded size in bytes. Short text is estimated from its length; only text that
- * may be large is measured exactly.
+ * Estimates the member's encoded size in bytes. The size of short text is bounded from its length; only text that may
+ * be large is measured exactly.
  */
 function sizeOf({ info }: MemberDetail, maxBytes: number): number {
   const texts = [info.name];

@@ -38,7 +38,10 @@ export class ReachFeed {
     this.#limits = limits;
   }
 
-  /** Polls the given members, or all live members if none is given, until the client disconnects. */
+  /**
+   * Polls the given members, or the live members if none is given, until the client disconnects. At most
+   * `maxReachMembers` members are polled.
+   */
   async *watch(
     addresses: readonly string[],
     signal: AbortSignal,

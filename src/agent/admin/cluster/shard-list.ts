@@ -11,8 +11,8 @@ import {
 
 const MAX_MOVES = 64;
 /**
- * The maximum number of error texts in a response. A failing database fails every shard, and all their errors would
- * exceed gRPC's message size limit.
+ * The maximum number of shards whose error text is included in a response. A failing database fails every shard, and
+ * all their errors would exceed gRPC's message size limit.
  */
 const MAX_FAULTS = 1_024;
 

@@ -35,7 +35,7 @@ export interface SamplePage {
   readonly cursor: string;
 }
 
-/** Keeps samples of the peer's statistics for the last hour. */
+/** Keeps samples of the peer's statistics for at least the last hour. */
 export class FigureHistory {
   readonly #read: ReadFigures;
   readonly #latest: WatchBuffer<FigureSample>;

@@ -5,7 +5,10 @@ import { cpuSeconds } from "./process-figures.js";
 
 type Delay = Pick<EventLoopWatch, "p99Ms">;
 
-/** For each recorded statistic, the function that reads it. The keys are the names that `GetStats` uses. */
+/**
+ * For each recorded statistic, the function that reads it. The keys are the names that `GetStats` uses, except that
+ * `bytesIn` and `bytesOut` are totals, which `GetStats` splits by kind.
+ */
 const FIGURES: Readonly<Record<string, (stats: PeerStats) => number>> = {
   "process.cpuSeconds": cpuSeconds,
   liveMembers: (stats) => stats.liveMembers,

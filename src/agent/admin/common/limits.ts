@@ -15,13 +15,16 @@ export interface AdminLimits {
    */
   readonly maxCalls: number;
   /**
-   * The maximum number of concurrent streams, `PollMessages` calls and `AskAll` calls, in total. `Handle` streams do
-   * not count. Default 64.
+   * The maximum number of concurrent streams and `PollMessages`, `AskAll` and `GetStoreKeyPage` calls, in total.
+   * `Handle` and reflection streams do not count. Default 64.
    */
   readonly maxWatchers: number;
   /** The size of one request in bytes. Default 1 MiB. A write to a store may be 7 MiB larger. */
   readonly maxRequestBytes: number;
-  /** The total size in bytes of all partly received requests. Default 32 MiB. */
+  /**
+   * The total size in bytes of the unanswered requests for actions. Default 32 MiB. Reads and subscriptions each have a
+   * separate budget of a quarter of this size.
+   */
   readonly maxBodyBytes: number;
   /**
    * The number of member changes that are kept, so that a watching client can catch up if it is slow or resumes from a

@@ -1,9 +1,9 @@
-// Limits the number of concurrent streams of admin clients. Each stream takes a slot, and releases the slot when it
-// ends for any reason.
+// Limits the number of concurrent streams and long-running calls of admin clients. Each limited call takes a slot, and
+// releases the slot when it ends for any reason.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 
-/** Counts the open streams and long polls of admin clients, and rejects new ones beyond `maxWatchers`. */
+/** Counts the calls that run through `hold` or `during`, and rejects new calls beyond `maxWatchers`. */
 export class WatcherSlots {
   readonly #maxWatchers: number;
   taken = 0;

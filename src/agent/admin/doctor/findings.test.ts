@@ -100,7 +100,7 @@ const UNDIALABLE = {
   third: { unreachable: ["a:1", "b:1"] },
 };
 
-test("gossip doctor only warns about members that can dial out but cannot be dialled, provided that they hold no store", () => {
+test("gossip doctor reports a warning, not a critical finding, for members that can dial out but cannot be dialled, if they hold no store", () => {
   const findings = found({ ...UNDIALABLE, holders: ["c:1"] });
   expect(findings).toEqual(["a:1 warning one-way", "b:1 warning one-way"]);
 });

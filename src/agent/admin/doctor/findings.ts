@@ -15,8 +15,8 @@ import { timestampOf } from "../common/messages.js";
 
 const SKEW_MS = 1_000;
 /**
- * The clock skew at which a finding becomes critical. Beyond it, the hybrid logical clock ignores a member's
- * timestamps.
+ * The clock skew at which a finding becomes critical. The hybrid logical clock of topics ignores timestamps that are
+ * further ahead than this.
  */
 const CRITICAL_SKEW_MS = 60_000;
 /** An event loop that is blocked for this long causes a finding. The value equals the default probe timeout. */
@@ -200,7 +200,7 @@ function outboundOnlyMembers(
 
 /**
  * Yields the connectivity problems of one member. If two members cannot reach each other in either direction, the
- * problem is yielded only for the member with the smaller address.
+ * problem is yielded for only one of the two.
  */
 function* reachProblems(
   address: string,

@@ -14,7 +14,10 @@ import { durationOf } from "../common/messages.js";
 import { ANY_VALUE, sentValue, timeoutMsOf, valueMessage } from "../common/values.js";
 import type { WatcherSlots } from "../common/watcher-slots.js";
 
-/** The size limit of one page of map or presence entries. A page ends with the entry that makes it reach this size. */
+/**
+ * The size limit of one page of map or presence entries. A page ends with the key whose entries make it reach this
+ * size.
+ */
 const PAGE_BYTES = 512 * 1_024;
 
 /** Reads and writes the maps of one peer, and reads its presence sets. */

@@ -26,7 +26,10 @@ import { adminError } from "./admin-error.js";
 import { refuseCaller } from "./rpc-refusal.js";
 import { addToolServices } from "./tool-services.js";
 
-/** The size limit of a request to a read-only method. Such a request holds only a filter or an address. */
+/**
+ * The size limit of a request to a read-only method, other than `Subscribe` and `PollMessages`. Such a request holds
+ * only a filter or an address.
+ */
 const MAX_READ_REQUEST_BYTES = 262_144;
 
 export interface RpcHandlerParts {
