@@ -52,7 +52,7 @@ export class FailedMembers {
 
   /**
    * Returns the time until which to wait for a failed member. A paused process still accepts connections, so the wait
-   * ends early only if a probe finds its port dead.
+   * ends early only if a probe finds its port dead, or if the member returns.
    */
   graceEndMs(address: string, now: number): number {
     const failure = this.#failures.get(address);

@@ -171,7 +171,7 @@ export class OpenShards<State> {
     await open.merging;
   }
 
-  /** Runs a handler with the state of an open shard, which stays open until the handler is done. */
+  /** Runs a handler with the state of an open shard. `close` waits for the handler, up to `timeoutMs`. */
   run(
     shard: number,
     request: RunningRequest,

@@ -55,8 +55,9 @@ export interface HoldingOptions {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * Called with each error: SHARD_FAILED, STATE_LOST, LEASE_FAILED, or INVALID_OPTION if members disagree on `count`.
-   * Errors also go to the peer's logger. Without `onError` and without a logger, they become process warnings.
+   * Called with each error: SHARD_FAILED, STATE_LOST, LEASE_FAILED, REGISTRY_FULL, or INVALID_OPTION if members
+   * disagree on `count`. Errors also go to the peer's logger. Without `onError` and without a logger, they become
+   * process warnings.
    */
   readonly onError?: ((error: GossipError) => void) | undefined;
 }
@@ -76,7 +77,7 @@ export interface ShardFigures {
   readonly shardsOpen: number;
   /** The number of moves of shards and singletons that this peer has seen, anywhere in the cluster. */
   readonly shardMoves: number;
-  /** The number of errors that this peer's shards and singletons have reported. */
+  /** The number of errors that this peer's shards, singletons and stores have reported. */
   readonly shardFaults: number;
   /** The number of reported errors about lost state, from shards, singletons and stores. */
   readonly stateLosses: number;
@@ -381,8 +382,8 @@ export class ShardGroups implements Feature, Service {
   }
 
   /**
-   * Hands over all shards, and then waits up to `leaveTimeoutMs` for the shard requests that this peer has made to
-   * complete. Never rejects.
+   * Hands over the application's shards and singletons, and then waits up to `leaveTimeoutMs` for the shard requests
+   * that this peer has made to complete. Never rejects.
    */
   async #handOver(): Promise<void> {
     await this.endAll();

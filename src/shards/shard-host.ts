@@ -27,13 +27,14 @@ import { StallWatch } from "./stall-watch.js";
 
 const FETCH_RETRY_MS = 100;
 /**
- * When a request waits for a shard that is not open anywhere, this much of its timeout is reserved for opening the
- * shard and running the request. A member may delay taking over the shard only for the rest of the timeout.
+ * When a request waits for a shard that is not open anywhere, this much of its timeout, but at most half, is reserved
+ * for opening the shard and running the request. A member may delay taking over the shard only for the rest of the
+ * timeout.
  */
 const OPENING_MS = 2_000;
 /**
- * How long a member refuses new shards after it lost its shards because its event loop was blocked. The period grows
- * each time this happens again.
+ * How long a member refuses new shards of a store after it lost its shards because its event loop was blocked. The
+ * period grows each time this happens again.
  */
 const QUIET_MS = 10_000;
 
@@ -221,7 +222,7 @@ export class ShardHost<State = unknown> {
 
   /**
    * Stops taking shards, and hands over those that another member can take. The rest stay here. Resolves when the
-   * hand-over is complete.
+   * hand-over is complete, or stops making progress.
    */
   retire(): Promise<void> {
     this.#isRetired = true;

@@ -57,8 +57,8 @@ export interface ShardsOptions<State> extends HoldingOptions {
       ) => State | Promise<State>)
     | undefined;
   /**
-   * Called when a shard closes, after its running handlers have finished. It may return up to 64 MiB of state, which
-   * the next holder's `open` receives.
+   * Called when a shard closes, after its running handlers have finished or been aborted. It may return up to 64 MiB of
+   * state, which the next holder's `open` receives.
    */
   readonly close?:
     | ((state: State, shard: number, context: CloseContext) => ClosedState | Promise<ClosedState>)
@@ -91,8 +91,8 @@ export interface ShardRequestContext extends RequestContext {
 }
 
 /**
- * A function that answers requests to a shard, with access to the shard's state. The shard stays open until the handler
- * has finished.
+ * A function that answers requests to a shard, with access to the shard's state. Before the shard moves, it waits up to
+ * `timeoutMs` for the handler to finish.
  */
 export type ShardHandler<State, Task, Result> = (
   state: State,
@@ -166,7 +166,10 @@ export class Shards<State = unknown> implements AsyncDisposable {
     return keyHashIn(key) % this.count;
   }
 
-  /** The address of the member at which the key's shard is open; undefined during a move. */
+  /**
+   * The address of the member at which the key's shard is open. Undefined if it is open nowhere, for example during a
+   * move.
+   */
   holder(key: string): string | undefined {
     return this.#groups.directory.holderOf(this.#group, this.shardOf(key));
   }

@@ -170,7 +170,7 @@ const naming = (successor) => ({
   hasData: () => true,
 });
 
-test("a holder's chosen successor fetches the shard without waiting for other members to confirm its claim, unless a third member also claims the shard", () => {
+test("a holder's chosen successor fetches the shard without waiting for other members to confirm its claim, but not while a third member also claims the shard", () => {
   const member = claimant(naming("own"));
   member.other("third", 1, { state: "wanted" });
   member.other("holder", 1, { state: "open" });

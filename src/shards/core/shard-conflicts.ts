@@ -1,6 +1,6 @@
-// Resolves conflicts in which two members hold the same shard. The loser closes the shard, and keeps its serialised
-// state until the winner has fetched it. The winner keeps the shard open, but pauses its requests until it has merged
-// that state.
+// Resolves conflicts in which two members hold the same shard. The loser closes the shard. If the application provides
+// `merge`, the loser keeps its serialised state until the winner has fetched it. The winner keeps the shard open, but
+// pauses its requests until it has merged that state.
 
 import type { Claim } from "./shard-entries.js";
 import { isHeld, refText } from "./shard-entries.js";

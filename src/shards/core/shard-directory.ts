@@ -84,7 +84,7 @@ export class ShardDirectory {
     return this.#groups;
   }
 
-  /** How often a shard of any group has moved to another member since this peer started. */
+  /** How often one of the application's shards or singletons has moved to another member since this peer started. */
   get moves(): number {
     return this.#moves;
   }

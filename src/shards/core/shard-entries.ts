@@ -75,7 +75,7 @@ export interface Origin {
   readonly atMs: number;
   /**
    * Whether the copy was created on the larger side of a possible split: members had just failed, and more than half of
-   * the members remained.
+   * the members remained. Also true if the copy replaced that of a holder that was excluded as unresponsive.
    */
   readonly isMajority: boolean;
 }

@@ -7,7 +7,7 @@ function copy(atMs: number, { isMajority = false, isStalled = false, state = "op
 
 test.each([
   [
-    "an older copy wins over a newer copy that was not created on the larger side of a split",
+    "an older copy whose holder has not stalled wins over a newer copy that was not created on the larger side of a split",
     copy(1),
     copy(2),
   ],

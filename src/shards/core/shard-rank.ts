@@ -14,9 +14,10 @@ export interface Copy {
  * Decides a conflict between two copies of a shard. Returns a positive number if `a` wins, a negative number if `b`
  * wins, and 0 for a tie.
  *
- * A conflict arises when a member opens the shard with empty state while an older copy still exists. The newer copy
- * wins only if that takeover was justified: the older copy's holder had stalled, or was on the smaller side of a split.
- * A member that started alone therefore loses to the cluster that it failed to find.
+ * A conflict arises when a member opens the shard with empty state while an older copy still exists. A copy that failed
+ * to open loses. Otherwise the newer copy wins only if that takeover was justified: the older copy's holder had
+ * stalled, or was on the smaller side of a split. A member that started alone therefore loses to the cluster that it
+ * failed to find.
  */
 export function compareCopies(a: Copy, b: Copy): number {
   const [first, second] = [a.claim.origin, b.claim.origin];

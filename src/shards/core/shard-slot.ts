@@ -4,9 +4,10 @@ import type { Origin } from "./shard-entries.js";
 
 /**
  * Why a shard closes:
- * - `move`: another member takes it over, with the bytes that `close` returns;
- * - `conflict`: another member's copy has won, so this copy must not be saved;
- * - `stop`: this member is stopping, and no other member can take the shard over.
+ * - `move`: another member takes it over, or a hot reload reopens it, with the bytes that `close` returns;
+ * - `conflict`: another member's copy or `count` has won, or `open` finished after its timeout, so this copy must not
+ *   be saved;
+ * - `stop`: the peer or the shard set is stopping, and no other member takes the shard over.
  */
 export type CloseReason = "move" | "conflict" | "stop";
 
@@ -58,7 +59,9 @@ export interface Slot {
   fault?: string | undefined;
   /** Why a singleton's function is not running although its shard is open. */
   runFault?: string | undefined;
-  /** Whether this copy of the shard has lost a conflict with another member's copy. */
+  /**
+   * Whether this copy of the shard has lost a conflict with another member's copy, and is to be merged into that copy.
+   */
   isLost?: boolean;
   /** Whether requests must wait, because a conflict is not resolved yet. */
   isPaused?: boolean;

@@ -14,7 +14,7 @@ const STALL_MS = 100;
 export class Calm {
   readonly #sim: Simulator;
   #disturbedAtMs = 0;
-  /** The number of faults and repairs so far. */
+  /** The number of faults and repairs so far, except those in `HARMLESS`. */
   count = 0;
 
   constructor(sim: Simulator) {

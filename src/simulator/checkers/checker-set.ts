@@ -1,4 +1,4 @@
-// Combines all invariant checkers of a simulation, except those for application messaging. Some run after every
+// Combines all invariant checkers of a simulation, except those for application features. Some run after every
 // simulated event, and others at the end of the simulation.
 
 import type { PeerInfo } from "../../base/core/members/record.js";
@@ -115,7 +115,10 @@ export class CheckerSet implements StepObserver {
     ];
   }
 
-  /** Returns true if no fault is active, and none has occurred in the last `durationMs`. */
+  /**
+   * Returns true if no fault is active, and none has occurred in the last `durationMs`. Clock jumps do not count as
+   * faults.
+   */
   isCalmFor(durationMs: number): boolean {
     return this.#calm.isFor(durationMs);
   }

@@ -1,5 +1,6 @@
 // The invariants that must hold after every simulated event (step) for peers that use the legacy protocol. They are
-// cheap enough to be always on, because each check examines only what that event changed.
+// cheap enough to be always on: each check examines only what that event changed, and whole member lists are checked
+// only for a sample of the events.
 
 import { RecordSum, sameFingerprint } from "../../base/core/members/fingerprint.js";
 import { type PeerRecord, sameRecord } from "../../base/core/members/record.js";

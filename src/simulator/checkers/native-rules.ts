@@ -209,7 +209,10 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     );
   }
 
-  /** A dead member's record may be dropped only when it has expired, or when `maxDeadMembers` is reached. */
+  /**
+   * A dead member's record may be dropped only when it has expired, when `maxDeadMembers` is reached, or when its
+   * generation is too far ahead.
+   */
   #checkForgotten(observer: SimPeer, before: MemberRecord | undefined): void {
     const core = observer.native;
     if (before === undefined || core === undefined) return;

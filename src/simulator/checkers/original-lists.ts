@@ -35,7 +35,7 @@ export interface OriginalListsContext {
   readonly violate: Violate;
 }
 
-/** Checks the member lists of all simulated legacy Go peers once in each ping period. */
+/** Checks the member lists of the simulated legacy Go peers, at most once in each ping period. */
 export class OriginalListsChecker implements StepObserver {
   readonly #context: OriginalListsContext;
   /**

@@ -32,8 +32,8 @@ export interface PromisedTimesContext {
 }
 
 /**
- * Checks that all peers see an update, crash, pause, leave or join within the promised time, if it occurs in a cluster
- * without other faults.
+ * Checks that all peers see an update, crash, vanished host, pause, leave or join within the promised time, if it
+ * occurs in a cluster without other faults.
  */
 export class PromisedTimesChecker implements StepObserver {
   readonly #context: PromisedTimesContext;
@@ -47,7 +47,7 @@ export class PromisedTimesChecker implements StepObserver {
   }
 
   /**
-   * Starts the latency check for a crash, pause, leave or restart. The check is skipped if another fault follows, which
+   * Starts the latency check for a fault that is listed in `ACTS`. The check is skipped if another fault follows, which
    * it detects from the fault counter `calm.count`. That counter does not include the current fault yet, so the check
    * expects it to rise by one.
    */

@@ -24,7 +24,7 @@ export const NOTICED_STALL_MS = 1_000;
 /** After a machine's overload has ended, every peer must list that machine's members again within this time. */
 export const OVERLOAD_ENDS_MS = 60_000;
 
-/** The longest interval between two dials of a seed that answers. */
+/** An upper bound on the interval between two dials of a seed that answers. */
 export const SEED_REDIAL_MS = 45_000;
 
 /** Returns the time within which all healthy peers must see an event of the given kind, such as a crash or a join. */

@@ -30,8 +30,8 @@ const DIALS_MORE = 8;
  */
 const RECENTLY_LOST = 4;
 /**
- * The extra dials per second that are allowed for each seed that is down. Such a seed is redialled at least once a
- * second, so that it is found when it restarts.
+ * The extra dials per second that are allowed for each seed that is down. At first, such a seed is redialled about once
+ * a second, so that it is found when it restarts.
  */
 const GONE_SEED_DIALS_PER_SECOND = 2;
 
@@ -76,7 +76,10 @@ export class RestWatch {
     return Math.max(WATCHED_MS, WATCHED_PERIODS * this.#pingPeriodMs);
   }
 
-  /** Records a violation for each peer whose activity since the watch began exceeds that of an idle cluster. */
+  /**
+   * Records a violation for each peer whose activity since the watch began exceeds that of an idle cluster. Peers that
+   * use the legacy protocol are not checked.
+   */
   check(): void {
     if (this.#still.some((peer) => peer.isRunning && !peer.hasYielded)) return;
     for (const [peer, was] of this.#before) if (peer.isRunning) this.#checkPeer(peer, was);

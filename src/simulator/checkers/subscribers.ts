@@ -29,8 +29,8 @@ export class SubscriberAccount {
   }
 
   /**
-   * Returns whether the subscriber has received the message with this id, a later message from the same publisher, or a
-   * gap that may cover it.
+   * Returns whether the subscriber has received the message with this id, a later message from the same process
+   * instance of the publisher, or a gap that may cover it.
    */
   knows(id: string): boolean {
     const { log, from, sequence } = placeOf(id);

@@ -149,7 +149,8 @@ export class TruthChecker implements StepObserver {
   }
 
   /**
-   * Checks that each dead member has an `explain` history whose last status change matches the member's current status.
+   * Checks that each dead member that used the native protocol has an `explain` history whose last status change
+   * matches the member's current status.
    */
   #checkExplained(peer: SimPeer): void {
     const dead = peer.peer.details().filter(({ status }) => status !== "live");

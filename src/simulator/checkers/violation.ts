@@ -1,6 +1,6 @@
 // The invariants that the checkers watch, and the violations that they report.
 
-/** Invariants of the peers' internal state, which must hold after every simulated event. */
+/** Invariants of the peers' internal state. */
 const STATE_INVARIANTS = [
   "owner-writes",
   "returns-by-itself",
@@ -40,8 +40,8 @@ export const INVARIANTS = [...STATE_INVARIANTS, ...PROMISES, ...MESSAGE_PROMISES
 export type Invariant = (typeof INVARIANTS)[number];
 
 /**
- * The invariants that a hostile member may break. Their violations are ignored until that member has stopped and all
- * peers agree on the member list again.
+ * The invariants that a hostile member may break. After a hostile member has acted, their violations are ignored until
+ * `CheckerSet.checkAtRest` is called.
  */
 export const DECEIVED: ReadonlySet<Invariant> = new Set([
   "owner-writes",

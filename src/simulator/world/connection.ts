@@ -1,5 +1,5 @@
-// A simulated TCP connection. Lost data is retransmitted later, and everything behind it waits. Data is lost only with
-// the connection itself.
+// A simulated TCP connection. A dropped packet is retransmitted later, and all packets behind it wait. Data fails to
+// arrive only if the connection ends, or if the path never recovers.
 
 import type { ConnectionEnd, Host, InboundConnection } from "./host.js";
 import type { Network } from "./network.js";

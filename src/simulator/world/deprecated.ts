@@ -1,5 +1,4 @@
-// Deprecated names from earlier releases of the simulator, kept for compatibility. All other code uses only the current
-// names.
+// Deprecated names from earlier releases of the simulator, kept for compatibility.
 
 import type { RecordChange as CurrentRecordChange } from "../../legacy/core/legacy-table.js";
 import type {

@@ -19,11 +19,11 @@ export interface HostCounters {
   /** CPU time charged to the host, in milliseconds. */
   cpuMs: number;
   /**
-   * The number of messages sent in outgoing calls and in responses to incoming calls. Each member record is one
-   * message.
+   * The number of messages sent in outgoing calls, in responses to incoming calls, and on links. In a call, each member
+   * record is one message. On a link, each frame is one message.
    */
   messagesSent: number;
-  /** The number of messages received in incoming calls and in responses to outgoing calls. */
+  /** The number of messages received in incoming calls, in responses to outgoing calls, and on links. */
   messagesReceived: number;
   /** Bytes sent, as they would appear on the wire, including connection setup. */
   bytesSent: number;
@@ -31,7 +31,7 @@ export interface HostCounters {
   bytesReceived: number;
   /** Outgoing calls that the host started. */
   callsStarted: number;
-  /** Connection attempts. */
+  /** Connection attempts, excluding port probes. */
   dials: number;
 }
 

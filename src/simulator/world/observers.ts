@@ -15,11 +15,14 @@ import { Trace } from "./trace.js";
 /** Callbacks that observe the steps of a simulation, for example to check invariants or count events. */
 export interface StepObserver {
   /**
-   * Called each time a peer sends or receives a message, or one of its calls fails. For an incoming answer or frame, it
-   * is called just before the peer handles the message, and `other` is the sender.
+   * Called each time a peer sends a call or frame, receives a request, answer or frame, or sees one of its calls fail.
+   * For an incoming answer or frame, it is called just before the peer handles the message, and `other` is the sender.
    */
   onStep?(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void;
-  /** Called when `observer`'s record of a member changes. */
+  /**
+   * Called when `observer`'s record of a member changes. With the native protocol, it is called only for another member
+   * that is listed before or after the change.
+   */
   onRecordChange?(observer: SimPeer, change: RecordChange): void;
   /** Called when `observer`'s native membership table changes, including its own record. */
   onTableChange?(observer: SimPeer, change: TableChange): void;
@@ -37,7 +40,7 @@ export interface StepObserver {
   onInfoWritten?(peer: SimPeer, info: PeerInfo): void;
   /** Called when a fault is injected or healed. */
   onFault?(kind: FaultKind, processes: readonly SimProcess[]): void;
-  /** Called each time a legacy peer sends or receives a message, or one of its calls fails. */
+  /** Called each time a legacy peer sends a call, receives a request or an answer, or sees one of its calls fail. */
   onOriginalStep?(original: SimOriginal): void;
 }
 
@@ -75,7 +78,7 @@ const FAULT_TRACE_KIND = 9;
 
 export class Observers {
   readonly #schedule: Schedule;
-  /** All steps and faults so far. */
+  /** A hash of all steps and faults so far. */
   readonly trace = new Trace();
   readonly #observers = new Set<StepObserver>();
 

@@ -61,7 +61,7 @@ export class SimDisk {
 
   /**
    * Simulates a power cut. Each file keeps a random prefix of its unsynced data, so it may end in the middle of a
-   * write.
+   * write. In half of all cases, unsynced changes to the directory are lost too.
    */
   cutPower(random: Random): void {
     if (random() < 0.5) this.files = new Map(this.#syncedFiles);

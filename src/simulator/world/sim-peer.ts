@@ -154,14 +154,14 @@ export class SimPeer {
     return this.#context.options.advertiseAddress ?? this.address;
   }
 
-  /** Whether the peer's process was started with at least one seed. */
+  /** Whether at least one seed is configured for the peer. */
   get hasSeeds(): boolean {
     return this.#seeds.length > 0;
   }
 
   /**
    * True while the peer has withdrawn from the cluster because another process uses its address. The peer then lists no
-   * members.
+   * other members.
    */
   get hasYielded(): boolean {
     return this.native?.hasYielded === true;

@@ -167,7 +167,7 @@ describe("faults of a process", () => {
     expect(views(sim)).toEqual(new Array(3).fill("peer-0 peer-1 peer-2"));
   });
 
-  test("a short pause does not remove any member", () => {
+  test("all members list each other 10 s after a pause of 1.5 s", () => {
     const sim = cluster(3);
     sim.pause(sim.peer(2));
     sim.runFor(1_500);
@@ -181,7 +181,7 @@ describe("faults of a process", () => {
     const sim = cluster(3);
     sim.block(sim.peer(2));
     msUntilRemoved(sim, 0, 2);
-    // The blocked peer's own timeouts expire too, so it declares the other members dead.
+    // The blocked peer's own timeouts expire too, so it removes the other members from its list.
     sim.runFor(5_000);
     expect(namesSeenBy(sim.peer(2))).toEqual(["peer-2"]);
     sim.unblock(sim.peer(2));
