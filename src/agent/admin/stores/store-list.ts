@@ -28,8 +28,8 @@ const SHARE = v.object({
 export type Share = v.InferOutput<typeof SHARE>;
 
 /**
- * Lists all stores with their totals. It queries all members, not only holders, because a read is counted at the member
- * that makes it.
+ * Lists all stores with their totals. It queries up to `MAX_EXAMINED` members, and not only holders, because a read is
+ * counted at the member that makes it.
  */
 export async function listStores(
   peer: Peer,

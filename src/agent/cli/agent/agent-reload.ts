@@ -17,7 +17,7 @@ export interface ConfigSource {
   readonly gather: () => Promise<GivenSettings>;
 }
 
-/** The settings of the service health check. Like all settings in `RELOADABLE`, they take effect without a restart. */
+/** The settings of the service health check. They take effect without a restart. */
 const CHECK_KEYS = [
   "checkCommand",
   "checkHttp",

@@ -1,4 +1,4 @@
-// The settings of an agent, each with its flag, variable and config file key, and their conversion to peer options.
+// The settings of an agent, which come from flags, variables and the config file, and their conversion to peer options.
 
 import { hostname } from "node:os";
 import {
@@ -146,7 +146,9 @@ export type AgentSettings = SettingValues<typeof SETTINGS>;
 /** The keys of all agent settings, in the order in which `--help` lists them. */
 export const SETTING_KEYS = Object.keys(SETTINGS) as SettingKey[];
 
-/** The agent's defaults. Other settings have the defaults of `PeerOptions`. */
+/**
+ * The agent's defaults. Other peer settings have the defaults of `PeerOptions`, except `ownsKeys`: see `peerOptionsOf`.
+ */
 export const DEFAULT_SETTINGS = {
   listen: DEFAULT_LISTEN,
   name: hostname(),
@@ -202,7 +204,7 @@ function standsForService(settings: FullSettings): boolean {
 }
 
 /**
- * Maps each peer option to the agent setting that sets it. It is used to reword error messages that begin with an
+ * Maps peer options to the agent settings that set them. It is used to reword error messages that begin with an
  * option's name.
  */
 export const SETTING_OF_OPTION: Readonly<Record<string, SettingKey>> = {

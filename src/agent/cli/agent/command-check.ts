@@ -8,7 +8,10 @@ import type { Check, CheckResult } from "./service-health.js";
 /** How many characters from the end of the command's output are kept, to explain a failed check. */
 const MAX_OUTPUT_CHARACTERS = 1_024;
 
-/** Returns a check that runs `command` in a shell. The command and its children are killed when the check ends. */
+/**
+ * Returns a check that runs `command` in a shell. The command and its children are killed when the check ends. On
+ * Windows, children survive a command that exits by itself.
+ */
 export function commandCheck(command: string): Check {
   return async (signal) => {
     const child = spawn(command, {

@@ -42,7 +42,7 @@ test.each(["constructor", "toString", "__proto__"])(
   },
 );
 
-test("an agent's config file keeps numbers as written, accepts a scalar for a list, and treats a key without a value as unset", async () => {
+test("an agent's config file keeps numbers as written, accepts a scalar for a list, and treats a cluster setting without a value as unset", async () => {
   const { settings } = await configOf(
     'metadata: { version: 1.10, zip: 007, on: True }\nseeds: a, b:1\nminMembers: "2"\nreadOnly: Yes\ncluster:\nlimits: [maxSeeds=3]\n',
   );

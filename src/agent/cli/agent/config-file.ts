@@ -1,4 +1,4 @@
-// The config file of an agent: YAML, which includes JSON. Each error is reported with its line and key.
+// The config file of an agent: YAML, which includes JSON. An invalid setting is reported with its line and key.
 
 import { DEPRECATED_SETTINGS, GossipError, shownValue, thrownText } from "gossip/internal/peer.js";
 import * as v from "valibot";
@@ -18,8 +18,8 @@ import { usage } from "../common/usage.js";
 import { type AgentSettings, SETTING_KEYS, type SettingKey, settingOf } from "./agent-settings.js";
 
 /**
- * The size limit of the file in lexer tokens (words, punctuation, spaces and line ends). It is enough for 25,000 list
- * items.
+ * The size limit of the file in lexer tokens (words, punctuation, spaces and line ends). It is enough for more than
+ * 20,000 list items.
  */
 const MAX_CONFIG_TOKENS = 131_072;
 const MAX_ALIASES = 100;
@@ -50,7 +50,10 @@ const ENTRIES: Record<string, v.GenericSchema> = Object.assign(
 /** The schema of the whole config file. The cast is safe, because `ENTRIES` holds the settings' own schemas. */
 const SCHEMA = v.strictObject(ENTRIES) as unknown as v.GenericSchema<unknown, AgentSettings>;
 
-/** Reads and validates the file. Rejects with a usage error that names the file, the line and the key. */
+/**
+ * Reads and validates the file. Rejects with a usage error that names the file and, for an invalid setting, the line
+ * and the key.
+ */
 export async function readConfigFile(path: string): Promise<ConfigFile> {
   const reading = await fileText(path);
   if (reading.type === "fault") {

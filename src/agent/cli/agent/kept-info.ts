@@ -24,8 +24,8 @@ import type { GivenSettings } from "./settings-precedence.js";
 
 const FILE_MODE = 0o600;
 /**
- * The size limit of the file with the agent's saved name and metadata. It fits the largest allowed metadata, with
- * binary values in base64.
+ * The size limit of the file with the agent's saved name and metadata. It fits the largest metadata that the default
+ * limits allow, with binary values in base64.
  */
 const MAX_BYTES = 2_097_152;
 

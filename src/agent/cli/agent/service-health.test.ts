@@ -39,7 +39,7 @@ function start(peer: RecordingPeer, check: Check, timeoutMs = 60_000): ServiceHe
 }
 
 describe("the service health that an agent publishes", () => {
-  test("an agent publishes its service's health only when it switches between passing and failing, not when the failure reason changes", async () => {
+  test("an agent publishes its service's health when it switches between passing and failing, but not when only the failure reason changes", async () => {
     const peer = new RecordingPeer();
     const passing: CheckResult = { type: "passing" };
     const results = [passing, passing, failing("a"), failing("b"), passing];

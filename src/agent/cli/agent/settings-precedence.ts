@@ -30,8 +30,8 @@ import type { ConfigFile } from "./config-file.js";
 import { HEALTH_KEY, REASON_KEY } from "./service-health.js";
 
 /**
- * An agent's settings, with the origin of each setting that was given: a flag, an environment variable or a line of the
- * config file.
+ * An agent's settings, with the origin of each setting that was given, such as a flag, an environment variable or a
+ * line of the config file.
  */
 export interface GivenSettings {
   readonly settings: FullSettings;

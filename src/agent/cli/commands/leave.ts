@@ -5,7 +5,10 @@ import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js"
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
-/** The default timeout of `gossip leave`: the time that the agent may take to leave, plus a margin. */
+/**
+ * The default timeout of `gossip leave`: the agent's default leave timeout, plus a margin. An agent that has to hand
+ * over stores may take longer.
+ */
 const LEAVE_TIMEOUT_MS = 15_000;
 
 export function leaveCommand(): Command {

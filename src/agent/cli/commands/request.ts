@@ -20,7 +20,7 @@ interface RequestFlags extends ClientFlags, ValueFlags, HeaderFlags {
   readonly near?: string;
 }
 
-/** The default timeout of a request. */
+/** The default timeout of `gossip request`, `gossip request-any` and `gossip ask`. */
 export const ANSWER_TIMEOUT_MS = 10_000;
 
 export function requestCommand(): Command {

@@ -26,8 +26,8 @@ interface StoreFlags extends ClientFlags, ValueFlags {
 }
 
 /**
- * The default timeout of the `gossip store` commands. It is longer than a store's own timeout, so that a call outlasts
- * a failover.
+ * The default timeout of the `gossip store` commands. It is longer than a store's default timeout, so that a call
+ * outlasts a failover.
  */
 const TIMEOUT_MS = 20_000;
 const KEY = ["<key>", "the key"] as const;

@@ -1,5 +1,5 @@
-// The client through which commands call an agent's admin service. Each call has one deadline, and each failure becomes
-// a one-line message with advice.
+// The client through which commands call an agent's admin service. Each non-streaming call has one deadline, and each
+// failure becomes a one-line message with advice.
 
 import type { SecureContextOptions } from "node:tls";
 import {
@@ -24,8 +24,8 @@ import { readText } from "./file-text.js";
 import { usage } from "./usage.js";
 
 /**
- * Added to a command's timeout when the agent itself waits for other members, so that the agent has time to report
- * which member did not answer.
+ * Added to the deadline of a call that passes the command's timeout on to the agent, so that the agent has time to
+ * report why its own wait failed.
  */
 export const AGENT_GRACE_MS = 2_000;
 
@@ -164,8 +164,8 @@ function takesLonger(work: Promise<unknown>, durationMs: number): Promise<boolea
 }
 
 /**
- * The admin client of each command. All calls of a command share one client, because the token may come from a pipe,
- * which can be read only one time.
+ * The admin client for each flags object. Later calls with that object reuse the client, because the token may come
+ * from a pipe, which can be read only one time.
  */
 const clients = new WeakMap<ConnectionFlags, Promise<AdminClient>>();
 

@@ -7,7 +7,7 @@ const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true });
 
 /**
  * Parses the bytes as JSON, or returns them unchanged if they are not JSON. They are also returned unchanged if they
- * contain a number that parsing would alter; `onChanged` then receives that number.
+ * contain a number that parsing would alter. If that number is inside an object or an array, `onChanged` receives it.
  */
 export function jsonOrBytes(bytes: Uint8Array, onChanged?: (number: string) => void): unknown {
   let text: string;

@@ -1,4 +1,4 @@
-// The script of the demo. A step is complete only when every running process confirms it.
+// The script of the demo. Each step runs an action, and waits until the processes confirm its effect.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailed } from "../common/command-failed.js";

@@ -1,5 +1,5 @@
-// Describes the output of each CLI command: the protobuf message type that it prints, and the field whose entries are
-// printed as rows.
+// Describes the output of the CLI commands that print an agent's answer: the protobuf message type, and the field whose
+// entries are printed as rows.
 
 import type { DescMessage } from "@bufbuild/protobuf";
 import {
@@ -14,15 +14,15 @@ const { method } = AdminService;
 export interface AnswerShape {
   readonly schema: DescMessage;
   /**
-   * The list field whose entries become the rows in the `jsonl` and `csv` output formats. If it is absent, the whole
-   * response is printed as one row.
+   * The list or map field whose entries become the rows in the `jsonl` and `csv` output formats. If it is absent, the
+   * whole response is printed as one row.
    */
   readonly rows?: string;
 }
 
 /**
- * Describes the output of each CLI command: its protobuf message type, and the field whose entries are printed as rows.
- * The key is the command as it is typed after `gossip`.
+ * The output shape of each command that prints an agent's answer. The key is the command's name. A command with several
+ * shapes has further keys, such as `shards --moves`.
  */
 export const ANSWER_SHAPES = {
   members: { schema: method.listMembers.output, rows: "members" },

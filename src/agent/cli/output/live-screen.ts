@@ -1,5 +1,5 @@
-// A terminal area that is redrawn in place, and the keys that quit it. The terminal is restored
-// however the process ends.
+// A terminal area that is redrawn in place, and the keys that quit it. The terminal is restored when the screen is
+// closed.
 
 import { createLogUpdate } from "log-update";
 import type { Size } from "./top-frame.js";

@@ -22,8 +22,8 @@ const WHOLE_NUMBERS: ReadonlySet<ScalarType> = new Set([
 ]);
 
 /**
- * Converts a message to JSON with all of its fields. Enums become words, metadata becomes plain values, and bytes
- * become `{ "base64": … }`.
+ * Converts a message to JSON, including the fields that have their default value. Enums become words, metadata becomes
+ * plain values, and bytes become `{ "base64": … }`.
  */
 export function plainJson<S extends DescMessage>(schema: S, message: MessageShape<S>): JsonObject {
   const json = plainMessage(schema, toJson(schema, message, { alwaysEmitImplicit: true }));

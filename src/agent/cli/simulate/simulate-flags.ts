@@ -37,8 +37,8 @@ const MAX_RUNS = 1_000_000;
 /** The upper limit of `--workers`. Each worker uses about 200 MB of memory. */
 const MAX_WORKERS = 256;
 /**
- * The upper limit of `--peers`. Simulated clusters must be small, because the invariant checks compare all member lists
- * after every simulation step.
+ * The upper limit of `--peers`. Simulated clusters must be small, because the invariant checks compare the peers'
+ * member lists throughout the simulation.
  */
 const MAX_PEERS = 1_000;
 

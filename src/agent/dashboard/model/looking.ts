@@ -41,8 +41,8 @@ export async function pollReach(signal: AbortSignal): Promise<void> {
  * Collects one report from each member on which other members it can reach. Reports are shown in batches, a few times a
  * second.
  *
- * A second report from the same member means that all members have reported, so the stream is then closed. An open
- * stream would permanently occupy one of the few connections that a browser allows per host.
+ * A second report from the same member means that the agent has begun its next round of polling, so the stream is then
+ * closed. An open stream would permanently occupy one of the few connections that a browser allows per host.
  */
 async function askForReach(signal: AbortSignal): Promise<void> {
   const fresh = new Map<string, ProbeReport>();
@@ -85,15 +85,15 @@ export async function pollLinks(signal: AbortSignal): Promise<void> {
 export const seenMembers = makeSignal<readonly string[]>([]);
 
 /**
- * The round-trip times that the page has asked the agent to measure, for members to which the agent has no link. They
- * are in milliseconds, keyed by address.
+ * The round-trip times that the page has asked the agent to measure, for members that had no round-trip time. They are
+ * in milliseconds, keyed by address.
  */
 export const askedRoundTrips = makeSignal<AskedRoundTrips>(new Map());
 
 /** When each member was last measured. A failed attempt counts too, so that it is not retried immediately. */
 const askedAtMs = new Map<string, number>();
 
-/** Measures the round-trip time to each member that has none yet, a few members at a time. */
+/** Measures the missing round-trip times of the members on screen, a few members at a time. */
 export async function pollRoundTrips(signal: AbortSignal): Promise<void> {
   const askers = Array.from({ length: ROUND_TRIPS_AT_ONCE }, () => askForRoundTrips(signal));
   await Promise.all(askers);

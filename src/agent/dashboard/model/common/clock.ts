@@ -14,10 +14,7 @@ let leadMs = 0;
 /** The time by the agent's clock, which all its timestamps use, in milliseconds since 1970. */
 export const nowMs = signal(Date.now());
 
-/**
- * Returns the agent's exact current time. In contrast, {@link nowMs} lags by up to a second, and stops on a hidden
- * page.
- */
+/** Returns the agent's current time. In contrast, {@link nowMs} lags by up to a second, and stops on a hidden page. */
 export function agentNowMs(): number {
   return Date.now() + leadMs;
 }

@@ -1,4 +1,4 @@
-// Every limit and period of the dashboard, each with its trade-off.
+// The main limits and periods of the dashboard.
 
 /** How often the agent's health is polled, which also detects a lost connection. */
 export const HEALTH_PERIOD_MS = 3_000;
@@ -9,7 +9,7 @@ export const HEALTH_PERIOD_MS = 3_000;
  */
 export const LOST_HEALTH_PERIOD_MS = 1_000;
 
-/** The timeout of a call that a user waits for. */
+/** The timeout of most calls to the agent. */
 export const CALL_TIMEOUT_MS = 8_000;
 
 /** The timeout of a health call. A slower answer counts as a lost connection. */
@@ -70,7 +70,10 @@ export const REACH_PERIOD_MS = 4_000;
  */
 export const LARGE_REACH_PERIOD_MS = 15_000;
 
-/** How often this agent's own links are polled while the graph is visible. */
+/**
+ * How often this agent's own links are polled while the graph is visible and the page has no report from this agent
+ * yet.
+ */
 export const LINKS_PERIOD_MS = 2_000;
 
 /** The pause between two runs of the `gossip doctor` checks, while the page is visible. */
@@ -83,7 +86,10 @@ export const DIAGNOSIS_MEMBER_MS = 500;
 /** The timeout of the `Diagnose` call, equal to the default timeout of `gossip doctor`. */
 export const DIAGNOSIS_TIMEOUT_MS = 60_000;
 
-/** A cluster with more members than this counts as large: names and matrix cells are drawn with less detail. */
+/**
+ * A cluster with more members than this counts as large: its reachability matrix is drawn on a canvas, and its
+ * reachability reports are polled less often.
+ */
 export const LARGE_CLUSTER = 40;
 
 /**
@@ -133,10 +139,13 @@ export const POLL_PERIOD_MS = 2_000;
  */
 export const ASK_TIMEOUT_MS = 5_000;
 
-/** The maximum number of characters that the page shows of each member's answer to a request sent to many members. */
+/**
+ * The maximum number of characters that the page shows of a member's answer to a request, or of a value in a map or
+ * presence set.
+ */
 export const ANSWER_CHARACTERS = 1_000;
 
-/** The maximum number of rows in a card's table: enough for all topics that a peer holds by default. */
+/** The maximum number of rows in a card's table. */
 export const CARD_ROWS = 1_024;
 
 /** How many members are shown for a key: its current owner, and the members that would own it next. */

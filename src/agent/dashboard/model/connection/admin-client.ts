@@ -51,7 +51,7 @@ export const admin: AdminClient = createClient(
   }),
 );
 
-/** The call options for requests that a user is waiting for. */
+/** The call options for user actions and for most polls. */
 export const userCallOptions = { timeoutMs: CALL_TIMEOUT_MS };
 
 /** The message to show for a failed call. */

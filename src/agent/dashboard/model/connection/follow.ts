@@ -12,7 +12,7 @@ export interface Resumable {
 export interface Following<T extends Resumable> {
   /** The position from which to resume the stream. It is empty at first, and is updated by each received message. */
   cursor: string;
-  /** Opens the stream; an empty cursor means from the start. */
+  /** Opens the stream, and resumes it from `cursor` unless `cursor` is empty. */
   open(cursor: string, signal: AbortSignal): AsyncIterable<T>;
   onAnswer(answer: T): void;
   /** Called each time the stream fails, before the retry delay. */

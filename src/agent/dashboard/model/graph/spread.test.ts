@@ -24,7 +24,7 @@ test("the dashboard's graph highlights a member when the animation of a change r
   expect(spread.glows(HOP_MS - 1).map(({ address }) => address)).toEqual(["a"]);
 });
 
-test("the dashboard's animation of a change only highlights the changed member if that member has no links", () => {
+test("the dashboard's animation of a change shows no moving dots if the changed member has no links", () => {
   const spread = new Spread("failed", "lost", line, 0);
   expect(spread.sparks(10)).toEqual([]);
   expect(spread.isOver(GLOW_MS)).toBe(true);

@@ -16,7 +16,7 @@ import { compareTexts, type ListQuery } from "./member-list.js";
 export interface Choice {
   readonly value: string;
   readonly name: string;
-  /** The number of members that would be shown if this value were selected. */
+  /** The number of members that would be shown if this were the field's only selected value. */
   readonly count: number;
   readonly isChosen: boolean;
 }

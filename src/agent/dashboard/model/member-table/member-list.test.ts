@@ -65,7 +65,7 @@ test("toggling a filter value in the dashboard's member list selects it, and tog
   expect(toggled(toggled(chosen, "status", "live"), "status", "left")).toEqual(new Map());
 });
 
-test("the dashboard's member list sorts unknown values last, or first in descending order", () => {
+test("the dashboard's member list sorts missing round-trip times and metadata values last, or first in descending order", () => {
   expect(titles({ sortField: "roundTrip" })[0]).toBe("web-10");
   expect(titles({ sortField: "roundTrip", isDescending: true }).at(-1)).toBe("web-10");
   expect(titles({ sortField: "meta.zone" })[0]).toBe("web-9");

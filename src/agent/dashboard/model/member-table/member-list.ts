@@ -84,7 +84,7 @@ export function selectMembers(
 
 /**
  * Counts the members that have each value of the given fields. The filter on the field being counted is ignored, so
- * each count is the number of members that selecting that value would show.
+ * each count is the number of members that selecting only that value would show.
  */
 export function countValues(
   members: Iterable<MemberView>,

@@ -33,7 +33,7 @@ export type ReachState =
   | "cut"
   /** There is no recent probe result for this direction. */
   | "none"
-  /** The member sent no report, so nothing is known. */
+  /** The probing member did not answer the request for its report, so nothing is known. */
   | "silent";
 
 /** Two members, at least one of which probes the other. */

@@ -1,5 +1,4 @@
-// A hook that measures the round-trip time from the agent to each member on screen, if the agent has no link to that
-// member.
+// A hook that measures the round-trip time from the agent to the members on screen that have no round-trip time yet.
 
 import { useEffect } from "preact/hooks";
 import { pollRoundTrips, seenMembers } from "../../model/looking.js";

@@ -8,8 +8,8 @@ import { joinStateOf, nextTryWords, seedWords } from "../../model/members/join-s
 import { Icon } from "../icon.js";
 
 /**
- * Shows banners if the agent is alone, has not joined a cluster, or has warnings. The ARIA live region is rendered even
- * without a banner, so that screen readers announce a banner when it appears.
+ * Shows banners if the agent is the only member so far, has not joined a cluster, or has warnings. The ARIA live region
+ * is rendered even without a banner, so that screen readers announce a banner when it appears.
  */
 export function JoinStateBanner() {
   const its = health.value;

@@ -87,8 +87,8 @@ export function linkStyles(among: number, { failed, link }: Palette): LinkStyles
 }
 
 /**
- * Traces the canvas path of a member's shape. Each status has its own shape, the same as in the legend and the tables.
- * All shapes have about the same area.
+ * Traces the canvas path of a member's shape. The shape depends on the status, as in the legend and the tables. All
+ * shapes have about the same area.
  */
 function outline(
   context: CanvasRenderingContext2D,
