@@ -1,6 +1,6 @@
 // Persists the maps in the data directory. Changes are appended to a journal. The journal is folded (compacted) into
-// the map file when it has grown larger than that file, and when the peer stops. Errors are logged and counted, and do
-// not stop the peer.
+// the map file when it has outgrown both that file and `MIN_FOLDED_BYTES`, when it cannot be appended to, and when the
+// peer stops. Errors are logged and counted, and do not stop the peer.
 
 import { rethrowUnlessMissing, thrownText } from "../base/core/thrown.js";
 import { saveTimeoutMs } from "../base/system/disk.js";
@@ -19,7 +19,7 @@ import { FILE_NAME, JOURNAL_NAME, MapLoader } from "./map-loader.js";
 const CHECK_PERIOD_MS = 5_000;
 /** Changes are batched for this long before they are saved. */
 const SAVE_DELAY_MS = 1_000;
-/** A journal below this size is compacted into the map file only when the peer stops. */
+/** A journal must exceed this size before its size triggers a compaction into the map file. */
 const MIN_FOLDED_BYTES = 1_024 * 1_024;
 const PROGRESS_CHECK_MS = 250;
 
@@ -34,7 +34,7 @@ export class MapFile {
   #store: MapStore | undefined;
   /**
    * Whether this peer may write the map files. False after the peer has stopped, or if the map file has content that
-   * this peer could neither load nor rename for safekeeping.
+   * this peer has neither loaded nor renamed for safekeeping.
    */
   #mayReplace = true;
   /**

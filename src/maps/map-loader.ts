@@ -1,4 +1,5 @@
-// Loads the maps that were saved before a restart. An unusable file is reported and renamed (set aside), never deleted.
+// Loads the maps that were saved before a restart. An unusable file is reported and preserved, normally under another
+// name (set aside).
 
 import { rethrowUnlessMissing, thrownCode, thrownText } from "../base/core/thrown.js";
 import type { KindLogger } from "../base/logger.js";
@@ -115,8 +116,8 @@ export class MapLoader {
   }
 
   /**
-   * Keeps a copy of a damaged journal for inspection. It is copied and not renamed, because its intact records are
-   * needed until the next compaction into the map file.
+   * Keeps a copy of a journal that is damaged or lacks its map file, for inspection. It is copied and not renamed,
+   * because its intact records are needed until the next compaction into the map file.
    */
   async #keepJournal(bytes: Uint8Array, fault: string): Promise<void> {
     const { disk } = this.#context;

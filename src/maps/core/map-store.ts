@@ -7,7 +7,8 @@ import { type MapDelta, type MapEntry, type MapId, mapIdKey, sizeOf } from "./ma
 import { HEAD_BYTES, MapTable, TABLE_BYTES } from "./map-table.js";
 
 /**
- * Local writes are refused when the total size of all maps reaches this multiple of the size limit for a single map.
+ * Local writes of new keys are refused when the total size of all maps reaches this multiple of `maxMapBytes`, or of
+ * its default if that is larger.
  */
 const FULL_MAPS = 8;
 /**

@@ -101,7 +101,7 @@ test.each([10, 200, 1_000])(
   },
 );
 
-test("peers whose maps are idle send no map traffic and set no map timer", () => {
+test("peers with an idle map whose keys never expire send no map traffic and set no map timer", () => {
   const net = new MessagesNet(3);
   write(net, 0, ID, "k", "v");
   net.run(SETTLE_MS);

@@ -215,7 +215,7 @@ export class Maps implements Service<MapFrame> {
 
   /**
    * Pushes local writes, announces version vectors, expires entries and starts fetches. It returns early, without even
-   * reading the member list, if this peer neither has maps nor waits for any.
+   * reading the member list, if this peer has no maps, waits for none, and uses no link for maps.
    */
   update(now: number): void {
     this.#nextAtMs = NEVER;

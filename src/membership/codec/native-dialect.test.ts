@@ -1,4 +1,5 @@
-// Tests malformed frames and records: each is dropped with a rejection reason, and nothing throws.
+// Tests that malformed frames and records are dropped with a rejection reason, and that nothing throws. Also tests
+// compression and the cache of decoded records.
 
 import { deflateRawSync } from "node:zlib";
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";

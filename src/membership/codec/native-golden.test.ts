@@ -285,7 +285,7 @@ const link: fc.Arbitrary<LinkDetail> = fc.record({
   isLatestProbeTimely: fc.constantFrom(undefined, true, false),
 });
 
-/** Generates frames of every kind. Lists of records are kept too short to be compressed. */
+/** Generates frames of every kind. Lists of records are kept short, so that they are rarely compressed. */
 const frames: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({
     type: of("hello"),
@@ -348,7 +348,7 @@ const frames: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({ type: of("links"), seq: uint32, links: fc.array(link, { maxLength: 4 }) }),
 );
 
-test("the gRPC path of a link matches the service in gossip.proto", () => {
+test("the gRPC path of a link is /gossip.v1.Gossip/Link", () => {
   expect(LINK_METHOD).toBe("/gossip.v1.Gossip/Link");
 });
 

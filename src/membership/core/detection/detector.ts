@@ -1,6 +1,6 @@
 // Detects failures through suspicion. When a member does not answer, its other watchers are asked to probe it. It is
-// declared failed only if most of them confirm the silence, or if no watcher reaches it for a long time. This combines
-// SWIM's indirect probe and suspicion with Lifeguard's decaying suspicion timeout and local health.
+// declared failed if at least half of them confirm the silence, or if no watcher reaches it for a long time. This
+// combines SWIM's indirect probe and suspicion with Lifeguard's decaying suspicion timeout and local health.
 
 import { parseAddress } from "../../../base/core/members/address.js";
 import { hashText } from "../../../base/core/members/fingerprint.js";
@@ -297,8 +297,8 @@ export class Detector implements Module {
   }
 
   /**
-   * While any member is suspected, probes a random unsuspected member to verify our own connectivity. A suspicion's
-   * timeout advances only while other members acknowledge our probes.
+   * While any member is suspected, probes a random unsuspected member to verify our own connectivity. The suspicion
+   * timeout of a silent member advances only while other members answer us.
    */
   #probeOwnConnectivity(now: number): void {
     if (this.#suspicions.size === 0) return;
@@ -445,7 +445,7 @@ export class Detector implements Module {
   }
 
   /**
-   * Declares a member failed. If `isAgreed` is false, meaning that most watchers have not confirmed the failure, this
+   * Declares a member failed. If `isAgreed` is false, meaning that too few watchers have confirmed the failure, this
    * peer only spreads a failure report, which gives the member time to refute it.
    */
   #declareFailed(address: string, { cause, reason, isAgreed }: Declaration, now: number): void {

@@ -1,6 +1,6 @@
 // Decides whether silence means that this peer is isolated, and not that the other members are dead. Only a peer that
-// receives acks may declare failures. A peer without acks probes a few members to test its connectivity, and waits far
-// longer.
+// receives answers may declare a silent member failed. A peer without answers probes a few members to test its
+// connectivity, and waits far longer.
 
 import { backoffMs, type Random, randomIndex } from "../../../base/core/random.js";
 import type { NativeTiming } from "../../../base/core/timing/native-timing.js";
@@ -80,8 +80,8 @@ export class Isolation {
   }
 
   /**
-   * Whether our network is known to work: within the last two ping periods, one of our requests was answered, or a dial
-   * to a member's port was accepted or refused.
+   * Whether our network is known to work: within the last two ping periods, one of our requests was answered in time,
+   * or a dial to a member's port was accepted or refused.
    */
   isProven(now: number): boolean {
     return Math.max(this.#provenAtMs, this.#portProbedAtMs) >= this.#recentSinceMs(now);

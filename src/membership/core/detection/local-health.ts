@@ -1,6 +1,6 @@
 // Lifeguard's local health: a measure of how likely it is that missed acks are this peer's own fault. The score rises
-// when other watchers contradict this peer's results, or when its event loop is late. The peer then waits longer before
-// it declares a member failed.
+// when an ack arrives late, when other watchers contradict this peer's results, or when its event loop stalls. The peer
+// then waits longer before it declares a member failed.
 
 /** The highest, and worst, local health score. */
 const WORST = 8;
@@ -22,7 +22,10 @@ export class LocalHealth {
     this.score = Math.max(0, this.score - 1);
   }
 
-  /** Raises the score, because this peer was slow, or got no answer from a member that other watchers can reach. */
+  /**
+   * Raises the score, because this peer stalled, received an ack late, or got no answer from a member that other
+   * watchers can reach.
+   */
   onOwnFault(): void {
     this.score = Math.min(WORST, this.score + 1);
   }

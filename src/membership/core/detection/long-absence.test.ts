@@ -23,7 +23,7 @@ test("after a large wall-clock jump, a peer concludes that it was suspended if i
   expect(absence.onHeard(fresh, undefined, timing.linkTimeoutMs + 1)).toBe(true);
 });
 
-test("after a large wall-clock jump, a peer concludes that it was suspended if most of its links stay silent, not counting links to failed members", () => {
+test("after a large wall-clock jump, a peer assumes that it was suspended while most of its links are silent, not counting links to failed members", () => {
   for (const status of ["live", undefined, "failed"] as const) {
     const parts = loneParts();
     const link = linkedMember(parts, ALICE);

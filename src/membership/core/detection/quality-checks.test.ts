@@ -116,7 +116,7 @@ describe("a quality check that a peer starts itself", () => {
     expect(qualityChecks.nextAtMs()).toBe(endedAt + nextInMs);
   });
 
-  test("a peer waits 30 seconds before it checks the same member's connection quality again", () => {
+  test("a peer waits 30 seconds before it checks the same member's connection quality again on its own initiative", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(0);
     doneNow();
@@ -231,7 +231,7 @@ describe("a joint quality check, which collects the results of the other watcher
     qualityChecks.beginJoint(BOB, START_MS);
   });
 
-  test("a member is declared failed as soon as half of its other watchers confirm that it failed a connection quality check", () => {
+  test("a member is declared failed as soon as half of its other watchers confirm that it failed a connection quality check, if no watcher may veto", () => {
     const asked = [...watchers.keys()].map((one) => `ask ${one} about ${BOB}, ${PROBES} probes`);
     expect(doneNow()).toEqual(asked);
     expect(answer("a", 100, LATE, START_MS)).toBe(true);

@@ -2,8 +2,8 @@
 // schedule. If a link stays silent after we have sent on it, we first probe it, then open a second link, and finally
 // let the failure detector ask the member's watchers to probe the member.
 //
-// The remote membership layer answers the probe, so a slow application handler does not count as silence. A silent link
-// is closed only if its member answers over another link, or answers a watcher.
+// The remote membership layer answers the probe, so a slow application handler does not count as silence. These steps
+// close a live member's silent link only if the member answers over another link, or answers a watcher.
 
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";

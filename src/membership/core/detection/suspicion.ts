@@ -74,7 +74,8 @@ export interface SuspicionContext extends Pick<IsolationContext, "table" | "timi
 }
 
 /**
- * Tracks this peer's suspicion that one member has failed. The suspicion begins when that member first misses an ack.
+ * Tracks this peer's suspicion that one member has failed. The suspicion begins when that member misses an ack, or its
+ * port is found closed.
  */
 export class Suspicion {
   /** When {@link evaluate} is next due. */

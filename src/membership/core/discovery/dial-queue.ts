@@ -1,6 +1,6 @@
-// The queue of addresses to dial in addition to the periodic probes. It holds newly reported addresses, dead members
-// that another peer reports as live, and live members about which a conflicting report has arrived. The peer verifies
-// each such report by dialling the address.
+// The queue of addresses to dial in addition to the periodic probes. Examples are newly reported addresses, failed
+// members, and members about which a conflicting report has arrived. The peer verifies such a report by dialling the
+// address.
 
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import { RandomSet } from "../../../base/core/collections/random-set.js";

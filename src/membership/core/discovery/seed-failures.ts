@@ -2,7 +2,7 @@
 
 /**
  * The outcome of dialling a seed's address. `self`: the dial reached this peer itself. `closed`: the port is closed.
- * `unanswered`: nothing answered. `other`: some other program answered.
+ * `unanswered`: nothing answered. `other`: another peer, or some other program, answered.
  */
 export type SeedFinding = "self" | "closed" | "unanswered" | "other";
 

@@ -7,15 +7,15 @@ import { SEED_BACKOFF, type Timing } from "../../../base/core/timing/shared-timi
 import { findingOf, type SeedFinding } from "./seed-failures.js";
 
 /**
- * The maximum interval between dials to a seed whose member has died. The interval is short because the seed may
- * restart, and a restarted seed waits only briefly for other peers before it continues alone. It applies for
- * `REDIAL_FOR_MS` after the death.
+ * The maximum interval between dials to a seed whose member has died, in a cluster of up to 30 members. The interval is
+ * short because the seed may restart, and a restarted seed waits only briefly for other peers before it continues
+ * alone. It applies for `REDIAL_FOR_MS` after the death.
  */
 const REDIAL_MS = 900;
 const REDIAL_FOR_MS = 300_000;
 /**
- * The interval for redialling a dead seed grows by this much per live member, so that all members together dial it
- * about 30 times a second.
+ * In a larger cluster, the maximum interval for redialling a dead seed is this much per live member, so that all
+ * members together dial it about 30 times a second.
  */
 const REDIAL_MS_PER_MEMBER = 30;
 
@@ -27,7 +27,7 @@ interface SeedEntry {
   dueMs: number;
   /** The addresses that the seed last resolved to. */
   addresses?: readonly string[];
-  /** Consecutive unanswered attempts. */
+  /** The number of consecutive attempts that count as failed, including those that exchanged no member list. */
   failures: number;
   /** The number of unfinished steps in the current attempt: first its look-up, then its dials. */
   pending: number;
@@ -178,8 +178,8 @@ export class SeedSchedule {
   }
 
   /**
-   * Makes every seed due within the maximum backoff. Called when a member dies, because the seeds may have newer
-   * membership information.
+   * Makes every seed due within the maximum backoff. Called when the seeds may have newer membership information, for
+   * example after a member has died.
    */
   hurry(now: number): void {
     for (const entry of this.#seeds.values()) {

@@ -62,7 +62,7 @@ describe("initialStateOf", () => {
     expect(initialStateOf(kept, CLOCK_MS).generation).toBe(1_000_000);
   });
 
-  test("a restarted peer raises its saved record version by one, but not beyond the highest version that other peers accept", () => {
+  test("a restarted peer raises its saved record version by one, but not beyond 2^30 - 1", () => {
     expect(initialStateOf({ ...KEPT, version: VERSION }, CLOCK_MS).version).toBe(VERSION + 1);
     const most = 2 ** 30 - 1;
     expect(initialStateOf({ ...KEPT, version: most - 1 }, CLOCK_MS).version).toBe(most);

@@ -41,7 +41,10 @@ export interface InitialState {
   readonly clusterIds?: readonly number[] | undefined;
 }
 
-/** The cap on the version that is restored from a snapshot. Other peers would reject a higher version. */
+/**
+ * The cap on the version that is restored from a snapshot. It is just below the default `limits.maxVersion`, above
+ * which other peers reject a record.
+ */
 const HIGHEST_VERSION = 2 ** 30 - 1;
 
 /**

@@ -1,5 +1,5 @@
 // Anti-entropy: two peers compare the fingerprints of their member lists, and send each other the missing records. They
-// find the difference from a sketch, a sequence of coded symbols, at a cost that grows only with the size of the
+// find the difference from a sketch, a sequence of coded symbols, whose size grows only with the size of the
 // difference.
 
 import { parseAddress } from "../../../base/core/members/address.js";

@@ -10,8 +10,8 @@ import { isMember } from "../table/member-views.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch } from "../table/rings.js";
 
 /**
- * How many of the most recently failed members are dialled in every reconnect period. After a network split, these
- * members are on the other side of it.
+ * How many of the most recently failed members are dialled by their watchers in every reconnect period, if more members
+ * than that have failed. After a network split, these members are on the other side of it.
  */
 const RECENTLY_LOST = 4;
 
@@ -22,10 +22,7 @@ export interface ReconnectsContext
   readonly exchanges: Exchanges;
 }
 
-/**
- * Dials addresses that are not live members: failed members, members known from before a restart, and other queued
- * addresses.
- */
+/** Dials failed members, members known from before a restart, and the other addresses in the dial queue. */
 export class Reconnects implements Module {
   readonly #context: ReconnectsContext;
   #atMs: number;
@@ -63,7 +60,8 @@ export class Reconnects implements Module {
   }
 
   /**
-   * Drops expired tombstones, and may queue dials to a random failed member and to the most recently failed members.
+   * Drops expired tombstones, and may queue dials to a random failed member, to the most recently failed members, and
+   * to former members.
    */
   #onReconnectPeriod(now: number): void {
     const { table, wallClock, dials, random, timing, health, control } = this.#context;

@@ -105,7 +105,8 @@ export type Fact =
   | ProbeAnswered
   | { readonly type: "probe-missed"; readonly address: string; readonly sentAtMs: number }
   /**
-   * A pending probe was lost because its link ended. `isLinked` is true if a link is available on which to retry it.
+   * A pending probe was lost because its link ended. `isLinked` is true if the probe can be retried, because the link
+   * was closed deliberately or another link remains.
    */
   | {
       readonly type: "probe-lost";
@@ -121,7 +122,7 @@ export type Fact =
   /** A command to start an anti-entropy exchange on this link. */
   | { readonly type: "exchange"; readonly link: LinkState; readonly address: string }
   /**
-   * A command to gossip a failure report: we have declared a member failed, but a majority of that member's watchers
-   * has not confirmed the failure.
+   * A command to gossip a failure report: we have declared a member failed, but too few of that member's watchers have
+   * confirmed the failure.
    */
   | { readonly type: "report-failure"; readonly record: MemberRecord; readonly reason: string };

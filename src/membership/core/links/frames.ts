@@ -52,8 +52,8 @@ export interface IndirectProbe {
   readonly address: string;
   readonly generation: number;
   /**
-   * The number of probes that the watcher sends to `address` before it replies, to measure packet loss. 0 requests an
-   * ordinary single probe.
+   * The number of probes that the watcher is asked to send to `address`, to measure packet loss. 0 requests an ordinary
+   * single probe.
    */
   readonly qualityCheck: number;
 }
@@ -95,7 +95,7 @@ interface Goodbye {
   readonly reason: string;
 }
 
-/** A chunk of the byte stream that carries application messages over a link; see core/messages. */
+/** A chunk of the byte stream that carries application messages over a link; see src/mesh/message-stream.ts. */
 export interface Messages {
   readonly type: "messages";
   readonly data: Uint8Array;

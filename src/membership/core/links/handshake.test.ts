@@ -13,7 +13,7 @@ test("a peer that has dialled itself replies to its own hello before closing the
   expect(framesOn(parts, link)).toMatchObject([{ type: "hello" }, { type: "goodbye" }]);
 });
 
-test("the handshake refuses a peer that has no cluster id or belongs to another cluster, with a warning that suggests gossip join", () => {
+test("a peer of an unnamed cluster refuses a peer that shares no cluster id with it and does not ask to merge, with a warning that suggests gossip join", () => {
   for (const clusterIds of [[], [8]]) {
     const parts = loneParts();
     parts.identity.clusterIds.merge([7]);

@@ -46,7 +46,7 @@ test("a watcher does not answer an indirect probe request if dial throttling kep
   expect(framesOn(parts, asker)).toEqual([]);
 });
 
-test("a peer does not ask a slow watcher to probe a suspected member on its behalf", () => {
+test("a peer does not ask a slow watcher to probe a silent member on its behalf", () => {
   const parts = loneParts();
   const watcher = linkedMember(parts, ALICE);
   linkedMember(parts, BOB);

@@ -31,7 +31,7 @@ function context(links: LinkTable, neighbours: readonly string[] = []) {
 }
 
 describe("a link", () => {
-  test("a link that we opened to a non-neighbour is closed after the idle timeout", () => {
+  test("a link that we opened to a non-neighbour is closed after the idle timeout if it carries no application messages", () => {
     const { links, link } = tableWith(BOB, true);
     expect(lifetimeOf(link, context(links), IDLE_LINK_MS)).toEqual(KEEP);
     expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1)).toEqual({
@@ -46,7 +46,7 @@ describe("a link", () => {
     expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1)).toEqual(KEEP);
   });
 
-  test("a link that stays silent for longer than STALE_LINK_MS is closed, whichever side opened it", () => {
+  test("a link to a neighbour is closed if it stays silent for longer than STALE_LINK_MS, whichever side opened it", () => {
     for (const isOutbound of [true, false]) {
       const { links, link } = tableWith(BOB, isOutbound);
       const at = context(links, [BOB]);
@@ -62,7 +62,7 @@ describe("a link", () => {
     expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1).type).toBe("refuse");
   });
 
-  test("a duplicate link to a member is closed, unless it is still waiting for a seed's answer", () => {
+  test("a duplicate link that we opened to a member is closed, unless it is still waiting for a seed's answer", () => {
     const { links, link } = tableWith(ABEL, true);
     links.setReady(links.addInbound(-1, 0), ABEL, 1);
     const at = context(links, [ABEL]);

@@ -1,5 +1,5 @@
-// Decides when to close links. The opener closes a link that it no longer needs. Either side closes a link that
-// hangs or is silent, since the other end may be dead.
+// Decides when to close links. The opener closes a link that it no longer needs. Either side closes a link that stays
+// silent, or a duplicate link that hangs, since the other end may be dead.
 
 import {
   IDLE_LINK_MS,
