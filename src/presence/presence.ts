@@ -54,7 +54,7 @@ export type PresenceEvent<Value = Uint8Array> = {
 export interface PresenceParts extends FeatureContext {
   readonly registry: PeerRegistry;
   readonly values: ValuesContext;
-  /** Whether the peer is leaving or has stopped, and so accepts no more writes. */
+  /** Whether the peer is in the last stage of a leave or has stopped, and so accepts no more writes. */
   isClosed(): boolean;
   /** The open `watch()` iterators, which are closed when the peer stops. Undefined after the peer has stopped. */
   watchers(): Set<{ close(): void }> | undefined;
@@ -101,7 +101,9 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
     registry.set(this.#table, key, this.#values.encode(value));
   }
 
-  /** Deletes this member's entry for a key. It does nothing once the peer has stopped. */
+  /**
+   * Deletes this member's entry for a key. It does nothing if the peer is in the last stage of a leave, or has stopped.
+   */
   delete(key: string): void;
   delete(key: string, options?: unknown): void {
     refuseOptions(options);
@@ -177,7 +179,8 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
 
   /**
    * Resolves when this peer has joined its cluster, has received the entries of all live members, and all of those
-   * members have received this peer's entries.
+   * members have received this peer's entries. After one member has confirmed, members whose event loop is blocked may
+   * be skipped.
    *
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. If the signal aborts, the call rejects with the
    * signal's reason.

@@ -9,8 +9,8 @@ const STEP_MS = 50;
 const MIN_WAIT_MS = 200;
 const MAX_WAIT_MS = 5_000;
 /**
- * While we wait for a member to acknowledge a subscription, we keep waiting if any traffic from that member arrived
- * within this time. Such a member is slow, but not silent.
+ * The wait for a member to acknowledge a subscription continues, up to `MAX_WAIT_MS`, if any traffic from that member
+ * arrived within this time. Such a member is slow, but not silent.
  */
 const SILENT_MS = 150;
 /**

@@ -96,8 +96,8 @@ export class ChannelHub {
     const count = countOf(subscriber);
     const skipped = await this.#directory.confirmed();
     if (this.#subscribers.has(subscriber)) this.#skipped.onSubscribed(subscriber, skipped);
-    // Wait for the end of the event-loop iteration. `unsubscribe` does the same, so a subscribe and an unsubscribe
-    // resolve in the order in which they were called.
+    // Wait for the end of the event-loop iteration. `unsubscribe` does the same, so this call does not overtake an
+    // unsubscribe that was called just before it.
     await this.#endOfIteration();
     return count;
   }
@@ -142,8 +142,8 @@ export class ChannelHub {
   }
 
   #deliver(message: ChannelMessage): void {
-    // Collect the receivers first and give each a copy, because listeners may change the subscriptions or modify the
-    // bytes.
+    // Collect the receivers first, and give each a copy if there are several, because listeners may change the
+    // subscriptions or modify the bytes.
     const receivers: [Subscriber, string | undefined][] = [];
     for (const { pattern, counts } of this.#index.match(message.channel)) {
       for (const subscriber of counts.keys()) receivers.push([subscriber, pattern]);

@@ -88,7 +88,7 @@ test("a publisher that was alone buffers messages again while the subscribers ar
   expect(peer.parcels).toEqual(["a: 1", "x,y: 2"]);
 });
 
-test("a publisher rejects new pub/sub messages when 512 MiB are buffered, and rejects the buffered messages when the peer stops", async () => {
+test("a publisher rejects new pub/sub messages when more than 512 MiB are buffered, and rejects the buffered messages when the peer stops", async () => {
   const { peer, sender, send } = rig({ knowsSubscribers: false });
   const huge = { channel: "a", bytes: { length: 2 ** 29 - MESSAGE_OVERHEAD_BYTES } };
   const waiting = Promise.all([sender.send(huge), send("a")]);

@@ -127,8 +127,8 @@ export class ChannelSender {
   }
 
   /**
-   * Whether the process was busy for so long that new subscriptions may be waiting unread in its sockets. Always false
-   * for a simulated peer, which has no sockets.
+   * Whether so much time has passed since the last wait for input that new subscriptions may be unread in the sockets.
+   * Always false for a simulated peer, which has no sockets.
    */
   #mayHaveInput(now: number): boolean {
     if (now - this.#readAtMs < MAX_UNREAD_MS) return false;

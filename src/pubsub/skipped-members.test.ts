@@ -131,7 +131,7 @@ test.each([
   [-2_000, ["client"]],
   [-1_999, []],
 ])(
-  "a publisher that joins causes a gap (a notice of lost messages) only if it started at least 2 s before the subscriber (start time: %i ms, clients notified: %j)",
+  "a previously unknown publisher that joins causes a gap (a notice of lost messages) only if it started at least 2 s before the subscriber (start time: %i ms, clients notified: %j)",
   async (atMs, told) => {
     const { member, skipped, subscribeAt, answer } = rig();
     member.startedAtMs = atMs;

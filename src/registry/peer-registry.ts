@@ -51,7 +51,7 @@ export class PeerRegistry implements Feature {
 
   /**
    * Waits until `isJoined` returns true. Then waits until this peer and all live members have received each other's
-   * registry entries.
+   * registry entries. `spares` selects the members with a blocked event loop that may be skipped.
    */
   async confirmed(
     options: WaitOptions,

@@ -38,7 +38,7 @@ export interface AnyRequestsContext extends FeatureContext {
 
 /**
  * How long `requestAny` ranks a member last for a request name, after the member has answered that request with
- * `no-handler`.
+ * `no-handler`. It does not apply to a member that announces the handler.
  */
 const LACKING_MS = 5_000;
 const MAX_LACKING = 16_384;
@@ -114,8 +114,9 @@ export class AnyRequests {
   }
 
   /**
-   * Chooses the next member to try. It ranks the untried members by known handler, readiness and zone, picks two of the
-   * best rank at random, and returns the less busy of the two.
+   * Chooses the next member to try. It skips the members that were tried or are known to lack the handler, and ranks
+   * the rest by recent `no-handler` answers, readiness and zone. It picks two of the best rank at random, and returns
+   * the less busy of the two.
    */
   #choose(
     name: string,

@@ -63,7 +63,8 @@ export interface RequestContext {
   /** The address of the member that sent the request. */
   readonly from: string;
   /**
-   * Aborted when the answer is not needed any more: the sender cancelled the request or died, or the request timed out.
+   * Aborted when the answer is not needed any more: the sender cancelled the request or died, the request timed out, or
+   * this peer stopped.
    */
   readonly signal: AbortSignal;
   /** The headers of the request; empty if it has none. */
@@ -269,7 +270,7 @@ export class Handlers {
 
   /**
    * Validates a request, runs its handler, and sends the outcome. Only actual promises are awaited, so a synchronous
-   * handler is answered synchronously.
+   * handler without an answer schema is answered synchronously.
    */
   async #serve({ serveId, request }: ServedRequest): Promise<void> {
     const context = this.#running.get(serveId) as RunningRequest;

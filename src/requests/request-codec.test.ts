@@ -159,7 +159,7 @@ describe("the codec for request messages", () => {
     expect(taken({ ...requestTo(ADDRESS), payload })).toBe(undefined);
   });
 
-  test("the request decoder caps a timeout at one hour, and rejects a relayed request with an odd id, which is reserved for single-recipient requests", () => {
+  test("the request decoder caps a timeout at one hour, and rejects a relayed request with an odd id, which marks an older release's request to a single member", () => {
     const request = { ...requestTo(ADDRESS), timeoutMs: 2 ** 32 - 1 };
     const taken = (message: RequestMessage) => decode(encodeMessage(message)).message;
     expect(taken(request)).toMatchObject({ timeoutMs: MAX_REQUEST_TIMEOUT_MS });

@@ -40,7 +40,7 @@ export interface RequestFormat<
   readonly schema?: Task;
   /**
    * The schema of the answer. If the handler's result does not match, the request fails. Fields that the schema strips
-   * are not sent.
+   * are not sent, provided that the caller gets the same value without them.
    */
   readonly answer?: Result;
   /** A codec that encodes the request's value and its answer instead of JSON. */

@@ -132,7 +132,7 @@ export interface RequestFigures {
 
 /** The names of the request queues in the peer's statistics. */
 export type RequestQueue =
-  /** Requests of this peer's own application that are pending. */
+  /** This peer's outgoing requests that are pending. */
   | "ownRequests"
   /** Incoming requests that are queued, running, or remembered for deduplication. */
   | "heldRequests"

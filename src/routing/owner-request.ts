@@ -38,7 +38,10 @@ type Ask<Answer> = (
  */
 const RETRY_BACKOFF = { baseMs: 25, maxMs: 1_000 };
 
-/** Sends the request to the key's current owner, and retries until it gets an answer or times out. */
+/**
+ * Sends the request to the key's current owner. After a failure that `mayRetry` allows, it retries until the timeout
+ * expires.
+ */
 export async function askOwner<Answer>(
   source: OwnerSource,
   options: Pick<OwnerRequestOptions, "signal" | "timeoutMs" | "idempotent">,

@@ -87,7 +87,8 @@ export class DataDir {
   }
 
   /**
-   * Abandons any snapshot write in progress, because another peer may own the directory by the time the write finishes.
+   * Abandons any snapshot write in progress, and makes later writes fail, because another peer may own the directory by
+   * the time a write finishes.
    */
   giveUp(): void {
     this.#isGivenUp = true;

@@ -12,8 +12,8 @@ export interface HeldSocket {
 }
 
 /**
- * The result of connecting to a socket's path. It is `unknown` if the listener is too busy, or if this process lacks
- * permission to connect.
+ * The result of connecting to a socket's path. It is `unknown` after an unexpected error, for example if the listener
+ * is too busy, or if this process lacks permission to connect.
  */
 export type SocketState = "held" | "stale" | "none" | "unknown";
 

@@ -40,8 +40,8 @@ export async function suitedFirst(sharedDir: string, dirs: readonly string[]): P
 }
 
 /**
- * Records which folder this program uses, and adds a `.gitignore` for the data. Disk errors are ignored here, because
- * saving the snapshot reports them.
+ * Records which folder this program uses, and adds a `.gitignore` if the data is in the default directory. Disk errors
+ * are ignored here, because saving the snapshot reports them.
  */
 export async function noteFolder(sharedDir: string, ownDir: string): Promise<void> {
   await writeFile(programFile(sharedDir), ownDir).catch(() => {});

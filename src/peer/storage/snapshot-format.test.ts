@@ -45,7 +45,7 @@ describe("a snapshot", () => {
     expect(most(Number.MAX_SAFE_INTEGER)).toBe(4_194_304);
   });
 
-  test("a snapshot fits its size limit even if it lists maxFormerMembers members, each with the longest valid address", () => {
+  test("a snapshot holds 4,000 members with the longest valid addresses within its size limit when maxFormerMembers is 4,000", () => {
     const maxFormerMembers = 4_000;
     const name = `${"abc.".repeat(62)}abcde`;
     const members = Array.from({ length: maxFormerMembers }, (_, index) => {

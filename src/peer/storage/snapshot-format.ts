@@ -74,7 +74,7 @@ export type SnapshotReading =
    */
   | { readonly type: "fault"; readonly fault: string };
 
-/** Serialises a snapshot. Members at the end of the list are omitted if the text would exceed `maxBytes`. */
+/** Serialises a snapshot. Members at the end of the list are omitted as needed to keep the text within `maxBytes`. */
 export function writeSnapshot(
   snapshot: Snapshot,
   { cluster, address }: SnapshotOwner,

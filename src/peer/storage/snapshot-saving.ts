@@ -1,5 +1,6 @@
 // Keeps a peer's membership snapshot on disk up to date. It reads the snapshot at start, and writes it soon after a
-// change, periodically, and when the peer stops. Errors are logged and counted, and do not stop the peer.
+// change, periodically, and when the peer stops. Failed reads and writes are logged and counted, and do not stop the
+// peer.
 
 import { GossipError } from "../../base/core/errors.js";
 import type { Limits } from "../../base/core/limits.js";

@@ -1,6 +1,6 @@
 // A channel for calls between the application's thread and the worker thread. The application may block on a call,
-// because the worker answers immediately. The worker sends only one-way notifications ("notices"), and blocks only when
-// too many of them are still unhandled.
+// because the worker answers immediately. Apart from answers, the worker sends only one-way notifications ("notices").
+// It blocks only when too many of them are still unhandled.
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import { GossipError } from "../../base/core/errors.js";
@@ -105,8 +105,8 @@ export class ApplicationChannel<Calls extends Offer<Calls>> {
     ...argv: Parameters<Calls[Name]>
   ): ReturnType<Calls[Name]> {
     const answer = this.#answerTo(this.#order([name, argv], "now"));
-    // Handle the notifications that the worker sent before this answer, because the application is about to act on the
-    // answer.
+    // Schedule the handling of the notifications that the worker sent before this answer, because the application is
+    // about to act on the answer.
     this.#catchUpSoon();
     return resultOf(answer);
   }

@@ -31,8 +31,8 @@ export class WorkerHost {
   readonly #blocked: BlockedThread;
   /** For each link, the bytes of messages that the application's thread counts as unsent. */
   readonly #unsent = new Map<number, number>();
-  // The four fields marked with `!` are set by `open` and `newEngine`, which the application's thread calls before any
-  // other method.
+  // `open` sets `#network`, and `newEngine` sets the other three fields marked with `!`. The application's thread calls
+  // both methods while the peer starts.
   #network!: InThreadNetwork;
   #engine!: Engine;
   #base!: MeshBase;
@@ -234,7 +234,7 @@ export class WorkerHost {
       onMemberDead: (address, status) => channel.notify("onMemberDead", address, status),
       onClockStep: (stepMs) => channel.notify("onClockStep", stepMs),
       // `drain` and `drainData` are no-ops in the worker, because the application's thread flushes its own outgoing
-      // messages after each notification from the worker.
+      // messages when it handles the worker's notifications.
       drain: () => {},
       drainData: () => {},
     };

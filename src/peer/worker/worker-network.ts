@@ -41,8 +41,8 @@ export class WorkerNetwork implements PeerNetwork {
   readonly tls: PeerNetwork["tls"];
   readonly keys: PeerNetwork["keys"];
   /**
-   * A network object that only provides timers and DNS look-ups for the application's thread. It never listens on a
-   * port.
+   * A network object that provides services such as timers and DNS look-ups for the application's thread. It never
+   * listens on a port.
    */
   readonly #local: InThreadNetwork;
   readonly #notices: Partial<WorkerNotices>;
@@ -86,7 +86,7 @@ export class WorkerNetwork implements PeerNetwork {
     // Avoid `new Worker(...)`, because Turbopack treats its argument as an import and fails to resolve it.
     this.#worker = Reflect.construct(Worker, [workerFile(), workerOptions]);
     this.#heartbeat = setInterval(() => this.#beat(heartbeats), HEARTBEAT_MS);
-    // If the worker exits, pending calls are rejected and later calls throw STOPPED.
+    // If the worker exits, pending calls are rejected, and later calls that need an answer fail with STOPPED.
     this.#worker.once("exit", () => {
       clearInterval(this.#heartbeat);
       this.#channel.close();

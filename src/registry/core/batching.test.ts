@@ -35,7 +35,7 @@ function busyAt(now: number): Batching {
   return batching;
 }
 
-test("the registry lengthens the pause between its batches of changes only while at least two neighbours have recently answered slowly", () => {
+test("slow answers lengthen the pause between the registry's batches of changes only while at least two neighbours have recently been slow", () => {
   const batching = busyAt(1_000);
   batching.onAnswered("a", 0, 1_000);
   expect(batching.pauseMs(1_000)).toBe(20);

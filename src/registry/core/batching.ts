@@ -1,6 +1,6 @@
-// Paces the registry's outgoing traffic. Every change or confirmation crosses every link of the overlay, so while many
-// members write at the same time, their changes are batched into shared frames. While only a few members write, changes
-// are sent immediately, however frequent they are.
+// Paces the registry's outgoing traffic. A change or confirmation can cause a frame on every link of the overlay, so
+// while many members write at the same time, their changes are batched into shared frames. While only a few members
+// write, changes are sent immediately, however frequent they are.
 //
 // The pause between batches grows with local CPU load. When a member stalls, moving its shards causes more registry
 // traffic, which at a fixed send rate would cause more stalls. The pause also grows when neighbours answer slowly,
@@ -15,7 +15,10 @@ import { setLatest } from "../../base/core/collections/latest-entries.js";
  */
 const BUSY_OWNERS = 4;
 const BUSY_PAUSES = 10;
-/** The bounds of the pause between two batches of a busy registry. */
+/**
+ * The bounds of the pause between two batches of a busy registry. Slow neighbours can extend the pause further, up to
+ * `MAX_BACKLOG_MS`.
+ */
 const MIN_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 500;
 /**
@@ -135,7 +138,7 @@ export class Batching {
     );
   }
 
-  /** Returns the current pause between batches. The registry's other delays are multiples of it. */
+  /** Returns the current pause between batches. Some of the registry's other delays are multiples of it. */
   pauseMs(now: number): number {
     return this.isBusy(now) ? this.#busyPauseMs(now) : MIN_PAUSE_MS;
   }

@@ -47,20 +47,20 @@ it("a list of registry changes survives packing, encoding, decoding and unpackin
   );
 });
 
-it("registry entries that are written together for 64 shards cross each link as a single packed change", () => {
+it("registry entries that are written together for 64 shards cross each link as a single bundle (a batch of entries)", () => {
   const net = new MessagesNet(3, "line");
   claim(net, 64, Uint8Array.of(1));
   expect(sentIn(net)).toHaveLength(2);
   expect(net.nodes[2].core.registry.keyCount("t")).toBe(64);
 });
 
-it("all registry entries are replicated even if they are too large in total for one packed change", () => {
+it("all registry entries are replicated even if they are too large in total for one bundle (a batch of entries)", () => {
   const net = new MessagesNet(2);
   claim(net, 64, new Uint8Array(MAX_ENTRY_BYTES / 32));
   expect(net.nodes[1].core.registry.keyCount("t")).toBe(64);
 });
 
-it("a member that joins without support for packed registry changes (bundles) receives each entry as a separate change", () => {
+it("a member that joins without support for bundles (batches of registry entries) receives each entry as a separate change", () => {
   const net = new MessagesNet(1);
   claim(net, 64, Uint8Array.of(1));
   net.link(0, net.add(), OWN_CAPABILITIES & ~CAPABILITIES.registryBundles);
@@ -69,7 +69,7 @@ it("a member that joins without support for packed registry changes (bundles) re
   expect(sentIn(net)).toHaveLength(128);
 });
 
-it("the registry codec rejects a packed change whose entries exceed the entry size limit in total once unpacked", () => {
+it("the registry codec rejects a bundle (a batch of entries) if its unpacked entries together exceed the size limit of one entry", () => {
   const bundle = { table: "t", key: `0 ${"s".repeat(MAX_ENTRY_BYTES / 4)}`, value: "" };
   const siblings = [1, 2, 3].map((number) => ({ number, value: "" }));
   expect(overTheWire([{ ...bundle, siblings: siblings.slice(1) }])).toHaveLength(1);

@@ -7,15 +7,15 @@
 import { type Bundle, type Change, PAGE_BYTES, type Sibling, sizeOf } from "./registry-frames.js";
 
 /**
- * Matches a key with a leading number that has no leading zeros and fits in 32 bits, so that the key can be rebuilt
- * exactly.
+ * Matches a key with a leading number that has no leading zeros and at most nine digits, so that the number fits in 32
+ * bits and the key can be rebuilt exactly.
  */
 const NUMBERED_KEY = /^(?:0|[1-9]\d{0,8}) /;
 const SIBLING_OVERHEAD_BYTES = 16;
 
 /**
- * Packs consecutive changes whose keys differ only in their leading number into bundles. The entries of one bundle
- * total at most `PAGE_BYTES`.
+ * Packs consecutive changes whose keys differ only in their leading number into bundles. A bundle of several entries
+ * totals at most `PAGE_BYTES`.
  */
 export function bundled(changes: readonly Change[]): Bundle[] {
   const bundles: Bundle[] = [];

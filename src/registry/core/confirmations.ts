@@ -1,6 +1,6 @@
 // Confirms that all members have received this peer's registry entries, and that this peer has received theirs. A
-// confirmation request floods the overlay, and each acknowledgement travels back along the path on which the request
-// first arrived.
+// confirmation request is sent directly to every member or floods the overlay. Each acknowledgement travels back along
+// the path on which the request first arrived.
 
 import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { backoffMs } from "../../base/core/random.js";
@@ -81,9 +81,9 @@ export class Confirmations {
    */
   readonly #open = new Set<string>();
   /**
-   * This peer's confirmation requests in flight. A new request starts only after all members have acknowledged the
-   * earlier requests, so that a stream of new requests cannot starve a slow member. Members with a blocked event loop
-   * are not awaited.
+   * This peer's confirmation requests in flight. A new request starts only after the members have acknowledged the
+   * earlier requests, so that a stream of new requests cannot starve a slow member. A member does not delay the new
+   * request if its event loop is blocked, or if a queued call ignores it.
    */
   #own: OwnRequest[] = [];
   #queued = new Set<Waiter>();
@@ -300,7 +300,9 @@ export class Confirmations {
    * acknowledgements drop those of the previous attempt. So while acknowledgements keep arriving, the resend is
    * postponed in two cases:
    * - The registry is busy.
-   * - The cluster is too large for a full mesh, but this peer has direct links to all members.
+   * - This peer is in direct mode (see `DirectMembers`), and has links to all members.
+   *
+   * In the second case, the request is still resent immediately if an awaited member has a new link.
    */
   #retry(now: number): void {
     const { batching, context, links } = this.#parts;

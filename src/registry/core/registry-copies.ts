@@ -231,8 +231,8 @@ export class RegistryCopies {
     this.#byteLength -= copy.byteLength;
     const made = changes.filter((change) => copy.write(change));
     this.#byteLength += copy.byteLength;
-    // Log all received changes, including those that did not alter our copy. A neighbour whose copy has a sequence
-    // number between `from` and `head.seq` may need them.
+    // Unless this is a full snapshot, log all received changes, including those that did not alter our copy. A
+    // neighbour whose copy has a sequence number between `from` and `head.seq` may need them.
     copy.advance(head.seq, from === 0 || changes.length === 0 ? undefined : changes);
     copies.set(owner, copy);
     links.announce(owner, needsRelay, now);

@@ -58,8 +58,8 @@ export class RegistryIndex {
   }
 
   /**
-   * Calls the observer for each later change of a table, including local changes. Returns a function that unsubscribes
-   * it.
+   * Calls the observer for each later change of the table's keys that start with `prefix`, including local changes.
+   * Returns a function that unsubscribes the observer.
    */
   observe(table: string, observer: RegistryObserver, prefix = ""): () => void {
     return this.#observers.add(table, prefix, observer);

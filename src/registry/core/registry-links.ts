@@ -24,8 +24,9 @@ import {
  */
 const LAZY_PAUSES = 10;
 /**
- * The minimum interval between two flushes of the pending version announcements on all links. Flushes can be
- * infrequent, because most receivers already have the announced registry changes.
+ * The usual minimum interval between two flushes of the pending version announcements on all links; a member's failure
+ * or restart can cause an earlier flush. Flushes can be infrequent, because most receivers already have the announced
+ * registry changes.
  */
 const FULL_ROUND_MS = 3_000;
 /**
@@ -151,8 +152,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   /**
-   * Pushes this peer's own changes on all links if they fit in one frame. Otherwise it announces only the new version,
-   * and the receivers fetch the changes.
+   * Pushes this peer's own changes on all links in use. If the changes do not fit in one frame, or a link is under
+   * backpressure, it announces only the new version, and the receiver fetches the changes.
    */
   push(delta: Delta): void {
     const plainPage = pageOf(delta, 0);
@@ -187,8 +188,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   /**
-   * Answers a neighbour's request for a member's entries. The first frame is sent immediately, so that a small change
-   * never waits behind a large snapshot.
+   * Answers a neighbour's request for a member's entries. Unless a transfer of those entries is already queued, the
+   * first frame is sent immediately, so that a small change does not wait behind another member's large snapshot.
    */
   onFetch(link: RegistryLink, { owner, generation, seq }: Head, offset: number, now: number): void {
     if (offset > 0) return link.onPageTaken(now);

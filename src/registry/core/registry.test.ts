@@ -83,7 +83,7 @@ it("a reader applies 10,000 registry entries atomically, although they arrive in
   expect(stateOf(net, 2)).toEqual(stateOf(net, 0));
 });
 
-it("a member relays a request to acknowledge registry changes only after it has received those changes itself", () => {
+it("a member relays the first attempt of a request to acknowledge registry changes only after it has received those changes itself", () => {
   const net = new MessagesNet(4, "line");
   registryOf(net, 0).set("t", "k", ONE, net.now);
   registryOf(net, 0).confirm(() => {}, net.now);
@@ -266,7 +266,7 @@ describe("a member whose event loop is blocked", () => {
     expect(done).toEqual([]);
   });
 
-  it("a peer that is itself marked as blocked waits for every blocked member to acknowledge its registry writes", () => {
+  it("a peer whose own event loop is reported as blocked waits for another blocked member to acknowledge its registry writes, even if the wait is limited to a key that member has not set", () => {
     const { net, done, confirm, spares } = withBlocked("other job");
     net.nodes[0].core.onBlocked(net.nodes[0].address, true, net.now);
     confirm("candidates", spares);

@@ -159,8 +159,9 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
    * changes that each of them had made by then. If two members each write and then confirm, at least one therefore sees
    * the other's entry.
    *
-   * Members for which `ignores` returns true are not awaited, so the caller must fence them off in some other way.
-   * Returns a function that cancels the call.
+   * `spares` selects the members with a blocked event loop that may be skipped. Members for which `ignores` returns
+   * true are not awaited, so the caller must fence them off in some other way. Returns a function that cancels the
+   * call.
    */
   confirm(
     onDone: OnConfirmed,
@@ -218,7 +219,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       this.#confirmations.knowsEntriesOf(address, confirmed);
   }
 
-  /** The members that {@link confirm} is waiting for. */
+  /** The members that the oldest request of {@link confirm} is waiting for. */
   get awaited(): readonly string[] {
     return this.#confirmations.awaited;
   }

@@ -54,7 +54,7 @@ describe("a request to one member", () => {
     expect(lone.hear(requestOf(1), 2)).toMatchObject([{ type: "send", linkId: 2 }]);
   });
 
-  test("a member that reuses the id of another member's request does not get that request's cached answer", () => {
+  test("a member that reuses another member's odd request id (as older releases send) does not get that request's cached answer", () => {
     const lone = serving();
     lone.link(2, THIRD);
     answer(lone, served(lone.hear(requestOf(1)))[0] ?? 0);
@@ -63,7 +63,7 @@ describe("a request to one member", () => {
     expect(served(effects)).toHaveLength(1);
   });
 
-  test("a request cannot be cancelled or acknowledged by a member other than its sender", () => {
+  test("a request with an odd id (as older releases send) cannot be cancelled or acknowledged by a member other than its sender", () => {
     const lone = serving();
     lone.link(2, THIRD);
     const [serveId = 0] = served(lone.hear(requestOf(1)));
@@ -136,7 +136,7 @@ describe("an incoming request", () => {
     expect(effects).toEqual([expect.objectContaining({ type: "send", linkId: 2 })]);
   });
 
-  test("the serving member remembers an answered request until the requester acknowledges the answer, or for about a minute", () => {
+  test("the serving member remembers an answered request with a long timeout until the requester acknowledges the answer, or for about a minute", () => {
     const lone = serving();
     const timeoutMs = 2 * ANSWER_KEPT_MS;
     for (const id of [1, 2]) answer(lone, served(lone.hear(requestOf(id, { timeoutMs })))[0] ?? 0);
@@ -255,7 +255,7 @@ test("a queued request that timed out while the machine was suspended does not r
   expect(served(answer(lone, running))).toEqual([]);
 });
 
-test("a request that finds the handler's queue full is refused as busy", () => {
+test("a request is refused as busy if its handler is at its concurrency limit and maxWaiting is 0", () => {
   const lone = serving({ concurrency: 1, maxWaiting: 0 });
   lone.hear(requestOf(1));
   expect(JSON.stringify(lone.hear(requestOf(3)))).toContain('"busy"');

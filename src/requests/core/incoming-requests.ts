@@ -101,7 +101,7 @@ const MAX_REMEMBERED_REFUSALS = 4_096;
 
 /** Queues, deduplicates and dispatches the requests that this peer's handlers receive. */
 export class IncomingRequests {
-  /** Whether the application has ever had a handler. */
+  /** Whether this peer has ever had a handler for a request that is not in `BUILT_IN_REQUESTS`. */
   hasServed = false;
   readonly #context: IncomingContext;
   readonly #handlers = new Map<string, Handler>();
@@ -295,6 +295,9 @@ export class IncomingRequests {
    *
    * - If the handler's queue is full, the member with the most queued requests has its newest one refused.
    * - If `maxRequests` is reached, the member with the most completed requests has its oldest one forgotten.
+   *
+   * In both cases, that member must have at least two more such requests than the member that delivered the new
+   * request.
    */
   #evictForFairness(broughtBy: string, { waiting, waitingOf, bounds }: Handler, now: number): void {
     if (waiting.size >= bounds.maxWaiting) {

@@ -3,7 +3,10 @@
 /** The default timeout of a request, and the maximum that a caller may set. */
 export const REQUEST_TIMEOUT_MS = 10_000;
 export const MAX_REQUEST_TIMEOUT_MS = 3_600_000;
-/** How long an answer is cached, in case the link to the requester broke before the answer arrived. */
+/**
+ * How long an answer is cached, in case the link to the requester broke before the answer arrived. An acknowledgement
+ * or an earlier deadline shortens this time.
+ */
 export const ANSWER_KEPT_MS = 60_000;
 /** How long after a request's deadline a delayed duplicate of it may still arrive over a bad connection. */
 export const LATE_COPY_MS = 10_000;

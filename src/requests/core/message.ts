@@ -90,8 +90,8 @@ export interface Request extends QuestionId {
   /** The request's headers, as encoded by the requester. The protocol core does not interpret them. */
   readonly headers?: Uint8Array | undefined;
   /**
-   * Set if only the owner of a key may run the request. With it, the receiver checks that it owns the key, and that it
-   * sees the same set of possible owners as the requester.
+   * Set if only the owner of a key may run the request. With it, the receiver checks that it owns the key and, unless
+   * `isAnyEpoch` is set, that it sees the same set of possible owners as the requester.
    */
   readonly ownership?: RequestOwnership | undefined;
   /** The time remaining until the requester's deadline. */
@@ -165,8 +165,8 @@ export const STORES_QUESTION = "gossip/stores";
 /** The built-in request with which a peer compares its replicated maps with another peer's. */
 export const MAP_REQUEST = "gossip/map";
 /**
- * The package's built-in requests. A leaving peer does not wait for them, because their senders expect that members may
- * leave.
+ * Built-in requests whose senders expect that members may leave. Their handlers alone do not make a leaving peer start
+ * draining its requests.
  */
 export const BUILT_IN_REQUESTS: readonly string[] = [
   SEEN_QUESTION,
@@ -182,7 +182,7 @@ export function emptyRequest(question: QuestionId, name: string, route: readonly
 }
 
 /**
- * Maximum number of completed request ids that one request can acknowledge in its `ended` list. If an id does not fit,
- * the receiver keeps that request's cached answer until it expires.
+ * Maximum number of completed request ids that one request can acknowledge in its `ended` list. An id that does not fit
+ * waits for a later request.
  */
 export const MAX_ENDED = 1_024;

@@ -292,7 +292,7 @@ describe("a question to many members", () => {
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: lost, isAwaited: true }]);
   });
 
-  test("a requester ignores a member's answer unless it arrives through the relay that carried the request to that member", () => {
+  test("a requester ignores a member's relayed answer unless it arrives through the relay that carried the request to that member", () => {
     const { lone, all, others, half } = overlay();
     const { id } = lone.ask(all);
     const forged = answers(id, { address: others[half] ?? "", outcome: ANSWERED });
@@ -338,7 +338,7 @@ test("a request with headers fails as unsupported if the recipient runs a releas
   expect(replies(effects)).toEqual({ [OTHER]: "unsupported" });
 });
 
-test("an unanswered request is retried on a new link to the member, even if the old link is still open", () => {
+test("an unanswered request to a member of the current release is retried on a new link, even if the old link is still open", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER, OWN_CAPABILITIES);
   const { id } = lone.ask([OTHER]);

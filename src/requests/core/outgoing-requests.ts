@@ -40,8 +40,8 @@ export interface OutgoingContext extends ServiceContext {
 }
 
 /**
- * The maximum number of new links that one request opens to recipients. If more recipients lack a link, the request is
- * relayed through other members instead.
+ * If more than this many recipients of a request lack a link, the request is relayed through other members where
+ * possible, instead of opening a link to each recipient.
  */
 export const MAX_ASKED_BY_OWN_LINK = 8;
 /** The maximum total size of the payloads of all pending outgoing requests, including queued ones. */
@@ -101,8 +101,8 @@ export class OutgoingRequests {
   }
 
   /**
-   * Sends a request to one or more members, and returns its id. `onReply` is called with that id exactly once for each
-   * recipient.
+   * Sends a request to one or more members, and returns its id. Unless the request is cancelled, `onReply` is called
+   * with that id exactly once for each recipient.
    */
   ask(question: Question, now: number): number {
     const asked = newAsked(drawQuestionId(this.#context.random), question, now);

@@ -21,8 +21,8 @@ interface Relayed extends QuestionId {
   readonly replyTo: string;
   readonly deadlineMs: number;
   /**
-   * The recipients that have not answered, grouped by the child in the routing tree through which we asked them. Until
-   * this peer's own handler has answered, the map also has an entry under this peer's address.
+   * The recipients that have not answered, grouped by the child in the routing tree through which we asked them. If
+   * this peer is a recipient too, the map has an entry under this peer's address until its own handler has answered.
    */
   readonly waiting: Map<string, Set<string>>;
   /**

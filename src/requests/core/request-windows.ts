@@ -38,8 +38,9 @@ interface Window<Item> {
 }
 
 /**
- * The fraction of `maxUnsentBytesOfAll` that our unanswered requests to all members may use together. It ensures that
- * our own requests never cause a link to be closed for buffer overflow.
+ * The fraction of `maxUnsentBytesOfAll` that our unanswered requests to all members may use together, so that a burst
+ * of our own requests does not cause a link to be closed for buffer overflow. One request to each member is admitted
+ * regardless.
  */
 const UNSENT_BYTES_SHARE = 1 / 4;
 

@@ -111,8 +111,8 @@ export class RequestsCore implements Service<RequestMessage> {
 
   /**
    * Prepares for a leave. Calls `onDrained` when all outgoing and incoming requests have completed, or after
-   * `withinMs`. If the application has ever had a handler, members are first notified to stop sending requests. Returns
-   * false, and does not call `onDrained`, if there is nothing to wait for.
+   * `withinMs`. If `incoming.hasServed` is set, members are first notified to stop sending requests. Returns false, and
+   * does not call `onDrained`, if `incoming.hasServed` is not set and no outgoing request is pending.
    */
   drain(withinMs: number, onDrained: () => void, now: number): boolean {
     if (!this.incoming.hasServed && this.outgoing.size === 0) return false;

@@ -58,7 +58,7 @@ test.each([
   [950, true],
   [50, false],
 ])(
-  "fewer than 100 of a member's 1,000 callers must publish reports to decide whether it is degraded (the first %i callers see failures)",
+  "reports from fewer than 100 of a member's 1,000 callers are enough to decide whether it is degraded (the first %i callers see failures)",
   (failing, isDegraded) => {
     const degraded = new DegradedMembers();
     const spoken = new Map<string, CallOutcome>();

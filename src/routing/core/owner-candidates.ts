@@ -1,4 +1,5 @@
-// Decides which members own keys. The result depends only on the member list, so peers with the same list agree.
+// Decides which members own keys. The result depends only on the member list and the `CandidateRules`, so peers with
+// the same list and rules agree.
 
 import type { Member } from "../../membership/core/table/member.js";
 import { withoutDegraded } from "./degraded-members.js";
@@ -35,7 +36,7 @@ export function ownerCandidates(
 
 /**
  * Whether at least `minMembers` members are accepting work. Members with `ownsKeys: "never"` do not count. Members with
- * `ownsKeys: "auto"`, such as agents, count only if no ordinary application member exists.
+ * `ownsKeys: "auto"`, such as agents, count only if no ordinary application member has a weight above 0.
  */
 export function hasMinMembers(members: readonly Member[], minMembers: number): boolean {
   return workingMembers(eligibleOwners(members)).length >= minMembers;
@@ -62,8 +63,8 @@ function candidateOf(member: Member): OwnerCandidate {
 
 /**
  * Returns the members whose `ownsKeys` setting lets them own keys. Members with `auto`, such as agents, are excluded if
- * any ordinary application member exists, even one that is not ready. Requests then wait for the application, instead
- * of failing at a member without handlers.
+ * any ordinary application member has a weight above 0, even if that member is not ready. Requests then wait for the
+ * application, instead of failing at a member without handlers.
  */
 function eligibleOwners(members: readonly Member[]): readonly Member[] {
   const hasApplication = members.some((each) => each.ownsKeys === undefined && weightOf(each) > 0);
@@ -73,8 +74,8 @@ function eligibleOwners(members: readonly Member[]): readonly Member[] {
 }
 
 /**
- * Returns the member's `weight` metadata, clamped to the allowed range. Returns 1 if it is missing, negative or not a
- * number.
+ * Returns the member's `weight` metadata. A positive weight is clamped to the allowed range. Returns 1 if the weight is
+ * missing, negative or not a finite number.
  */
 export function weightOf({ info }: Pick<Member, "info">): number {
   const weight = info.metadata?.["weight"];

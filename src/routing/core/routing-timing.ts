@@ -1,5 +1,5 @@
 // Timing constants for detecting degraded members. A member is degraded if its callers report that their calls to it
-// fail. docs/guides/routing.md explains the constants.
+// fail. See docs/guides/routing.md.
 
 /** How long a caller remembers the outcomes of its calls to a member, counted from the last call. */
 export const OUTCOME_KEPT_MS = 10_000;
@@ -8,5 +8,8 @@ export const OUTCOME_KEPT_MS = 10_000;
  * every member.
  */
 export const REPORT_PERIOD_MS = 200;
-/** The interval at which a router sends a trial call to a degraded member, to find out whether it has recovered. */
+/**
+ * The interval at which a load balancer sends a trial call to a degraded member, to find out whether it has recovered.
+ * After a successful call, the next trial need not wait.
+ */
 export const TRIAL_PERIOD_MS = 400;
