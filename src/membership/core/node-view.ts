@@ -146,8 +146,8 @@ export class NodeView {
   }
 
   /**
-   * Returns the last record version of a member that left or was declared failed. Returns -1 if the member is only
-   * unreachable from this peer, because it may still be alive. Returns undefined for any other address.
+   * Returns the last record version of a member that left, was declared failed or was forgotten. Returns -1 if the
+   * member is only unreachable from this peer, because it may still be alive. Returns undefined for any other address.
    */
   deadVersion(address: string): number | undefined {
     const entry = this.#parts.table.get(address);
@@ -195,7 +195,7 @@ export class NodeView {
     yield* this.#parts.former.kept(now);
   }
 
-  /** True once our leave has been delivered to the other peers, or has timed out. */
+  /** True after our leave has completed or timed out. */
   get hasLeft(): boolean {
     return this.#parts.leave.hasEnded;
   }
@@ -223,7 +223,7 @@ export class NodeView {
     return this.#parts.state.hasYielded;
   }
 
-  /** Maps each of our overlay neighbours to whether a ready link to it exists. */
+  /** Maps each of our overlay neighbours to whether we have a ready link to it that is not hung. */
   get neighbours(): ReadonlyMap<string, boolean> {
     return new Map(
       Array.from(this.#parts.table.neighbours(), (address) => [

@@ -256,7 +256,7 @@ export class Node extends NodeView {
     return state.hasYielded ? [timersOf(selfCorrection)] : this.#timed;
   }
 
-  /** Called first for every input, so that the peer detects its own stalls. */
+  /** Records the time of an input before the input is handled, so that the peer detects its own stalls. */
   #enter(now: number): void {
     this.#parts.input.now = now;
     this.#parts.stalls.onInput(now);

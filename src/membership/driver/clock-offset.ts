@@ -54,8 +54,8 @@ export class ClockOffset {
   }
 
   /**
-   * The offset to add to a monotonic time to get milliseconds since 1970. It stays constant until the wall clock is
-   * set, so that the same monotonic time always converts to the same result.
+   * The offset to add to a monotonic time to get milliseconds since 1970. It stays constant until the wall clock is set
+   * or drifts by more than `JITTER_MS`, so that the same monotonic time keeps converting to the same result.
    */
   get offsetMs(): number {
     const measuredMs = this.#measured();

@@ -134,8 +134,8 @@ export abstract class Driver<Input, Effect> {
   }
 
   /**
-   * Checks whether the wall clock has jumped, and if so calls `onClockStep`. This runs before each input, so that a
-   * peer whose machine has slept does not advertise its stale member list.
+   * Checks whether the wall clock has jumped, and if so calls `onClockStep`. This runs before the driver passes an
+   * input or a timeout to the core, so that a peer whose machine has slept does not advertise its stale member list.
    */
   protected checkClock(): void {
     const stepMs = this.#clockSteps.take();

@@ -1,5 +1,6 @@
 // Decides which peers may link with this peer. It checks the address that the other side claims against that side's
-// certificate, and against the `allowedAddresses` and `allow` options.
+// certificate, and against the `allowedAddresses` and `allow` options. It also refuses a loopback address from another
+// machine.
 
 import { networkInterfaces } from "node:os";
 import { bareIp, isLoopback, parseAddress } from "../../base/core/members/address.js";

@@ -44,7 +44,8 @@ export interface MessageLinks {
 
 /**
  * The interface through which membership notifies the layer that carries application messages (the mesh). When
- * membership runs in a worker thread, a proxy implements it. Membership calls `drain` after calling the other methods.
+ * membership runs in a worker thread, a proxy implements it. Membership calls `drain` after it has executed its pending
+ * effects.
  */
 export interface MessageSide {
   onLinkReady(link: ReadyLink): void;

@@ -344,7 +344,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
 
 /**
  * How much answering this frame counts against the request rate limit, where one probe counts 1. `records` is the size
- * of our table. Returns 0 if the frame is not a request.
+ * of our table. Returns 0 if the limit does not apply to the frame.
  */
 function costOf(frame: Frame, records: number): number {
   switch (frame.type) {

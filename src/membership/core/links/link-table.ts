@@ -1,5 +1,5 @@
-// A peer's inbound and outbound links, indexed by remote peer. Two peers need only one link. If they have two, both use
-// the link opened by the peer with the smaller address.
+// A peer's inbound and outbound links, indexed by remote peer. Two peers need only one link. If each has opened a
+// working link, both use the link opened by the peer with the smaller address.
 
 import { bareIp, parseAddress } from "../../../base/core/members/address.js";
 
@@ -17,7 +17,7 @@ export type LinkPurpose =
 export interface LinkState {
   readonly id: number;
   readonly isOutbound: boolean;
-  /** Why we opened the link. Undefined for an inbound link, and after the purpose has been fulfilled. */
+  /** Why we opened the link. Undefined for an inbound link, and after the dial has succeeded or failed. */
   purpose: LinkPurpose | undefined;
   /**
    * The remote peer's address: the address that we dialled, until its hello announces an address. Undefined for an
@@ -50,7 +50,10 @@ export interface LinkState {
   heardAtMs: number;
   /** When the link last received a large chunk of application messages. */
   bulkAtMs: number;
-  /** Consecutive probes that went unanswered, with nothing received since they were sent. */
+  /**
+   * Consecutive probes that went unanswered, with nothing received since they were sent. Other signs of silence, such
+   * as an overdue hello, raise the count too.
+   */
   missed: number;
   /**
    * The last time that a new link to the same member became ready while this link's probes were going unanswered. It is

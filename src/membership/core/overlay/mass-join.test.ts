@@ -102,7 +102,7 @@ test.each([
   [20, true, [ALICE]],
   [99, false, [ALICE]],
 ])(
-  "during a mass join, a link to a non-neighbour also carries rumors only if the cluster is large or the link was used to join (%i new members, used to join: %s)",
+  "during a mass join, a message link to a non-neighbour also carries rumors only if the cluster is large or the link was used to join (%i new members, used to join: %s)",
   (count, isForJoining, receivers) => {
     const { massJoin, link } = told(count);
     Object.assign(link, { isForMessages: true, isForJoining });

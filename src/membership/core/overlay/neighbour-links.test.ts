@@ -96,7 +96,7 @@ test("the timer for redialling a neighbour is due exactly when its back-off ends
   expect(parts.control.linkTo(ALICE, dueAtMs)).toBeDefined();
 });
 
-test("a peer waits for a neighbour to dial first only if that neighbour started less than NEWCOMER_MS ago", () => {
+test("a long-running peer with the smaller address dials a neighbour at once, but waits if that neighbour started less than NEWCOMER_MS ago", () => {
   const dialled = [NEWCOMER_MS - 1, NEWCOMER_MS].map((ageMs) => {
     const parts = loneParts();
     parts.table.merge(forged(ALICE, { generation: GENERATION + START_MS - ageMs }));

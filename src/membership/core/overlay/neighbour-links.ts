@@ -113,8 +113,8 @@ export class NeighbourLinks implements Module {
   }
 
   /**
-   * How long to wait for a neighbour to dial us before we dial it. A peer that has just started dials first. Between
-   * two longer-running peers, the peer with the smaller address dials first.
+   * How long to wait for a neighbour to dial us before we dial it. Outside a mass join, a peer that has just started
+   * dials first. Between two longer-running peers, the peer with the smaller address dials first.
    */
   #patienceMs(address: string, now: number): number {
     if (this.#context.massJoin.awaitsDial(address, now)) return NEWCOMER_MS;

@@ -44,7 +44,7 @@ describe("whether a new member that another peer reports is listed immediately o
       "listed",
     ],
     [
-      "a new member is listed immediately if the peer that reports it has introduced fewer than half of the listed members",
+      "in a stable cluster, a new member is listed immediately if the peer that reports it has introduced fewer than half of the listed members",
       { told: CLUSTER / 2 - 1 },
       "listed",
     ],
@@ -59,7 +59,7 @@ describe("whether a new member that another peer reports is listed immediately o
       "listed",
     ],
     [
-      "a joining peer lists a new member reported by its seed immediately, even if the seed has exceeded its quota of introductions",
+      "a joining peer lists a new member reported by its seed immediately, however many members the seed has already introduced",
       { told: CLUSTER, isJoining: true },
       "listed",
     ],
@@ -84,12 +84,12 @@ describe("whether a new member that another peer reports is listed immediately o
       "candidate",
     ],
     [
-      "a peer lists a new member on another peer's report alone while there are fewer than four newcomers per established member",
+      "a peer lists a new member on the report of a peer that has introduced ten members, if there are just under four newcomers per established member",
       { newcomers: 79, told: 10 },
       "listed",
     ],
     [
-      "a peer dials a reported new member before listing it if newcomers outnumber established members four to one",
+      "a peer dials a new member before listing it if the reporter has introduced ten members and newcomers outnumber established members four to one",
       { newcomers: 80, told: 10 },
       "candidate",
     ],
@@ -99,7 +99,7 @@ describe("whether a new member that another peer reports is listed immediately o
       "listed",
     ],
     [
-      "a peer dials a reported new member before listing it if many earlier newcomers have failed to answer",
+      "a peer dials a new member before listing it if the reporter has introduced FEW_NEWCOMERS members and many earlier newcomers have failed to answer",
       { silent: CLUSTER / 4, told: FEW_NEWCOMERS },
       "candidate",
     ],
@@ -109,7 +109,7 @@ describe("whether a new member that another peer reports is listed immediately o
       "listed",
     ],
     [
-      "a peer lists a new member on another peer's report alone if only a few earlier newcomers have failed to answer",
+      "a peer lists a new member on the report of a peer that has introduced FEW_NEWCOMERS members, if only a few earlier newcomers have failed to answer",
       { silent: CLUSTER / 8, told: FEW_NEWCOMERS },
       "listed",
     ],
@@ -279,7 +279,7 @@ test.each([
   [30, true],
   [50, false],
 ])(
-  "a peer that has joined trusts a report of a new member only while unverified members fill less than half of maxMembers (%i of 100, listed: %s)",
+  "the unverified members that a peer listed while joining block later reports of new members if they fill half of maxMembers (%i of 100, next member listed: %s)",
   (count, isBelieved) => {
     const parts = loneParts({ maxMembers: 100 });
     const { newcomers, table } = parts;

@@ -14,7 +14,7 @@ import { type InstanceCounters, isLaterIncarnation } from "../table/merge.js";
 import { RecentlyDead } from "../table/recently-dead.js";
 import { NewcomerClaims } from "./newcomer-claims.js";
 
-/** The minimum quota: any peer may introduce this many new members that we list before they have answered us. */
+/** The minimum quota of new members that one reporter may introduce, and that we list before they have answered us. */
 export const FEW_NEWCOMERS = 8;
 /**
  * The quota of unverified members that one peer may introduce grows to this fraction of the member list, if that is
@@ -33,8 +33,8 @@ const MOST_OF_OTHERS = 4;
  */
 const SILENT_OF_LIST = 1 / 8;
 /**
- * The placeholder that is recorded as the reporter of all members that we learn of while joining. After the join, these
- * members therefore do not count against any real peer's quota of new members.
+ * The placeholder that is recorded as the reporter of members that third parties introduce while we are joining. After
+ * the join, these members count against no real peer's quota, unless unverified members fill half of `maxMembers`.
  */
 const JOINED_WITH_US = "joined with us";
 /**
@@ -52,7 +52,10 @@ export interface Introduction {
    * death yet.
    */
   readonly isGivenUp: boolean;
-  /** True if the peer that reported the member is the peer through which we are joining the cluster. */
+  /**
+   * True if we are joining the cluster, and either join through the reporting peer or still accept new members from any
+   * peer.
+   */
   readonly isJoining: boolean;
   /**
    * The number of members that the reporting peer has introduced to us, and that we listed on its word alone. It
@@ -170,8 +173,8 @@ export class Newcomers implements Module {
   }
 
   /**
-   * Whether a new member that the peer `from` reports may be listed immediately. If not, the member is dialled, and is
-   * listed only when it answers.
+   * Whether a new member that the peer `from` reports may be listed immediately. If not, the member must answer a dial
+   * before it is listed.
    */
   admits(record: MemberRecord, from: string, now: number): boolean {
     const { table, links } = this.#context;

@@ -1,6 +1,6 @@
 // Sends the queued rumors over the overlay, and starts the rumors that originate here.
 //
-// If the queue holds just one rumor to forward, that rumor first goes to only two neighbours, which is enough to reach
+// If an idle peer has just one rumor to forward, that rumor first goes to only two neighbours, which is enough to reach
 // all members. Sending it to the other neighbours only guards against loss. Those sends wait until the pending network
 // input has been read, because that input may show that a neighbour already has the rumor.
 

@@ -1,13 +1,13 @@
 // Queues outgoing rumors. Each rumor is sent once over every overlay link, except the links on which it arrived. When
-// the peer is idle, rumors are sent in the next event-loop iteration, and under load within two milliseconds. The delay
-// lets several rumors share a frame, and lets us skip a link on which the same rumor arrives in the meantime.
+// the peer is idle, rumors are sent in the next event-loop iteration, and under load usually within two milliseconds.
+// The delay lets several rumors share a frame, and lets us skip a link on which the same rumor arrives in the meantime.
 
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import { RUMOR_FLUSH_MS, RUMOR_QUIET_MS } from "../../../base/core/timing/native-timing.js";
 import type { SentRecord } from "../table/member-record.js";
 
 /**
- * When the queue holds a single rumor from another peer, it is first sent to only this many neighbours, and to the
+ * When an idle peer has a single rumor to forward, the rumor is first sent to only this many neighbours, and to the
  * remaining neighbours later. The number is above 1, because the rumor would otherwise travel around the ring of peers
  * one hop at a time.
  */

@@ -16,8 +16,8 @@ import {
 import type { MemberRecord } from "../table/member-record.js";
 
 /**
- * We report an address conflict when foreign records of our address supersede our own record this many times in a row.
- * A clock that was set back cannot cause that many.
+ * We report an address conflict when, after our first refutation, foreign records of our address supersede our own
+ * record this many more times in a row. A clock that was set back cannot cause that many.
  */
 const OFTEN = 4;
 

@@ -58,7 +58,7 @@ export class LeaveAnnouncement implements Module {
     this.#leaving.onTimeout(now);
   }
 
-  /** Writes the record of our leave, and sends it on every link. */
+  /** Writes the record of our leave, and sends it to every linked peer. */
   begin(now: number): void {
     const { links, prober, table, timing, rumorSender, wallClock, state } = this.#context;
     state.isLeaving = true;

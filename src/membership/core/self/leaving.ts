@@ -17,7 +17,10 @@ export interface LeavingContext {
   onEnded(end: LeavingEnd, now: number): void;
 }
 
-/** The maximum number of additional members to notify over new links, if all linked peers are leaving too. */
+/**
+ * The maximum number of additional members to notify over new links, if no peer that stays in the cluster has
+ * acknowledged our leave.
+ */
 export const MAX_EXTRA_NOTIFIED = 32;
 /** The maximum number of other members' recent leaves that are announced along with ours over a new link. */
 export const MOST_LEFT_LATELY = 64;
@@ -100,8 +103,8 @@ export class Leaving {
   }
 
   /**
-   * Completes the leave if all notified peers have acknowledged it. If all notified peers are leaving too, notifies
-   * further members instead, because the rest of the cluster would otherwise consider us failed.
+   * Completes the leave when no acknowledgement is pending. If no peer that stays in the cluster has acknowledged the
+   * leave, first notifies further members, because the rest of the cluster would otherwise consider us failed.
    *
    * Call this after an input has been handled, not during it, so that the rumors in that input, such as other members'
    * leaves, are forwarded first.

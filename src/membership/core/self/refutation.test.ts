@@ -216,7 +216,7 @@ test.each([
   expect(subject.periodsOut()).toBe(periods);
 });
 
-test("a peer that was declared failed needs acks from most of its watchers to rejoin, and acks from other members do not count", () => {
+test("a peer that was declared failed needs acks from most of its watchers to rejoin, and not from other members, if those watchers have answered it before", () => {
   const subject = new Subject();
   subject.hears("passed", FIRST, SECOND);
   subject.isAnswered(10, FIRST);
@@ -227,7 +227,7 @@ test("a peer that was declared failed needs acks from most of its watchers to re
   expect(subject.isOut).toBe(false);
 });
 
-test("a peer that was declared failed rejoins without waiting for acks from listed members that have never answered it", () => {
+test("a peer that was declared failed still rejoins within one ping period if most listed members have never answered it", () => {
   const subject = new Subject();
   for (let index = 0; index < 60; index += 1) subject.table.merge(nativeRecord(addressOf(index)));
   subject.hears("passed", FIRST, SECOND);

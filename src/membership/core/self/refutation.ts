@@ -1,6 +1,6 @@
-// Refutes other peers' claims about this peer. Unconfirmed claims are refuted immediately. A confirmed failure
-// declaration is refuted once most of this peer's watchers have been acking its probes for as long as the rejoin
-// back-off requires.
+// Refutes other peers' claims about this peer. Unconfirmed claims are refuted immediately, unless this peer has failed
+// recently. A confirmed failure declaration is normally refuted after most of this peer's watchers have been acking its
+// probes for as long as the rejoin back-off requires.
 
 import { TROUBLE_MEMORY_MS } from "../../../base/core/timing/native-timing.js";
 import type { LocalHealth } from "../detection/local-health.js";
@@ -13,8 +13,8 @@ import { MAX_COUNTER, superseding } from "../table/own-member.js";
 import { RejoinBackoff } from "./rejoin-backoff.js";
 
 /**
- * How many of our watchers must list us as failed before the failure counts towards our rejoin back-off. With two, a
- * single malicious peer cannot have invented the failure.
+ * How many of our watchers must list us as failed to confirm the failure for our rejoin back-off, capped at the number
+ * of watchers. With two, a single malicious peer cannot have invented the failure.
  */
 const MANY_HOLD = 2;
 const MAX_OUTCOMES = 32;
@@ -166,8 +166,8 @@ export class Refutation implements Module {
   }
 
   /**
-   * Starts tracking a new declaration that we have failed. If our own probes show network trouble, the declaration
-   * counts towards our rejoin back-off even if no watcher confirms it.
+   * Starts tracking a new declaration that we have failed. The declaration can count towards our rejoin back-off only
+   * if our own network seems to be bad. If most members also miss our probes, it counts even if no watcher confirms it.
    */
   #noteDeclaration({ generation, incarnation }: MemberRecord, now: number): void {
     const mayCount = this.#isOwnNetworkAtFault(now);
@@ -257,8 +257,8 @@ export class Refutation implements Module {
   }
 
   /**
-   * Records that `from` lists us as failed. When several of our watchers do, the failure counts towards our rejoin
-   * back-off, even if they report it after we have rejoined.
+   * Records that `from` lists us as failed. When several of our watchers do, and our own network seemed to be bad, the
+   * failure counts towards our rejoin back-off, even if they report it after we have rejoined.
    */
   #noteHeld({ generation, incarnation, status }: MemberRecord, from: string, now: number): void {
     const held = this.#declaration;

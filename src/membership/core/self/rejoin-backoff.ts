@@ -1,9 +1,11 @@
-// Decides when a peer that was declared failed may rejoin. After its first failure it rejoins immediately, unless it
-// found its own network to be bad. After later failures, most of its watchers must ack its probes in time for a period
-// that doubles with each failure, so that a peer on a bad network does not flap indefinitely.
+// Decides when a peer that was declared failed may rejoin. After its first failure it rejoins as soon as most of its
+// watchers ack a probe, unless it found its own network to be bad. After later failures, most of its watchers must ack
+// its probes in time for a period that doubles with each failure, so that a peer on a bad network does not flap
+// indefinitely.
 //
-// A claim by a single watcher does not count as a failure, because one malicious watcher could otherwise keep the peer
-// out of the cluster. A stall or a split does not count either, because the peer's own network was healthy.
+// A claim by one of several watchers does not by itself count as a failure, because one malicious watcher could
+// otherwise keep the peer out of the cluster. A stall or a split does not count either, because the peer's own network
+// was healthy.
 
 import { backoffMs } from "../../../base/core/random.js";
 import {

@@ -56,8 +56,8 @@ export const CAPABILITIES_KEY = "gossip.caps";
 const MAX_REPORTS = 16;
 
 /**
- * The metadata keys that the library reserves for itself. Applications can neither write nor see them, and they count
- * against no limit.
+ * The metadata keys that the library reserves for itself. Applications can neither write nor see them, and they do not
+ * count against `maxMetadataKeys` or `maxMetadataBytes`.
  */
 export const OWN_KEYS: ReadonlySet<string> = new Set([
   PHASE_KEY,

@@ -91,8 +91,8 @@ export class CrashHistory {
 
   /**
    * Finds the crash that precedes this one in a crash loop: the crash of the process that the process in `record`
-   * replaced. A process at a different address counts as a replacement only if it started after that crash. So replicas
-   * that are killed together do not count as a crash loop.
+   * replaced. A process at a different address counts as a replacement only if it started after that crash, allowing
+   * for `DETECTION_MS`. So replicas that are killed together do not count as a crash loop.
    */
   #predecessorOf(record: MemberRecord, startedAtMs: number, now: number): Crash | undefined {
     const older = this.#chainEnds(now).filter(({ generation }) => generation < record.generation);

@@ -63,15 +63,18 @@ export interface DeclaredFailed {
 }
 
 /**
- * We removed the member from our list without declaring it failed. We receive nothing from any peer, so the problem may
- * be on our side.
+ * We removed the member from our list without declaring it failed, because this peer seems to be isolated, or because
+ * another process answers at this peer's address.
  */
 export interface OutOfReach {
   /** Identifies this history entry as the removal of an unreachable member. */
   readonly type: "out-of-reach";
 }
 
-/** Our record of the member changed. */
+/**
+ * Our record of the member changed. Changes of a live record with incarnation 0, such as a first join, are not recorded
+ * in the native protocol.
+ */
 export interface RecordChanged {
   /** Identifies this history entry as a change of the member's record. */
   readonly type: "changed";
@@ -79,7 +82,7 @@ export interface RecordChanged {
   readonly status: string;
   /** The member's incarnation in the new record. */
   readonly incarnation: number;
-  /** The address of the peer that sent the record. */
+  /** The address of the peer that sent or wrote the record. In the legacy protocol, it is the member's own address. */
   readonly by: string;
   /** If the status is failed: which member declared the failure, and why. */
   readonly reason?: string;
@@ -95,11 +98,14 @@ export interface UpdateRejected {
   readonly by: string;
 }
 
-/** The member refuted a declaration that it was dead, by raising its incarnation. */
+/**
+ * This peer refuted a declaration that it was dead, by raising its incarnation. The event appears only in the peer's
+ * history of itself.
+ */
 export interface Refuted {
   /** Identifies this history entry as a refutation. */
   readonly type: "refuted";
-  /** The member's new incarnation. */
+  /** This peer's new incarnation. */
   readonly incarnation: number;
 }
 

@@ -18,8 +18,8 @@ const ASSUMED = CAPABILITIES.requests | CAPABILITIES.topics;
 const DIALS_PER_PERIOD = 16;
 
 /**
- * In clusters of up to this many members, every pair of members is linked directly to replicate the registry, provided
- * that all members announce the `registryBundles` capability.
+ * The size of the largest cluster in which every pair of members may be linked directly to replicate the registry. That
+ * also requires all members to announce the `registryBundles` capability.
  */
 export const MAX_DIRECT_MEMBERS = 32;
 

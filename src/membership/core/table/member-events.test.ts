@@ -90,7 +90,7 @@ describe("a suspicion", () => {
     expect(told).toEqual(["member-suspected", "suspicion-cleared", "member-suspected"]);
   });
 
-  test("the suspicion of a member is cleared when the member raises its incarnation, but not by other updates of its record", () => {
+  test("suspicion-cleared is emitted only once when a suspected member raises its incarnation twice", () => {
     const told = storyOf((announcer, change) => {
       suspect(announcer);
       change(LIVE, LIVE);

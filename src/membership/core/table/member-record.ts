@@ -6,7 +6,7 @@ import type { MetadataValue } from "../../../base/core/members/record.js";
 /** The status of a member in its record. */
 export type RecordStatus = "live" | "failed" | "left" | "forgotten";
 
-/** Metadata with at least this many keys is stored as bytes, and decoded on each access. */
+/** Received metadata with at least this many keys is stored as bytes, and decoded on each access. */
 export const MANY_KEYS = 8;
 
 /** One key of a peer's metadata. */
@@ -63,8 +63,8 @@ export interface MemberRecord {
 export const NO_METADATA: ReadonlyMap<string, MetadataEntry> = new Map();
 
 /**
- * Builds a tombstone for the member. The metadata is dropped, because nobody reads it and a tombstone is kept for a
- * day.
+ * Builds a tombstone for the member. The metadata is dropped, because the protocol does not need it and a tombstone is
+ * kept for a day by default.
  */
 export function deadRecord(
   record: MemberRecord,

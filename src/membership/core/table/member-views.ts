@@ -65,7 +65,8 @@ export class MemberViews {
   }
 
   /**
-   * The addresses of the other live members. Cached until the list changes, because a busy peer needs them repeatedly.
+   * The addresses of the other members whose record is live. Cached until `listVersion` changes, because a busy peer
+   * needs them repeatedly.
    */
   liveOthers(): readonly string[] {
     const table = this.#table;

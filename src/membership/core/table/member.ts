@@ -6,7 +6,8 @@ import type { Availability } from "./availability.js";
 /**
  * A member's status, as one peer sees it:
  * - `live`: it is running as far as this peer knows, or it is this peer itself;
- * - `failed`: most of its watchers found that it does not answer. In the legacy protocol, this peer alone decides that;
+ * - `failed`: most of its watchers found that it does not answer, it did not refute a failure report in time, or this
+ *   peer is isolated and cannot reach it. In the legacy protocol, this peer alone decides that a member has failed;
  * - `left`: it announced that it was leaving.
  */
 export type MemberStatus = "live" | "failed" | "left";
@@ -143,7 +144,7 @@ export interface SelfRefuted {
  * - `clock-wrong`: this machine's clock, or another member's clock, is far from the clocks of most members;
  * - `address-taken`: another process uses this peer's address;
  * - `other-cluster`: a peer of another cluster answers at an address that this peer knows;
- * - `metadata-full`: the combined metadata of all members has reached `limits.maxMetadataOfAllBytes`;
+ * - `metadata-full`: a member's metadata was rejected because of `limits.maxMetadataOfAllBytes`;
  * - `member-unreachable`: this peer cannot reach a member that other peers can reach;
  * - `links-stall`: links to a member keep stalling while new ones open, as on a path that drops large packets;
  * - `generation-ahead`: another peer reports a start time for this peer that is more than an hour in the future.

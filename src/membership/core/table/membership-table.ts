@@ -15,7 +15,7 @@ import { Tombstones } from "./tombstones.js";
 
 /**
  * The largest metadata that is kept for display after a member has died. The size is limited because tombstones last
- * for a day, and do not count against `maxMetadataOfAllBytes`.
+ * for a day by default, and do not count against `maxMetadataOfAllBytes`.
  */
 const MAX_LAST_METADATA_BYTES = 16_384;
 
@@ -24,7 +24,7 @@ export interface TableChange {
   readonly address: string;
   /** The previous record; undefined for an unknown member. */
   readonly before: MemberRecord | undefined;
-  /** The new record; undefined if the member was forgotten. */
+  /** The new record; undefined if the entry was removed from the table. */
   readonly after: MemberRecord | undefined;
   /** Whether the member was listed as live before the change. */
   readonly wasListed: boolean;
@@ -148,8 +148,9 @@ export class MembershipTable {
   }
 
   /**
-   * All entries of the table. Every anti-entropy exchange calls this method, so it must be fast. It returns the map's
-   * own iterator, and uses a slower generator only if the table is built on a shared list of initial members (`#base`).
+   * All entries of the table. Anti-entropy exchanges call this method when two lists differ, so it must be fast. It
+   * returns the map's own iterator, and uses a slower generator only if the table is built on a shared list of initial
+   * members (`#base`).
    */
   entries(): Iterable<TableEntry> {
     return this.#base === undefined ? this.#entries.values() : this.#withBase(this.#base);
@@ -321,8 +322,9 @@ export class MembershipTable {
   }
 
   /**
-   * The members that we link to: our nearest unsuspected members on each hash ring. A neighbour that has never answered
-   * us may not exist. In that case the set also includes the neighbours that we would have without such members.
+   * The members that we link to: our nearest unsuspected members on each hash ring, or all unsuspected members in a
+   * full mesh. A neighbour that has never answered us may not exist. In that case the set also includes the neighbours
+   * that we would have without such members.
    */
   neighbours(): ReadonlySet<string> {
     const own = this.get(this.#own);
@@ -331,7 +333,9 @@ export class MembershipTable {
     return this.#neighbours;
   }
 
-  /** The overlay graph according to our member list: maps each live, unsuspected member to its neighbours. */
+  /**
+   * The overlay graph according to our member list: maps each live, unsuspected member to its neighbours on the rings.
+   */
   overlay(): ReadonlyMap<string, Iterable<string>> {
     return overlayOf(Array.from(this.entries()).filter(isEligible));
   }
@@ -356,9 +360,7 @@ export class MembershipTable {
     return few;
   }
 
-  /**
-   * The neighbours of a member on the rings, which are also its watchers. The member itself need not be listed as live.
-   */
+  /** The neighbours of a member, which are also its watchers. The member itself need not be listed as live. */
   neighboursOf(around: TableEntry): Set<string> {
     if (this.#liveCount <= FULL_MESH_MEMBERS) return this.#allBut(around.address);
     return this.#nearest(around, isEligible);

@@ -130,7 +130,7 @@ describe("the precedence of member records, for every pair of cases", () => {
   });
 });
 
-test("sameMemberRecord is true exactly when all fields of the two records are equal", () => {
+test("sameMemberRecord is true exactly when two records without failure notes are equal", () => {
   fc.assert(
     fc.property(recordsOfOne, recordsOfOne, (a, b) => {
       const copy = { ...a, metadata: new Map([...a.metadata].reverse()) };

@@ -1,7 +1,7 @@
-// The only code that decides which of two records of the same member wins. A higher generation or incarnation replaces
-// the whole record, because the member wrote that record later and in full. Within one incarnation, status and info
-// merge separately, each by a total order. Merging is therefore commutative, associative and idempotent (see the
-// property tests).
+// Decides which of two records of the same member wins a merge. A higher generation or incarnation replaces the whole
+// record, because the member wrote that record later and in full. Within one incarnation, status and info merge
+// separately, each by a total order. Merging is therefore commutative, associative and idempotent (see the property
+// tests).
 
 import { compareContent } from "./info-order.js";
 import { deadRecord, type MemberRecord, type RecordStatus } from "./member-record.js";
@@ -59,7 +59,7 @@ export function compareInfo(a: MemberRecord, b: MemberRecord): number {
   return isOfBothLive || a.name !== b.name ? compareContent(a, b) : 0;
 }
 
-/** True if the records are equal, and so have the same hash. */
+/** True if the records are equal, ignoring `failureNote`, and so have the same hash. */
 export function sameMemberRecord(a: MemberRecord, b: MemberRecord): boolean {
   if (a === b) return true;
   return (

@@ -1,5 +1,5 @@
-// Functions that build and update this peer's own member record. Only this peer writes the record, and the record
-// overrides whatever other peers claim about this peer.
+// Functions that build and update this peer's own member record. Only this peer raises the record's counters, which
+// lets the record override whatever other peers claim about this peer.
 
 import type { MetadataValue, PeerInfo } from "../../../base/core/members/record.js";
 import type { MemberRecord, MetadataEntry, SentRecord } from "./member-record.js";
@@ -66,7 +66,10 @@ export function firstRecord(
   };
 }
 
-/** Applies a new name and metadata to our own record. Returns the new record, and the delta to send to other peers. */
+/**
+ * Applies a new name and metadata to our own record. Returns the new record, and the delta or complete record to send
+ * to other peers.
+ */
 export function writeInfo(own: MemberRecord, info: PeerInfo): OwnWrite {
   const version = own.version + 1;
   if (version > MAX_COUNTER) {

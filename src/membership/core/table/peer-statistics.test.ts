@@ -24,7 +24,7 @@ test("knownSinceMs is the time a member joined, and later updates change only ch
   expect(known.of(B)).toMatchObject({ knownSinceMs: 0, changedAtMs: 20 });
 });
 
-test("a member that rejoins starts with fresh statistics", () => {
+test("a member that was forgotten and then rejoins starts with fresh statistics", () => {
   const known = new PeerStatistics(0);
   known.onChange(A, false, true, 10);
   known.onAnswered(A, 3, true);

@@ -1,5 +1,5 @@
-// Local statistics of each member: when this peer first knew it, when it last changed, and how quickly it
-// answered. The peer shares none of them.
+// Local statistics of each member: when this peer first knew it, when it last changed, and how quickly it answered.
+// They are not replicated.
 
 import { Histogram } from "../../../base/core/histogram.js";
 

@@ -22,8 +22,8 @@ interface HashedRecord {
 }
 
 /**
- * The number of bytes that each metadata key counts against `maxMetadataOfAllBytes`, in addition to its actual bytes.
- * It is roughly the memory that a decoded key takes.
+ * The number of bytes that each metadata key counts against `maxMetadataOfAllBytes`, in addition to the lengths of the
+ * key and its value. It is roughly the memory that a decoded key takes.
  */
 export const KEY_COST_BYTES = 256;
 

@@ -9,8 +9,8 @@ export interface TableEntry {
   readonly positions: RingPositions;
   record: MemberRecord;
   /**
-   * The member was silent for too long, and we could not ask any watcher about it. We unlist it locally but notify no
-   * other peer, because we may be the side that is cut off.
+   * We cannot reach the member, for example because it was silent for too long and we could not ask any watcher about
+   * it. We unlist it locally but notify no other peer, because we may be the side that is cut off.
    */
   isUnreachable: boolean;
   /** We suspect the member. While we do, it does not count as a watcher of other members. */

@@ -17,7 +17,7 @@ const EXPIRY_STEP_MINUTES = 10;
 const MINUTE_MS = 60_000;
 /**
  * A peer adopts other members' wall-clock time only if at least this many members have reported theirs, unless the peer
- * is alone.
+ * is alone or has evidence of its own for that time (see `WallClock.confirm`).
  */
 export const FEWEST_CLOCKS = 3;
 /** How far ahead of our clock a tombstone may expire. */
@@ -52,12 +52,12 @@ export class WallClock {
   #beforeStepMs: number | undefined;
   /**
    * The median of the reported clocks and the system clock at the last comparison, as an offset from our monotonic
-   * time. Undefined while too few peers have reported a clock.
+   * time. Undefined until enough peers have reported a clock, and reset when the system clock jumps.
    */
   #othersOffsetMs: number | undefined;
   /**
-   * The median of our clock and the other peers' clocks that are near it, as an offset from our monotonic time.
-   * Undefined if no clock has been reported since our own time last changed.
+   * The median of our clock and the other peers' clocks that are near it, as an offset from our monotonic time. It is
+   * set by `hear`, and reset when our time is corrected or the system clock jumps.
    */
   #commonOffsetMs: number | undefined;
   readonly #deadRetentionMs: number;

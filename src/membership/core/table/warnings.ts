@@ -5,7 +5,7 @@ import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../../../base/core/timing/native-timing.js";
 import type { PeerWarning } from "./member.js";
 
-/** Maximum number of warnings kept. The oldest is evicted first. */
+/** Maximum number of warnings kept. The least recently raised warning is evicted first. */
 export const MAX_WARNINGS = 64;
 
 interface Warning {
@@ -30,7 +30,10 @@ export class Warnings {
     this.#onWarning = onWarning;
   }
 
-  /** Raises a warning about `subject`, and reports it unless it is already active. */
+  /**
+   * Raises a warning about `subject`, and reports it once while it stays active. A `may-settle` warning is reported
+   * only when it is raised again after `WARNING_SETTLES_MS`.
+   */
   raise(
     warning: PeerWarning,
     subject: string,

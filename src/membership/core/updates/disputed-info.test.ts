@@ -61,7 +61,7 @@ test("a member's name stops being flagged as possibly forged DISPUTE_MS after th
   expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS)).toBe(false);
 });
 
-test("the tracker of possibly forged member names evicts its oldest entry once 300 other members have been flagged", () => {
+test("the tracker of possibly forged member names has evicted its oldest entry by the time 300 other members have been flagged", () => {
   const disputed = takenBack(3, 10);
   for (let index = 0; index < 300; index += 1) {
     const other = { ...TRUE, address: `10.1.0.${index}:7946` };

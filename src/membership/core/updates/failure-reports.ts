@@ -1,7 +1,8 @@
-// Delays reports about a member for a grace period, in which the member is notified and can refute them. This applies
-// to:
+// Delays reports about a member for a grace period, in which the member is notified and can refute them. This applies,
+// for example, to:
 // - failure declarations that most of the member's watchers have not confirmed;
 // - failure declarations that arrived in an exchange of member lists;
+// - reports that a member has failed or left although it still answers us;
 // - disputed names and metadata.
 //
 // As a result, a single peer with a bad network cannot remove anybody, and the two halves of a split keep their members
@@ -19,8 +20,8 @@ export interface FailureReport {
   /** The address of the peer that sent the report; undefined for our own declaration. */
   readonly from: string | undefined;
   /**
-   * True if this is a failure declaration that most of the member's watchers have not confirmed, even according to the
-   * peer that sent it.
+   * True if this is a failure declaration that its sender did not pass on as confirmed by most of the member's
+   * watchers.
    */
   readonly isDoubted: boolean;
   /** Why the member was reported, as human-readable text. */

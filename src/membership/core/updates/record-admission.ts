@@ -40,8 +40,8 @@ export class RecordAdmission {
   }
 
   /**
-   * Records a rejection in the member's history, where `explain` shows it, and raises a warning if only an operator can
-   * fix the cause.
+   * Handles the rejection of a live record. It may add the rejection to the member's history, where `explain` shows it,
+   * and may warn about the metadata limit or a wrong clock.
    */
   #onRefused(record: MemberRecord, fault: RejectionReason, from: string, now: number): void {
     const { address, status } = record;
@@ -60,8 +60,7 @@ export class RecordAdmission {
       const message = `${reason}: members that exceed their share are not listed, and changes that need more are rejected`;
       this.#context.warnings.raise("metadata-full", "", message, now);
     }
-    // Warn about a wrong clock only if the member sent its record directly. If another peer relayed the record, that
-    // peer raises the warning.
+    // Warn about a wrong clock only if the member sent its record directly.
     if (fault !== "generation-out-of-range" || !isFirstHand) return;
     const message = `${address} is not listed, since ${reason}`;
     this.#context.warnings.raise("clock-wrong", address, message, now);

@@ -19,7 +19,7 @@ function rumorOf(told: MemberRecord, unconfirmed = false): Rumors {
   return { type: "rumors", records: [wholeRecord(told)], first: false, unconfirmed };
 }
 
-test("a peer that receives a rumor about itself replies with its own record only if the rumor is marked as unconfirmed", () => {
+test("a peer that receives a copy of its own record as a rumor replies with that record only if the rumor is marked as unconfirmed", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
   parts.dispatcher.onFrame(link, rumorOf(parts.table.own), 0);
@@ -70,7 +70,7 @@ test("a peer accepts the tombstone of a member that it does not know only if the
   expect(lone.record(BOB)?.status).toBe("left");
 });
 
-test("a peer withholds rumors from an unresponsive neighbour, and sends only the newest per member, in one frame, when the neighbour recovers", () => {
+test("a peer withholds refutations from an unresponsive neighbour, and sends only the newest per member, in one frame, when the neighbour recovers", () => {
   const parts = loneParts();
   const [alice, bob] = [ALICE, BOB].map((address) => linkedMember(parts, address));
   const others = [addressOf(8), addressOf(9)];

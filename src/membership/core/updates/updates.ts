@@ -25,7 +25,7 @@ import { FailureReports } from "./failure-reports.js";
 import type { RecordAdmission } from "./record-admission.js";
 import { ReporterTrust } from "./reporter-trust.js";
 
-/** The maximum number of hops that a rumor travels in a cluster of thousands of members. */
+/** An estimate of the most hops that a rumor travels in a cluster of thousands of members. */
 const OVERLAY_HOPS = 6;
 /**
  * The delay before we forward a third party's report that a member has left. By then, the member's own announcement has
@@ -212,10 +212,10 @@ export class Updates implements Module {
   }
 
   /**
-   * Returns how long a member may take to refute an unconfirmed report of its failure. The time is shorter right after
-   * another member has failed, because further reports are then probably true too. This speeds up detection when a
-   * whole zone is lost. In that case all reports are unconfirmed, because the watchers cannot tell whether they are cut
-   * off themselves.
+   * Returns how long a member may take to refute an unconfirmed report of its failure. In a cluster larger than a full
+   * mesh, the time is shorter right after another member has failed, because further reports are then probably true
+   * too. This speeds up detection when a whole zone is lost. In that case all reports are unconfirmed, because the
+   * watchers cannot tell whether they are cut off themselves.
    */
   #doubtedGraceMs(address: string, now: number): number {
     const { table, timing, control } = this.#context;
