@@ -1,4 +1,4 @@
-// The package `gossip`: everything that applications use.
+// The main entry point of the package `gossip`.
 
 export type { AsyncItems } from "./base/async-items.js";
 export {
@@ -97,8 +97,8 @@ export type { MemberChange, MovesOptions, WatchOptions } from "./peer/members/li
 export type { SeedAttempt, SeedEnd } from "./peer/members/seeds.js";
 export type { SeenOptions } from "./peer/members/update-acks.js";
 export type { PeerHealth } from "./peer/network/peer-health.js";
-// `Limits` and `DEFAULT_LIMITS` are exported from this module so that they also include the deprecated limit names of
-// earlier releases.
+// `Limits` and `DEFAULT_LIMITS` come from deprecated-options.ts, so that they also include the deprecated limit names
+// of earlier releases.
 export { DEFAULT_LIMITS, type Limits } from "./peer/options/deprecated-options.js";
 export type { InfoChange } from "./peer/options/info-validation.js";
 export type { FailureDetection, PeerOptions, ReadyMode } from "./peer/options/options.js";

@@ -3,13 +3,13 @@
 import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
 
 /**
- * How many repeats of a log line (lines with the same `kind`) are written within {@link REPEAT_WINDOW_MS}. Further
- * repeats are only counted.
+ * How many log lines of the same `kind`, including the first, are written within {@link REPEAT_WINDOW_MS}. Further
+ * lines are only counted.
  */
 export const REPEATS_WRITTEN = 3;
 /**
- * The length of the window in which repeats of a log line are counted. When it expires, the suppressed repeats are
- * summarised in one line.
+ * The length of the window in which repeats of a log line are counted. After it has expired, the next call of the
+ * logger summarises the suppressed repeats in one line.
  */
 export const REPEAT_WINDOW_MS = 60_000;
 /**

@@ -217,7 +217,7 @@ describe("an invalid record is dropped, with a rejection reason", () => {
     },
   );
 
-  test("the legacy record decoder accepts the longest valid name, the highest valid version and the longest valid address", () => {
+  test("the legacy record decoder accepts the longest valid name, the highest valid version and an address with a 253-character host name", () => {
     const name = "a".repeat(maxNameBytes);
     expect(decode(message({ name })).record?.name).toBe(name);
     expect(decode(message({ version: MAX_INT32 })).record?.version).toBe(MAX_INT32);

@@ -1,4 +1,4 @@
-// The package's only error class, which carries a code from GOSSIP_ERROR_CODES. The comments on the codes are copied
+// The package's public error class, which carries a code from GOSSIP_ERROR_CODES. The comments on the codes are copied
 // into the table in docs/reference/api.md.
 
 /** Every code that a {@link GossipError} can carry. docs/reference/api.md explains each. */
@@ -20,7 +20,10 @@ export const GOSSIP_ERROR_CODES = [
   "DATA_DIR_IN_USE",
   /** `address` is not an address of this machine, or the process may not use the port. */
   "LISTEN_FAILED",
-  /** A DNS name did not resolve. This error appears as the `cause` of a `SEED_UNREACHABLE` error. */
+  /**
+   * A DNS name did not resolve, or a seed source found no address. For a seed's name, this error is the `cause` of a
+   * `SEED_UNREACHABLE` error.
+   */
   "LOOKUP_FAILED",
   /** The seed that was passed to `addSeed` did not answer. The peer keeps dialling it. */
   "SEED_UNREACHABLE",
@@ -51,7 +54,10 @@ export const GOSSIP_ERROR_CODES = [
   "NOT_READY",
   /** A value is too large, cannot be encoded, or does not match its schema. */
   "INVALID_VALUE",
-  /** This peer's subscriptions, handlers, shards and presence entries together exceed the registry's size limit. */
+  /**
+   * This peer's subscriptions, handlers, shards and presence entries together exceed the registry's size limit, or one
+   * entry is too large.
+   */
   "REGISTRY_FULL",
   /** A map exceeds `limits.maxMapBytes`, or all maps together exceed eight times that (at least 256 MiB). Raise the limit. */
   "MAP_FULL",
@@ -62,11 +68,14 @@ export const GOSSIP_ERROR_CODES = [
   "STORE_FULL",
   /** The publishing rate or queue limit was exceeded, and the message was not sent. Retry later. */
   "TOO_MANY_MESSAGES",
-  /** A shard's `open` or `close`, or a singleton's function, threw or took too long. */
+  /**
+   * A shard's `open`, `close` or `merge`, or a singleton's function, threw or took too long. Also used when a shard
+   * closes before a handler has finished.
+   */
   "SHARD_FAILED",
   /**
-   * The state of a shard, or part of a store's data, could not be handed over to another holder. The message names the
-   * shards and the cause.
+   * The state of a shard, or part of a store's data, was lost, or could not be handed over or saved. The message gives
+   * the cause.
    */
   "STATE_LOST",
   /** A singleton's lease cannot be read or written, or was lost. The singleton keeps trying. */
@@ -84,7 +93,7 @@ export type GossipErrorCode = (typeof GOSSIP_ERROR_CODES)[number];
  * `member-failed` and `member-left`, it may have run.
  */
 export type FailureReason =
-  /** No link to the member could be opened, or the member is not live. */
+  /** The member is not live or is leaving, no link to it could be opened, or too many requests are pending. */
   | "not-sent"
   /** The member has no handler for requests of that name. */
   | "no-handler"
@@ -94,7 +103,7 @@ export type FailureReason =
   | "timed-out"
   | "member-failed"
   | "member-left"
-  /** The member is a legacy peer, or runs a version that does not support requests. */
+  /** The member is a legacy peer, or runs a version that lacks a feature that the request needs. */
   | "unsupported";
 
 /**
@@ -112,8 +121,8 @@ export interface GossipErrorOptions {
 }
 
 /**
- * The only error class that this package throws or rejects with. Branch on `code` in programs. `message` is for people,
- * and says what to do. `cause` is the underlying error, if there is one.
+ * The error class that this package throws or rejects with. Branch on `code` in programs. `message` is for people, and
+ * says what to do. `cause` is the underlying error, if there is one.
  *
  * `instanceof` recognises errors from every copy of this package in the process, including a copy that a test runner
  * loaded into a separate VM context.

@@ -1,5 +1,4 @@
-// All limits of a peer, with their defaults. Any state that grows with input from other peers is bounded by one of
-// these limits.
+// The configurable limits of a peer, with their defaults. They bound state that grows with input from other peers.
 
 /**
  * The bounds on what a peer accepts, stores and does at once. Set them with the option `limits`.
@@ -79,7 +78,7 @@ export interface Limits {
   readonly maxHandshakes: number;
   /**
    * The maximum number of links, inbound and outbound together. Default 4,096. At least 32. At the limit the peer
-   * refuses inbound links, and dials only seeds and neighbours.
+   * refuses inbound links, but still dials seeds and neighbours.
    */
   readonly maxLinks: number;
   /**

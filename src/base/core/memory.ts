@@ -35,7 +35,8 @@ export interface Memory {
   heap(): HeapUse;
   /**
    * Returns the usage and limit of the container's resident memory. Outside a container, it returns this process's
-   * usage, with the machine's memory as the limit. `givenBytes` sets an explicit limit for this process.
+   * usage, and the limit of its cgroup or else the machine's memory. `givenBytes` sets an explicit limit for this
+   * process.
    */
   resident(givenBytes?: number): MemoryLimit;
   /** Returns the memory limits that this process shares with other processes. */

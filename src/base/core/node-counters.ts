@@ -23,7 +23,7 @@ export class NodeCounters {
   rumorsNew = 0;
   /** Rumors sent, counted once per link. */
   rumorsSent = 0;
-  /** Links that this peer opened. */
+  /** Links that this peer tried to open, including failed attempts. */
   linksOpened = 0;
   /** Members that this peer began to suspect. */
   suspicions = 0;

@@ -15,7 +15,10 @@ export const REJECTION_REASONS = [
   "address-too-long",
   /** A legacy record has a negative version. */
   "version-negative",
-  /** A version or incarnation exceeds `maxVersion`, or the parts of one member record carry different versions. */
+  /**
+   * A version or incarnation exceeds `maxVersion`, or a part of a member record has a higher version than the record
+   * itself.
+   */
   "version-out-of-range",
   /**
    * The version of a relayed legacy record exceeds the known version by more than `maxVersionJump`. The peer fetches
@@ -26,6 +29,7 @@ export const REJECTION_REASONS = [
   "name-too-long",
   /**
    * A frame has more member records than `maxRecordsPerFrame`, or a legacy call exceeds `maxRecordsPerCall` or 64 MiB.
+   * Also counted when a member sends too many items for requests, topics or the registry.
    */
   "too-many-records",
   /**
@@ -92,13 +96,14 @@ export const REJECTION_REASONS = [
   "dialect-off",
   /** A new topic would exceed `maxTopics`. */
   "too-many-topics",
-  /** A new publisher would exceed `maxPublishers`. */
+  /** A new publisher would exceed `maxPublishers`, or the memory that is allowed for tracking publishers. */
   "too-many-publishers",
   /** Retained messages exceed `maxRetainedBytes`. The oldest are evicted. */
   "retained-full",
   /**
    * A topic message's sequence number is invalid, or a relayed message is more than 2^32 ahead of its publisher's last
-   * known sequence number. Also counted when a store's frame has a version stamp or shard number that is out of range.
+   * known sequence number. Also counted when a registry's sequence number, or a store's version stamp or shard number,
+   * is out of range.
    */
   "sequence-out-of-range",
   /** A topic's name is empty or longer than 256 bytes. */
@@ -112,7 +117,7 @@ export const REJECTION_REASONS = [
   "undelivered",
   /**
    * The maps received from other members exceed sixteen times `maxMapBytes`, or 512 MiB if that is more. The peer
-   * requests them again after a minute.
+   * requests them again after a minute. Also counted when a member offers or requests too many maps at once.
    */
   "maps-full",
   /** A member sends more calls to a store than its flow-control window allows, or does not read the answers. */

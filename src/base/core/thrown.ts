@@ -34,8 +34,8 @@ export function thrownCause(thrown: unknown): unknown {
 }
 
 /**
- * Returns the errors inside an `AggregateError`, or undefined for any other value. Node throws one when a connection
- * fails for a DNS name with several addresses.
+ * Returns the errors inside an `AggregateError`, or undefined if the value has no `errors` array. Node throws an
+ * `AggregateError` when a connection fails for a DNS name with several addresses.
  */
 export function thrownTogether(thrown: unknown): readonly unknown[] | undefined {
   const errors = propertyOf(thrown, "errors");

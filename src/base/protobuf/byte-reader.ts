@@ -28,7 +28,7 @@ export class ByteReader {
     this.#length = bytes.length;
   }
 
-  /** Reads a varint. A value above 2^53 loses precision, but stays above 2^53. */
+  /** Reads a varint. A value above 2^53 loses precision, but never falls below 2^53. */
   number(): number {
     const { bytes } = this;
     let value = 0;

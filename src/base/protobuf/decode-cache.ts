@@ -38,7 +38,9 @@ export interface CacheEntry<Value> {
   isInUse: boolean;
 }
 
-/** A bounded hash table with CLOCK eviction. On a collision, the new value evicts the old one. */
+/**
+ * A bounded hash table with CLOCK eviction. If both slots for a new value are taken, the new value evicts an old one.
+ */
 export class DecodeCache<Value> {
   readonly #bounds: CacheBounds;
   #slots: (CacheEntry<Value> | undefined)[] = newSlots(FIRST_SLOTS);

@@ -1,5 +1,4 @@
-// Access to the files of a data directory, real or simulated. Every method reports failure with the operating system's
-// error.
+// Access to the files of a data directory, real or simulated. The methods pass on the operating system's errors.
 
 import { closeSync, constants, openSync, renameSync, unlinkSync, writeSync } from "node:fs";
 import { lstat, readdir, unlink } from "node:fs/promises";

@@ -13,13 +13,11 @@ export interface Clock {
    * whose timers always fire.
    */
   callSurely?(onTime: () => void): () => void;
-  /** Runs the callback at the end of the current tick. If the clock lacks this function, a timer of 0 ms is used. */
+  /** Runs the callback at the end of the current tick. Undefined for a simulated clock. */
   defer?: ((callback: () => void) => void) | undefined;
-  /** Resolves in the next event-loop iteration. If the clock lacks this function, a timer of 0 ms is used. */
+  /** Resolves in the next event-loop iteration. Undefined for a simulated clock. */
   nextTurn?: (() => Promise<void>) | undefined;
-  /**
-   * Runs the callback after the pending input has been read. If the clock lacks this function, a timer of 0 ms is used.
-   */
+  /** Runs the callback after the pending input has been read. Undefined for a simulated clock. */
   afterInput?: ((callback: () => void) => void) | undefined;
 }
 

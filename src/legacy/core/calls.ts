@@ -32,8 +32,8 @@ export class Calls {
   }
 
   /**
-   * The number of pending calls that count towards `limits.maxExchanges`. These are periodic exchanges, exchanges that
-   * correct stale records, and the pings that are sent after either kind of exchange fails.
+   * The number of pending calls that count towards `limits.maxExchanges`: the exchanges and pings whose purpose is
+   * `rotation` or `correction`.
    */
   get rotationCount(): number {
     return this.#inRotation.size;

@@ -60,7 +60,7 @@ export class DeadCorrections {
 
   /**
    * Returns the tombstones to send to the legacy peer at `address`, whose member list is `listed`. There is one
-   * tombstone for each dead peer that the list shows as live.
+   * tombstone for each native peer that is known to be dead, but that the list shows as live.
    */
   of(listed: readonly PeerRecord[], address: string): PeerRecord[] {
     const wrong = listed.filter(

@@ -79,7 +79,7 @@ export class ExchangeRounds {
     this.#correct(call, records, now);
   }
 
-  /** Sends a legacy peer a tombstone for each dead peer that its answer still lists as live. */
+  /** Sends a legacy peer a tombstone for each dead native peer that its answer still lists as live. */
   #correct({ address, purpose }: PendingCall, listed: readonly PeerRecord[], now: number): void {
     const { corrections, limits } = this.#state;
     if (purpose.type === "correction" || this.#calls.isInRotation(address)) return;

@@ -69,7 +69,7 @@ export class LegacyCore extends LegacyView {
     return this.#leave.hasEnded;
   }
 
-  /** True while any address that other peers reported is queued for a dial or is being dialled. */
+  /** True while any address in the dial queue is waiting or is being dialled. */
   get isDialling(): boolean {
     return !this.state.dials.isIdle;
   }
@@ -102,8 +102,8 @@ export class LegacyCore extends LegacyView {
   }
 
   /**
-   * True if the legacy core has nothing to do: this peer runs the native protocol and knows no legacy peer, as in most
-   * native clusters. The periodic timers of the legacy core then stay off.
+   * True if this peer runs the native protocol and knows no legacy peer, as in most native clusters. The periodic
+   * timers of the legacy core then stay off.
    */
   get #isAlone(): boolean {
     const { liveCount, deadCount } = this.state.members;
@@ -183,8 +183,8 @@ export class LegacyCore extends LegacyView {
   }
 
   /**
-   * Called when a native peer (one that runs this library) has died. Starts exchanges with legacy peers, so that any
-   * legacy peer that still lists the dead peer is sent a tombstone for it.
+   * Called when a native peer (one that runs this library) has died. Starts exchanges with a random sample of the
+   * legacy peers, so that those that still list the dead peer are sent a tombstone for it.
    */
   onDead(now: number): void {
     if (!this.#leave.isBegun) this.#rounds.onDead(now);

@@ -7,7 +7,7 @@ import type { SeedEffect, SeedResolved } from "../../membership/core/discovery/s
 import type { MemberEvent } from "../../membership/core/table/member.js";
 
 export type CallPurpose =
-  /** The periodic exchange with the member that was contacted least recently. */
+  /** A periodic or urgent exchange with a live member, or a ping that checks a live member. */
   | { readonly type: "rotation" }
   /** A call to an address that was queued for dialling, for example because another peer reported it. */
   | { readonly type: "dial" }
@@ -38,7 +38,7 @@ export type Input =
   | {
       readonly type: "call-failed";
       readonly callId: number;
-      /** True for a timeout; false if the peer or the network refused the call. */
+      /** True for a timeout; false for any other failure. */
       readonly timedOut: boolean;
       readonly reason: string;
       /** The underlying error. The core only passes it on. */

@@ -12,7 +12,7 @@ import { type Claim, comparePrecedence } from "./precedence.js";
 import { Rotation } from "./rotation.js";
 import type { SharedPeers } from "./shared-peers.js";
 
-/** A change of one member's record, as reported to the simulator's checkers. */
+/** A change of one member's record, as reported to `onRecordChange`. */
 export interface RecordChange {
   readonly address: string;
   /** The previous record; undefined if the member was not live. */

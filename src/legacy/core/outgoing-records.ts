@@ -1,5 +1,5 @@
-// Selects the records to send: our own and those of the live members. Every live member has answered us, so we never
-// cause another peer to dial an address that may be unresponsive or forged.
+// Selects the records to send: our own and those of the live members. Every live legacy member has answered us, so an
+// unresponsive or forged address from a legacy peer's list is not passed on.
 
 import { mayBeLegacy, mayHaveReplaced } from "../../base/core/members/legacy-versions.js";
 import type { PeerRecord } from "../../base/core/members/record.js";
@@ -31,8 +31,9 @@ export function recordsFor(
  * restarted at version 0. We omit our record of that peer, because the caller would overwrite its own record with our
  * stale copy.
  *
- * If our stored record for that address is a native peer's, we answer with only our own record. Otherwise the caller
- * would learn of the other legacy peers and contact them, and they would send it the stale record.
+ * If our stored record for that address is a native peer's, and the caller lists it as live at a version above 0, we
+ * answer with only our own record. Otherwise the caller would learn of the other legacy peers and contact them, and
+ * they would send it the stale record.
  */
 export function answerTo(
   records: readonly PeerRecord[],

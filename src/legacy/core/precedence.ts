@@ -1,6 +1,6 @@
-// Decides which of two legacy records about the same peer wins. No other code makes this decision. A record together
-// with its source is called a `Claim` here. The order is total, so merging is commutative, associative and idempotent
-// (see the property tests).
+// Defines the order of precedence of two legacy records about the same peer. A record together with its source is
+// called a `Claim` here. The order is total, so merging is commutative, associative and idempotent (see the property
+// tests).
 
 import type { PeerRecord } from "../../base/core/members/record.js";
 

@@ -37,8 +37,8 @@ export class ThirdPartyRecords {
     if (entry?.status === "live") this.#onLive(entry, record, now);
     else if (record.deleted) return;
     else if (entry === undefined && members.isFull) rejections.add("members-full", record.address);
-    // Dial the address even if our table lists the member as dead. If the dial fails, the received record was stale. We
-    // then send a tombstone to the legacy peers that still list the member.
+    // Dial the address even if our table lists the member as dead. If the dial fails, the received record was stale.
+    // For a native member, we then send a tombstone to the legacy peers that still list it.
     else this.#addCandidate(record, now);
   }
 

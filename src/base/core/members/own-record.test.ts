@@ -66,7 +66,7 @@ describe("the start version", () => {
     expect(startVersion(Date.parse(time))).toBe(version);
   });
 
-  test("a restarted peer starts with a higher version than it had before, provided that it made at most one update per second", () => {
+  test("a peer that made 60 updates and restarts 61 seconds after its first start has a higher version than before", () => {
     const boot = ownRecord(startVersion(Date.parse("2026-01-01T00:00:00Z")));
     for (let second = 0; second < 60; second += 1) boot.updateInfo({ name: `name ${second}` });
     const restart = startVersion(Date.parse("2026-01-01T00:01:01Z"));

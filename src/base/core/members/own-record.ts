@@ -7,7 +7,7 @@ import { MAX_VERSION_ON_WIRE, type PeerInfo, type PeerRecord, sameRecord } from 
 
 /** The epoch from which versions and generations are counted: 2024-01-01T00:00:00Z, in milliseconds since 1970. */
 export const GENERATION_EPOCH_MS = 1_704_067_200_000;
-/** Another peer's generation (its start time) is accepted only if it is at most this far ahead of our clock. */
+/** How far another peer's generation (its start time) may be ahead of our clock. See also `OWN_WORD_SLACK_MS`. */
 export const MAX_GENERATION_LEAD_MS = 24 * 3_600_000;
 /** This peer considers its own clock wrong only if other peers' clocks differ from it by at least this much. */
 export const MAX_CLOCK_ERROR_MS = 12 * 3_600_000;

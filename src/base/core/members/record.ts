@@ -43,7 +43,7 @@ export type MetadataValue = string | Uint8Array;
 /** Metadata by key. */
 export type PeerMetadata = Readonly<Record<string, MetadataValue>>;
 
-/** True if the two records are equal. */
+/** True if the two records are equal, ignoring their unknown fields. */
 export function sameRecord(a: PeerRecord, b: PeerRecord): boolean {
   return (
     a === b ||

@@ -1,6 +1,6 @@
-// Tracks each remote caller's use of this peer's shared resources, such as connections and buffer memory. All code that
-// admits input checks these accounts first. A caller is identified by its IP address or by its certificate. No caller
-// is throttled while the resource is plentiful (see docs/reference/api.md).
+// Tracks each remote caller's use of this peer's shared resources, such as connections and buffer memory. A caller is
+// identified by its IP address or by its certificate. No caller is throttled while the resource is plentiful (see
+// docs/reference/api.md).
 
 import type { Limits } from "../limits.js";
 import { bareIp } from "../members/address.js";

@@ -17,7 +17,7 @@ export interface NativeTiming {
   readonly maxSuspicionMs: number;
   /**
    * How long a peer that receives nothing from any member assumes that its own network is at fault. After this time it
-   * declares the other members failed.
+   * declares the other members failed. In a cluster of up to three members, it does so after `maxSuspicionMs`.
    */
   readonly isolationMs: number;
   /**
@@ -40,9 +40,9 @@ export interface NativeTiming {
 }
 
 /**
- * Derives the durations from a peer's options. A suspicion that most watchers confirm lasts one ping period, or two
- * probe timeouts if that is longer. An unconfirmed suspicion lasts at least eight ping periods. The isolation timeout
- * is sixty ping periods.
+ * Derives the durations from a peer's options. The minimum suspicion timeout is one ping period, or two probe timeouts
+ * if that is longer. The maximum suspicion timeout is at least eight ping periods. The isolation timeout is sixty ping
+ * periods.
  */
 export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTiming {
   const { pingPeriodMs } = timing;
@@ -75,8 +75,8 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
  */
 export const FAR_EXCHANGE_PERIODS = 240;
 /**
- * A peer that has just joined runs extra anti-entropy exchanges to catch up on the member list. The first runs after
- * this fraction of a ping period, and the interval then doubles three times.
+ * A peer that has just started runs extra anti-entropy exchanges to catch up on the member list. The interval starts at
+ * this fraction of a ping period, plus jitter, and then doubles three times.
  */
 export const FIRST_CATCH_UP_PERIODS = 1 / 16;
 /** How long a peer buffers new rumors to batch them, when it has just sent other rumors. */
@@ -85,7 +85,7 @@ export const RUMOR_FLUSH_MS = 2;
  * If no rumors were sent for this long, a single new rumor is treated as an isolated change and not as part of a burst.
  */
 export const RUMOR_QUIET_MS = 100;
-/** The timeout of a probe whose link is still opening. It allows for one retransmission of the dial. */
+/** The minimum timeout of a probe whose link is still opening. It allows for one retransmission of the dial. */
 export const DIAL_PATIENCE_MS = 1_500;
 /**
  * The timeout of a check of whether a member is reachable. If twice the probe timeout is longer, that is used instead.
@@ -129,7 +129,10 @@ export const COORDINATOR_STEP_MS = 20;
 export const COORDINATOR_PATIENCE_MS = 1_500;
 /** The upper bound of `stallMs`, which is how late a timer must fire for the process to count as stalled. */
 const STALL_MS = 200;
-/** A link that no neighbour needs is closed after this time without use. */
+/**
+ * An outbound link to a member that is not a neighbour is closed after this time without use, unless the link is kept
+ * open for application messages.
+ */
 export const IDLE_LINK_MS = 10_000;
 /**
  * A link is closed as stale when it has received nothing for `STALE_LINK_MS` or for `STALE_LINK_PERIODS` ping periods,
@@ -139,8 +142,8 @@ export const STALE_LINK_MS = 60_000;
 export const STALE_LINK_PERIODS = 20;
 /**
  * A link that carries application messages to a member that is not a neighbour is closed as stale after this much
- * silence. This is longer than `STALE_LINK_MS`, because calls are spread over many members, so each of these links is
- * used rarely.
+ * silence, provided that the peer has links to spare. This is longer than `STALE_LINK_MS`, because calls are spread
+ * over many members, so each of these links is used rarely.
  */
 export const MESSAGE_LINK_MS = 5 * 60_000;
 /**
@@ -148,8 +151,8 @@ export const MESSAGE_LINK_MS = 5 * 60_000;
  */
 export const KEEP_ALIVE_MS = 45_000;
 /**
- * How long a peer counts as a newcomer after it joins. A newcomer dials its neighbours without waiting for them to dial
- * first.
+ * How long a peer counts as a newcomer after it starts. Except during a mass join, a newcomer dials its neighbours
+ * without waiting for them to dial first.
  */
 export const NEWCOMER_MS = 5_000;
 /**
@@ -181,8 +184,8 @@ export const QUALITY_CHECK_LATE = 5;
  */
 export const QUALITY_CHECK_REST_MS = 30_000;
 /**
- * A member that was declared failed must wait for a backoff before it rejoins. Failures older than this do not lengthen
- * that backoff.
+ * A member that is repeatedly declared failed must wait for a backoff before it rejoins. Failures older than this do
+ * not lengthen that backoff.
  */
 export const REJOIN_BACKOFF_MEMORY_MS = 10 * 60_000;
 /**
@@ -207,6 +210,7 @@ export const REPORTER_TRUST_MEMORY_MS = 600_000;
 /**
  * The time window for detecting a mass join (many members joining at once): a peer counts the members that started
  * within this window. It is also the longest time for which a peer postpones opening its links during a mass join.
+ * Large clusters use up to four times this value.
  */
 export const MASS_JOIN_MS = 20_000;
 /**
@@ -231,7 +235,7 @@ export const CLOCK_COMPARISON_MS = 100;
  */
 export const COMPARED_PERIODS = 60;
 
-/** A warning expires if its cause does not recur within this time. */
+/** A warning expires if its cause does not recur within this time, unless it was raised as permanent (`stays`). */
 export const WARNING_LASTS_MS = 10 * 60_000;
 /** A problem that may resolve itself causes a warning only if it recurs at least this long after it was first seen. */
 export const WARNING_SETTLES_MS = 10_000;
@@ -250,7 +254,7 @@ export const FUTURE_WARNING_MS = 3_600_000;
  */
 export const LEFT_LATELY_MS = 5_000;
 
-/** How long the tombstone of a member that never answered is kept. */
+/** The longest time for which the tombstone of a member that never answered is kept. */
 export const UNPROVEN_RETENTION_MS = 10 * 60_000;
 /**
  * Two members' wall clocks count as agreeing if they differ by less than this. Agreement is evidence that both clocks
@@ -320,9 +324,9 @@ export const ISOLATION_PAUSE_MS = 4_000;
 export const PROBE_INTERVAL_PERIODS = 1.9;
 
 /**
- * For this many ping periods after any member has failed or left, a peer is slower to declare a second member failed.
- * This applies only if the second member's port is closed and it has no other watcher. The delay gives a member that
- * has just left time to report that the second member also left, and did not crash.
+ * For this many ping periods after a member has failed or left, a peer is slower to declare a second member failed.
+ * This applies only if the second member's port is closed and it has no other watcher. If the first member left, its
+ * last messages may still report that the second member also left, and did not crash.
  */
 export const JUST_DEAD_PERIODS = 3;
 
@@ -331,7 +335,8 @@ export const LINK_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
 
 /**
  * How much longer a dial waits for the other peer's hello frame once TCP has connected. Timing out earlier would not
- * relieve an overloaded peer, which has to process the connection anyway.
+ * relieve an overloaded peer, which has to process the connection anyway. A dial whose outcome is awaited, such as a
+ * seed's, gets no extra time.
  */
 export const HELLO_GRACE_MS = 120_000;
 /**

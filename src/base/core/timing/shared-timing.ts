@@ -1,16 +1,16 @@
-// The durations that both the native and the legacy protocol use, with their defaults. Some of them are also peer
-// options.
+// The durations of the native and the legacy protocol, with their defaults. Some of them are also peer options. See
+// native-timing.ts for the native protocol's further durations.
 
 /** The intervals and timeouts of the membership protocol, in milliseconds. */
 export interface Timing {
   /** The interval between the anti-entropy exchanges (comparisons of member lists) that this peer starts. */
   readonly pingPeriodMs: number;
   /**
-   * The timeout of an anti-entropy exchange. If it expires, this peer pings the other peer to find out whether that
-   * peer is still alive.
+   * Legacy protocol: the timeout of an anti-entropy exchange. If it expires, this peer pings the other peer to find out
+   * whether that peer is still alive.
    */
   readonly exchangeTimeoutMs: number;
-  /** How long a ping may take. */
+  /** Legacy protocol: how long a ping may take. */
   readonly pingTimeoutMs: number;
   /** How long a member that failed or left is remembered, and occasionally redialled. */
   readonly deadRetentionMs: number;
