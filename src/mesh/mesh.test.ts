@@ -141,7 +141,7 @@ test("a mesh service whose deadline has passed is updated when the mesh next run
   expect(alone.update.mock.calls).toEqual([[5, true]]);
 });
 
-test("the mesh updates its services at most once per event-loop iteration, unless a deferred callback is waiting to run", async () => {
+test("the mesh postpones repeated updates of its services to the end of the event-loop iteration, but does not postpone a pending callback", async () => {
   const environment = { ...ENVIRONMENT, now: () => 0, defer: queueMicrotask };
   const mesh = new Mesh(LEGACY_BASE, environment, DEFAULT_LIMITS);
   const service = { update: vi.fn() };

@@ -1,4 +1,5 @@
-// Defines all metrics, and the peer statistics that each is read from.
+// Defines a peer's metrics, and the statistics that each is read from. The metrics of stores are in
+// store-definitions.ts.
 
 import type { HistogramFigures } from "../base/core/histogram.js";
 import type { PeerStats } from "../peer/engine/stats.js";

@@ -9,7 +9,8 @@ export const OTHER_NAMES = "_other";
 
 /**
  * Limits the cardinality of a metric label: the first `MAX_LABELS` topic, store or shard group names become label
- * values, and later names share `OTHER_NAMES`. A name never changes its label, so counters never decrease.
+ * values, and later names share `OTHER_NAMES`. A name never changes its label, because that would make a counter
+ * decrease.
  */
 export class NameLabels {
   readonly #named = new Set<string>();

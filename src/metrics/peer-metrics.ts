@@ -39,8 +39,8 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
 }
 
 /**
- * Builds the view of the peer that metrics read. Many metrics read the same expensive statistics, so the view computes
- * them only once per scrape.
+ * Builds the view of the peer that metrics read. Many metrics read the same expensive statistics during a scrape, so
+ * the view caches those statistics until the next microtask.
  */
 function measuredOnce(peer: Peer, holders: HoldersFullness, sources: MetricSources): MeasuredPeer {
   const { engine, eventLoop } = peer.runtime;

@@ -111,9 +111,9 @@ export class PeerView {
   }
 
   /**
-   * Returns the owner of a key, chosen among the members that are ready and serving, or undefined if there is no such
-   * member. Peers with the same member list return the same owner. The metadata key `weight` raises or lowers a
-   * member's share of the keys.
+   * Returns the owner of a key, normally chosen among the members that are ready and serving. Returns undefined if no
+   * member qualifies, if fewer than `minMembers` are ready, or while this peer is joining. Peers with the same member
+   * list return the same owner. The metadata key `weight` raises or lowers a member's share of the keys.
    */
   owner(key: string, options?: OwnerOptions): Member | undefined {
     // A call such as `keys.map(peer.owner, peer)` passes the array index as `options`, so a number is ignored.
@@ -244,8 +244,8 @@ export class PeerView {
   }
 
   /**
-   * Reschedules any timers that failed to fire, and returns the runtime. The methods through which the application
-   * reads state use this getter.
+   * Reschedules any timers that failed to fire, and returns the runtime. Methods such as `health` and `stats` read the
+   * peer's state through this getter.
    */
   get #watched(): PeerRuntime {
     this.#runtime.checkWake();

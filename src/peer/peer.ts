@@ -185,8 +185,9 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Resolves when this peer has joined its cluster, its member list matches another member's, and it takes work. With
-   * `timeoutMs` it may reject; the error then explains what the peer is waiting for, such as how its seeds answered.
+   * Resolves when this peer has joined its cluster and takes work. If there are other members, its member list must
+   * first match one of theirs. With `timeoutMs` it may reject; the error then explains what the peer is waiting for,
+   * such as how its seeds answered.
    *
    * @throws {@link GossipError} NOT_READY, or STOPPED. If the signal aborts, the call rejects with the signal's reason.
    */
@@ -204,9 +205,9 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Sets this peer's health to `not-serving`, with the text `fault` as the reason. Without an argument, it sets the
-   * health back to `serving`. Other members are notified immediately. The option `health` does this automatically, from
-   * a periodic check.
+   * Sets this peer's health to `not-serving`, with the text `fault` as the reason. While the peer stays `not-serving`,
+   * the first reason is kept. Without an argument, it sets the health back to `serving`. Other members are notified
+   * immediately. The option `health` does this automatically, from a periodic check.
    *
    * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot announce health;
    * STOPPED.
@@ -221,7 +222,8 @@ export class Peer extends PeerView implements AsyncDisposable {
    *
    * A caller considers a member to be failing if most of its last five calls to the member failed, until 10 s after the
    * last one. If most of the member's callers, and at least two, consider it failing, its health becomes `degraded` at
-   * all peers. It stays a member, but routers and {@link Peer.owner} skip it.
+   * all peers. It stays a member, but routers and {@link Peer.owner} skip it, unless more than half of the candidates
+   * are degraded.
    *
    * The call does nothing if the address is not that of another live member, if the peer has stopped, or with
    * `failureDetection: "immediate"`.
@@ -411,7 +413,7 @@ export class Peer extends PeerView implements AsyncDisposable {
 
   /**
    * Sends a request to the handler with this name at all members, including this peer, or at those that match `where`.
-   * Yields each member's reply as it arrives, and completes when every member has answered, failed or left.
+   * Yields each member's reply as it arrives, and completes when every member has answered, failed, left or timed out.
    *
    * ```ts
    * for await (const reply of peer.ask("cache-size", undefined, { where: (m) => m.info.metadata.role === "api" })) {
@@ -490,7 +492,8 @@ export class Peer extends PeerView implements AsyncDisposable {
 
   /**
    * Opens a replicated key-value store for sessions, counters and caches. The keys are spread over the members that
-   * open the store. An acknowledged write is stored at two members, so it survives the crash of one.
+   * open the store. If the store has at least two holders, an acknowledged write is stored at two members, so it
+   * survives the crash of one.
    *
    * ```ts
    * const sessions = peer.store("sessions", { ttlMs: 86_400_000 });
@@ -561,7 +564,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Hands over all shards and singletons, as the first step of a leave.
+   * Hands over the application's shards and singletons, as the first step of a leave.
    *
    * @internal
    */
@@ -581,8 +584,8 @@ export class Peer extends PeerView implements AsyncDisposable {
 
   /**
    * Rereads the files of {@link PeerOptions.tls}, or switches to the given certificates. New links use the new
-   * certificates; existing links stay open until the other side's certificate expires. If the new certificates are
-   * unusable, the call rejects and the current ones stay in use.
+   * certificates. An existing link stays open until the other side's certificate expires, or its authority is no longer
+   * trusted. If the new certificates are unusable, the call rejects and the current ones stay in use.
    *
    * @throws {@link GossipError} INVALID_TLS; INVALID_OPTION for a peer that was started without TLS; STOPPED.
    */
@@ -625,9 +628,10 @@ export class Peer extends PeerView implements AsyncDisposable {
   /**
    * Leaves the cluster gracefully, in these steps:
    *
-   * - It hands over its shards and singletons.
+   * - It hands over its shards, its singletons and its share of each store.
    * - It waits for the requests in flight, for at most `leaveTimeoutMs`.
-   * - It flushes its published messages and its answers, for at most half of `leaveTimeoutMs`.
+   * - It flushes its writes to stores and maps, its published messages and its answers. The messages and the answers
+   *   each get at most half of `leaveTimeoutMs`.
    * - It notifies the other members, for at most `leaveTimeoutMs`, and then stops.
    *
    * It is safe to call at any time, and more than once.
@@ -656,7 +660,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Whether the peer is leaving or stopping, or has done so.
+   * Whether the peer is past the hand-over of a leave, is stopping, or has stopped.
    *
    * @internal
    */
@@ -669,7 +673,9 @@ export class Peer extends PeerView implements AsyncDisposable {
     return this.leave();
   }
 
-  /** Returns the runtime, or throws STOPPED if the peer is leaving or has stopped. */
+  /**
+   * Returns the runtime, or throws STOPPED if the peer is past the hand-over of a leave, is stopping, or has stopped.
+   */
   get #running(): PeerRuntime {
     if (!this.#runtime.isEnding) return this.#runtime;
     throw stopped();

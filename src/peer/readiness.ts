@@ -103,7 +103,7 @@ export class Readiness {
 
   /**
    * Returns the application's info with this peer's reserved metadata keys added. With default options, a peer that
-   * takes work has no such keys.
+   * takes work adds only its call reports, if it has any.
    */
   addedTo(info: PeerInfo): PeerInfo {
     const entries = this.#entries;
@@ -111,7 +111,7 @@ export class Readiness {
     return { ...info, metadata: { ...info.metadata, ...entries } };
   }
 
-  /** Whether the `ready` option is set and the peer's member list does not yet agree with another member's. */
+  /** Whether the `ready` option is set and the join has not yet progressed far enough for the peer to become ready. */
   get isJoining(): boolean {
     return this.#context.mode !== undefined && !this.#hasAgreed;
   }
@@ -163,7 +163,7 @@ export class Readiness {
     this.#announceChanges();
   }
 
-  /** Resolves when this peer has joined its cluster, its member list matches another member's, and it takes work. */
+  /** Resolves when this peer has joined its cluster and takes work. */
   ready(options: WaitOptions): Promise<void> {
     const isReached = (): boolean => {
       const isReady = this.#agrees() && this.#phase === "ready";

@@ -1,5 +1,6 @@
 // Workers of node:cluster and PM2 share one environment, so they are all configured with the same port and data
-// directory. A worker that finds these in use takes the next free port and folder, and dials its sibling workers.
+// directory. A worker that finds the directory in use takes a free folder in it. With a cluster name, keys or TLS, it
+// also takes the next free port, and dials its sibling workers.
 
 import type { Cluster } from "node:cluster";
 import { createHash } from "node:crypto";
@@ -84,8 +85,9 @@ export class WorkerPorts {
   }
 
   /**
-   * Publishes this worker's port, so that the other workers on this machine (its siblings) can discover it. Returns a
-   * seed source that lists the siblings, if there are any.
+   * Publishes this worker's port, unless it is the configured one, so that the other workers on this machine (its
+   * siblings) can discover it. Returns a seed source that lists the siblings. The worker on the configured port gets no
+   * source if it finds no sibling.
    */
   async occupy(port: number): Promise<SeedSource[]> {
     if (port === this.#first) {
@@ -106,8 +108,8 @@ export class WorkerPorts {
   async #siblings(port: number): Promise<string[]> {
     const upToOwn = OFFSETS.slice(0, port - this.#first + 1).map((offset) => this.#first + offset);
     const here = [...upToOwn, ...(await markedPorts(this.#prefix, this.#ports))];
-    // On each seed's machine, also dial the port number that this worker uses. Nothing may be listening on the seed's
-    // configured port, if the worker that had that port was removed by scaling down.
+    // For each seed that has the workers' configured port, also dial this worker's port number on the seed's machine.
+    // The configured port may be unused there, if its worker was removed by scaling down.
     const seeds = port === this.#first ? [] : this.#options.seeds.map(parseAddress);
     return [
       ...here.map((each) => advertisedAddress(this.#options, each)),

@@ -239,8 +239,9 @@ async function takeDataDir(
 
 /**
  * Whether a hot reload may have started this peer to replace a peer in an earlier worker thread. If so, this peer
- * should wait for that thread to unlock its data folder. Returns false for the threads of a pool, whose peers run side
- * by side. Also returns false if the start has a `signal`, which could abort it during the wait.
+ * should wait for that thread to unlock its data folder. Returns false for pool threads that call `Peer.start`
+ * directly, whose peers run side by side. Also returns false if the start has a `signal`, which could abort it during
+ * the wait.
  */
 function mayReplaceThread({ isDev, signal }: ResolvedOptions): boolean {
   const isReloaded = process.env["NITRO_DEV_WORKER_ID"] !== undefined || hasSharedPeer();
@@ -283,7 +284,10 @@ async function joined(peer: StartablePeer, signal: AbortSignal | undefined): Pro
   }
 }
 
-/** Wraps the application's callbacks in the options, so that an error thrown by one of them cannot break the peer. */
+/**
+ * Wraps the application's callbacks in the options. They all keep the caller's async context, and errors thrown by the
+ * logger or by `allow` are caught.
+ */
 function guarded(options: ResolvedOptions, callbacks: Callbacks): ResolvedOptions {
   const { allow, logger, health, seedSources } = options;
   return {

@@ -41,8 +41,8 @@ export type FoundBy = "fixed-port" | "saved-members";
 
 /**
  * How long a peer that knows no other address waits for contact with members, before it considers itself alone. A peer
- * with a fixed port waits to be dialled, because members redial a lost seed once a second. A peer that saved its
- * members before a restart dials those members itself.
+ * with a fixed port waits to be dialled, because a seed that has just died is redialled at least once a second. A peer
+ * that saved its members before a restart dials those members itself.
  */
 const LISTEN_MS: Record<FoundBy, number> = { "fixed-port": 2_000, "saved-members": 3_000 };
 /**
@@ -156,7 +156,8 @@ export class Join implements Service {
 
   /**
    * Whether the join is complete: the peer is alone, or its member list has matched another member's and it has stopped
-   * waiting for older members to find it. After this has returned true it stays true, even when new members arrive.
+   * waiting for older members to find it. A first member on a fixed port needs no match after that wait has ended.
+   * After this has returned true it stays true, even when new members arrive.
    */
   hasJoined(): boolean {
     this.#hasJoined ||= this.stage === "alone" || (this.stage === "agreed" && !this.#isCautious);
@@ -169,10 +170,9 @@ export class Join implements Service {
   }
 
   /**
-   * Shortens the time that a starting peer waits for members to find it, so that a call that is waiting for the join
-   * does not time out. The wait may take at most half of the call's `timeoutMs`, because on a fixed port it is only a
-   * precaution. If the call has an abort signal, its deadline is unknown. The wait is then cut to the shortest time in
-   * which members can find a restarted seed.
+   * Shortens the precautionary wait of a starting peer for members to find it, so that a call that is waiting for the
+   * join does not time out. The wait may take at most half of the call's `timeoutMs`. If the call has an abort signal,
+   * its deadline is unknown. The wait is then cut to the shortest time in which members can find a restarted seed.
    */
   fitInto(timeoutMs: number | undefined, hasSignal = false): void {
     if (hasSignal) this.fitSafelyInto(0);
@@ -181,8 +181,8 @@ export class Join implements Service {
   }
 
   /**
-   * Shortens the time that a starting peer waits for members to find it, so that the wait fits into a call's
-   * `timeoutMs`. Unlike {@link fitInto}, it always leaves enough time for members to redial a restarted seed.
+   * Shortens the precautionary wait of a starting peer for members to find it, to half of a call's `timeoutMs` if
+   * possible. Unlike {@link fitInto}, it always leaves enough time for members to redial a restarted seed.
    */
   fitSafelyInto(timeoutMs: number): void {
     const waitMs = Math.max(Math.floor(timeoutMs / 2), GREETING_MS);

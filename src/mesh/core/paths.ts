@@ -1,6 +1,6 @@
 // Tunnels to members that this peer cannot link to directly. A tunnel runs through other members, and services use it
-// like any link. It opens only after an offer has been accepted over its route, so no data is sent to a member that has
-// crashed. A tunnel closes when a direct link becomes ready, and sends nothing while it is idle.
+// like any link. It opens only after an offer has been accepted over its route, so it never opens to a member that
+// crashed before the offer. A tunnel closes when a direct link becomes ready, and sends nothing while it is idle.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
@@ -10,8 +10,8 @@ import { Tunnel, type TunnelFrame } from "./tunnel.js";
 import { routesToTry, WAYS_TRIED_AT_ONCE } from "./ways.js";
 
 /**
- * After this long without a direct link to a live member, we try to open a tunnel to it through other members. The
- * attempt is repeated at the same interval.
+ * When a service has waited this long for a link to a live member, we try to open a tunnel to that member through other
+ * members. The attempt is repeated at the same interval.
  */
 const SEARCH_AFTER_MS = 1_000;
 /**

@@ -13,14 +13,15 @@ export interface Message {
   readonly type: string;
 }
 
-/** The internal events, such as a link opening or a member dying, that the mesh delivers to every service. */
+/** The internal events, such as a link opening or a member dying, that the mesh delivers to its services. */
 export type MeshFact =
   | { readonly type: "link-ready"; readonly link: ReadyLink }
   /** A link's send queue was full, and has capacity again. */
   | { readonly type: "link-room"; readonly link: ReadyLink }
   | { readonly type: "link-over"; readonly link: ReadyLink }
   /**
-   * A service is waiting for a member to which there is no direct link. This event repeats until a direct link exists.
+   * A service is waiting for a member to which there is no direct link. This event repeats until a direct link exists
+   * or the wait ends.
    */
   | { readonly type: "link-wanted"; readonly address: string }
   /**

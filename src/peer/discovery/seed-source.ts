@@ -26,7 +26,7 @@ export type PeerLookup = Environment["lookup"];
 
 /** The latest result of a {@link SeedSource}. */
 export interface SourceState {
-  /** The valid addresses of the latest poll that returned a list. They stay in use while the source is failing. */
+  /** The valid addresses from the latest poll that gave a usable list. They stay in use while the source is failing. */
   readonly addresses: readonly string[];
   /** When the source returned those addresses, in milliseconds since 1970. Undefined before its first answer. */
   readonly answeredAtMs: number | undefined;

@@ -143,7 +143,8 @@ export abstract class Engine {
   /**
    * Whether our member list is considered complete. It becomes true, and stays true, when our list matches another
    * member's list and no member has been added since that comparison. It is also true if no other member speaks the
-   * native protocol, because there is then no list to compare with.
+   * native protocol and the search for one through legacy peers has ended, because there is then no list to compare
+   * with.
    */
   get isListComplete(): boolean {
     return true;

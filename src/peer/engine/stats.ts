@@ -109,7 +109,9 @@ export interface PeerStats
   readonly callsReported: Readonly<Record<CallOutcome, number>>;
   /** Events dropped because a reader of `events()` was too slow. */
   readonly eventsDropped: number;
-  /** How many times one of the application's callbacks failed: its logger, or the `allow` option. */
+  /**
+   * How many times one of the application's callbacks failed, such as its logger, the `allow` option or an `onError`.
+   */
   readonly callbacksFailed: number;
   /**
    * The number of inbound connections that were not accepted, for example because `limits.maxInboundConnections` was

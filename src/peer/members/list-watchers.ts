@@ -23,7 +23,7 @@ import { type Change, CoalescedChanges } from "./coalesced-changes.js";
 
 /**
  * A change to one member, as yielded by `peer.watch()`: the difference since the iterator last reported that member. A
- * new iterator first yields one change for each current member.
+ * new iterator first yields one change for each member that it watches.
  */
 export interface MemberChange {
   readonly address: string;
@@ -193,7 +193,7 @@ function keyReader(keys: MovesOptions["keys"]): () => readonly string[] {
   return () => [...collection] as string[];
 }
 
-/** Member objects are rebuilt on each read, so they are compared by content. */
+/** Compares members by content, because all member objects may be rebuilt when the list changes. */
 function areSame(a: Member | undefined, b: Member | undefined): boolean {
   if (a === undefined || b === undefined) return false;
   return (

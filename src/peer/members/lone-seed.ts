@@ -10,8 +10,9 @@ import type { SeedFinding } from "../../membership/core/discovery/seed-failures.
 const SOLE_REPLICA_MS = 3_000;
 /**
  * How long a seed's other addresses must refuse connections before this peer may start a new cluster as its first
- * member. This applies if the seed resolves to this peer and to other addresses. That happens when an application first
- * deploys this library: its old pods run no peer, and so refuse connections.
+ * member. This applies if the seed resolves to this peer and to other addresses, and the peer has no saved members or
+ * maps. That happens when an application first deploys this library: its old pods run no peer, and so refuse
+ * connections.
  */
 const FIRST_ROLLOUT_MS = 10_000;
 /** `localhost` resolves to both loopback addresses, but a peer listens on only one of them. */

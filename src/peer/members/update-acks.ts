@@ -15,7 +15,7 @@ export interface SeenOptions extends Pick<RequestOptions, "signal" | "timeoutMs"
   /**
    * Which members must have received the update: `"neighbours"` (the members that this peer is linked to), `"all"`, or
    * a number of members. The call does not wait for a member that fails or leaves in the meantime. It also skips
-   * members whose release or protocol cannot acknowledge updates.
+   * members to which the request cannot be sent, and members whose release or protocol cannot acknowledge updates.
    */
   readonly seenBy: "neighbours" | "all" | number;
 }
@@ -33,8 +33,8 @@ const CONCURRENCY = 1_024;
 /** The maximum number of requests from one member that may wait here to confirm that its update has arrived. */
 const MAX_WAITING_PER_MEMBER = 64;
 /**
- * If a request to confirm an update fails for one of these reasons, the member may not have the update. Any other
- * reason means that the member is dead or cannot confirm updates, so `peer.update` does not wait for that member.
+ * If a request to confirm an update fails for one of these reasons, the request is retried. After a failure for any
+ * other reason, such as `member-failed`, `unsupported` or `not-sent`, `peer.update` does not wait for that member.
  */
 const UNCONFIRMED_REASONS: ReadonlySet<string> = new Set([
   "timed-out",

@@ -9,7 +9,7 @@ import type { PeerHealth } from "./peer-health.js";
 /** How often a `Watch` call polls the health status. No client needs it more often. */
 const POLL_PERIOD_MS = 250;
 
-/** Reports a peer as serving from the time it is part of a cluster until it leaves. */
+/** Reports a peer as serving while it is part of a cluster and has not begun to shut down. */
 export class HealthChecks {
   /** The number of open `Watch` calls of the gRPC health check. */
   watchers = 0;

@@ -1,4 +1,4 @@
-// Computes a peer's health, which determines whether the peer is given work.
+// Computes a peer's health: whether it is part of a cluster, and any warnings for the operator.
 
 import type { Join, JoinStage } from "../../mesh/core/join.js";
 import type { EngineApi } from "../engine/engine.js";
@@ -11,15 +11,15 @@ import type { PeerSetup } from "./peer-setup.js";
 /** The result of {@link Peer.health}. */
 export interface PeerHealth {
   /**
-   * Whether the peer is currently part of a cluster. True if it lists another member, if it has no seeds and is the
-   * first member, or if all other members have left. False if it has seeds but has found no member, or if it is alone
-   * because the other members failed. Also false after its certificate has expired, and after it has begun to leave or
-   * stop.
+   * Whether the peer is currently part of a cluster. True if it lists another member, if it works alone as the first
+   * member, or if all other members have left. False while it is waiting for its seeds, or if it is alone because the
+   * other members failed (except with `dev`). Also false while the other members do not list it, after its certificate
+   * has expired, and after it has handed over its work in a leave or has begun to stop.
    */
   readonly isJoined: boolean;
   /**
-   * The progress of the join. Shards open and maps become ready when the stage is `agreed` (this peer's member list has
-   * matched another member's) or `alone` (the peer works without other members).
+   * The progress of the join. It normally ends in the stage `agreed` (this peer's member list has matched another
+   * member's) or `alone` (the peer works without other members). Shards and maps wait for the join to complete.
    */
   readonly stage?: JoinStage;
   /** A description of what the join is waiting for, or undefined if it is not waiting. */

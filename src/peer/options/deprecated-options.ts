@@ -1,4 +1,4 @@
-// The names that earlier releases used for options and limits. All other code uses the current names only.
+// The names that earlier releases used for options and limits. Validated options have only the current names.
 
 import { GossipError } from "../../base/core/errors.js";
 import {

@@ -1,5 +1,5 @@
-// The defaults of the options, and how given values are combined with them. Invalid options are
-// tested through Peer.start, in test/sockets/options.test.ts.
+// The defaults of the options, and how given values are combined with them. Most invalid options are tested through
+// Peer.start, in test/sockets/options.test.ts.
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";

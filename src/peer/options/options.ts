@@ -44,9 +44,9 @@ export type FailureDetection = "immediate" | "suspicion";
 /** The options of {@link Peer.start}. */
 export interface PeerOptions extends DeprecatedOptions {
   /**
-   * The `host:port` to listen on. Required. The host is a name, an IPv4 address, or an IPv6 address
-   * in brackets. `0.0.0.0` means all IPv4 interfaces, and `[::]` adds IPv6.
-   * Port 0 picks a free port. A worker of `node:cluster` or PM2 whose port is taken uses the next free one.
+   * The `host:port` to listen on. Required. The host is a name, an IPv4 address, or an IPv6 address in brackets.
+   * `0.0.0.0` means all IPv4 interfaces, and `[::]` adds IPv6. Port 0 picks a free port. With `cluster`, `keys` or
+   * `tls`, a worker of `node:cluster` or PM2 whose port is taken uses the next free one.
    */
   readonly address: string;
   /**
@@ -153,14 +153,15 @@ export interface PeerOptions extends DeprecatedOptions {
   readonly leaveTimeoutMs?: number | undefined;
   /**
    * A directory in which the peer saves the known members, its maps, its stores, and whether it is cordoned. Default
-   * none. A restarted peer dials the saved members as well as its seeds. Each peer needs its own directory, except with
-   * `dev`, where the processes of a project share one. Read and write errors are logged, and do not stop the peer.
+   * none. A restarted peer dials the saved members as well as its seeds. Each peer needs its own directory, but the
+   * workers of `node:cluster` or PM2 may share one, as may processes with `dev`. Read and write errors are logged, and
+   * do not stop the peer.
    */
   readonly dataDir?: string | undefined;
   /**
-   * When this peer starts to take work and own keys. Default: at once. `"auto"`: when it has joined and its member list
-   * matches another member's. `"manual"`: as `"auto"`, but {@link Peer.setReady} must also have been called. Set this
-   * option on all peers that own keys or receive routed calls.
+   * When this peer starts to take work and own keys. Default: at once. `"auto"`: when it has joined and, unless it is
+   * alone, its member list matches another member's. `"manual"`: as `"auto"`, but {@link Peer.setReady} must also have
+   * been called. Set this option on all peers that own keys or receive routed calls.
    */
   readonly ready?: ReadyMode | undefined;
   /**
@@ -221,7 +222,10 @@ export interface PeerOptions extends DeprecatedOptions {
   readonly memoryLimitBytes?: number | undefined;
   /** Overrides of {@link DEFAULT_LIMITS}. */
   readonly limits?: Partial<Limits> | undefined;
-  /** A logger with pino's `debug`, `info`, `warn` and `error`. Default: no logging. */
+  /**
+   * A logger with pino's `debug`, `info`, `warn` and `error`. Default: no logging. With `dev`, the default logger
+   * prints warnings and errors.
+   */
   readonly logger?: Logger | undefined;
 }
 

@@ -27,7 +27,7 @@ test.each([
     "10.0.0.5",
   ],
   [
-    "the IPv4 address if the machine has both IPv4 and IPv6",
+    "the IPv4 address if it has both IPv4 and IPv6 and knows no route to a seed",
     ["fd00::5", "10.0.0.5"],
     [],
     "10.0.0.5",

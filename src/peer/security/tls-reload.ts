@@ -1,4 +1,4 @@
-// A peer's TLS: reloads its certificates on request, and counts and logs each failed handshake.
+// A peer's TLS: reloads its certificates on request, and counts and logs failed handshakes.
 
 import { GossipError } from "../../base/core/errors.js";
 import { thrownText } from "../../base/core/thrown.js";

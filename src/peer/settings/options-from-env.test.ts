@@ -7,7 +7,7 @@ const KEY = Buffer.alloc(32, 7).toString("base64");
 const BOTH = { info: { metadata: { zone: "eu", role: "web" } } };
 const SEEDS = { seeds: ["a:7946", "b:7947"] };
 
-test("without GOSSIP_ variables, optionsFromEnv sets only the default listen address and the host name", () => {
+test("when no peer setting has a value, optionsFromEnv sets only the default listen address and the host name", () => {
   expect(optionsFromEnv({ GOSSIP_CLUSTER: " ", GOSSIP_ADMIN: "none" })).toStrictEqual({
     address: "127.0.0.1:7946",
     info: { name: hostname(), metadata: {} },

@@ -207,7 +207,7 @@ export const DEFAULT_LISTEN = `127.0.0.1:${DEFAULT_PORT}`;
 
 /**
  * Returns the name and text of the environment variable that sets a setting, if there is one. An empty variable counts
- * as unset.
+ * as unset, but throws for `keys` and `keysFile`.
  */
 export function givenVariable(
   key: string,
@@ -226,7 +226,10 @@ export function givenVariable(
   return undefined;
 }
 
-/** Converts settings to peer options. Options that no setting specifies are omitted. */
+/**
+ * Converts settings to peer options. The listen address and the name get defaults. Other options that no setting
+ * specifies are omitted.
+ */
 export function optionsOfSettings(settings: PeerSettings): PeerOptions {
   const options: Omit<PeerOptions, "address"> = {
     advertiseAddress: settings.advertise,
