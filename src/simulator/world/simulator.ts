@@ -86,8 +86,8 @@ export class Simulator {
   }
 
   /**
-   * A hash of all simulation steps and injected faults so far. The same random seed gives the same hash on every
-   * machine.
+   * A hash of the peers' network traffic and of the injected faults so far, except disk and DNS faults. The same random
+   * seed gives the same hash on every machine.
    */
   get traceHash(): string {
     return this.#observers.trace.hash;
@@ -365,14 +365,14 @@ export class Simulator {
 
   // Methods that check whether the peers agree on the member list.
 
-  /** True when all running peers list exactly each other, with equal records. */
+  /** True when all running peers list each other and the reachable legacy peers, with equal records. */
   get agrees(): boolean {
     return this.agreeAmong(this.running);
   }
 
   /**
    * Returns whether the given running peers agree about each other and about the reachable legacy peers. A peer that
-   * has withdrawn because another process uses its address is expected to list no members.
+   * has withdrawn because another process uses its address is ignored.
    */
   agreeAmong(running: readonly SimPeer[]): boolean {
     return listEachOther(running, this.#processes);

@@ -1,4 +1,4 @@
-// Tests that each message nested in a store frame is encoded to the same bytes that protobuf-es writes for it.
+// Tests that messages nested in a store frame are encoded to the same bytes that protobuf-es writes for them.
 
 import { fromJson, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";

@@ -197,7 +197,7 @@ test("a backup keeps accepting a replaced holder's writes until it is fenced, bu
   expect([listed.write(record(6)), unlisted.write(record(6))]).toEqual([[], ["write-refused"]]);
 });
 
-test("a backup refuses a whole frame of writes if one of them changes the expiry of a value that the backup lacks", () => {
+test("a backup refuses all of a shard's writes in a frame if one of them changes the expiry of a value that the backup lacks", () => {
   const rig = adopted();
   rig.write(record(5));
   expect(rig.write(record(5, { kind: "touched", touched: 6 }))).toEqual([]);
@@ -272,7 +272,7 @@ test("a holder merges a copy loaded from disk if it does not serve the shard yet
 });
 
 test.each(["common", "own"])(
-  "a member refuses to send a copy loaded from disk once its '%s' clock has shifted by more than 5 s since the load",
+  "a member distrusts a copy loaded from disk while its '%s' clock has shifted by more than 5 s since the load",
   (clock) => {
     const rig = new Rig();
     const { copies, clocks } = rig;

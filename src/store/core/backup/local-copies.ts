@@ -39,8 +39,8 @@ export interface LocalCopy {
   holderEpoch: number;
   round: Listing["round"];
   /**
-   * The channel to the holder that controls this copy. Undefined if this member is the holder, or after this member has
-   * refused the holder's data.
+   * The channel to the holder that controls this copy. Undefined if this member is the holder, if no holder controls
+   * the copy, or after this member has refused the holder's data.
    */
   channel: Channel | undefined;
   /** Whether the copy is in sync, which means that it has every write that its current holder has acknowledged. */
@@ -103,8 +103,8 @@ export class LocalCopies {
   }
 
   /**
-   * Whether this member accepts shards of the store. False if it is not a holder, and while it is leaving, draining or
-   * cordoned.
+   * Whether this member accepts shards of the store. False if it is not a holder or its weight is 0, for example while
+   * it is leaving, draining or cordoned.
    */
   get takesWork(): boolean {
     const { directory, mesh } = this.#context;
@@ -239,8 +239,8 @@ export class LocalCopies {
 
   /**
    * Handles a holder's request to take control of this member's copy of a shard. Accepting the request fences off
-   * earlier holders. Only the shard's current holder is accepted, because two members could otherwise keep taking the
-   * copy from each other forever.
+   * earlier holders. The request is refused if another member is the shard's holder, because two members could
+   * otherwise keep taking the copy from each other forever.
    */
   onAdopt(channel: Channel, { shard, round, holderEpoch }: AdoptFrame, now: number): void {
     const { directory, mesh, missing } = this.#context;
@@ -333,7 +333,7 @@ export class LocalCopies {
   /**
    * Checks a record that a holder has replicated to this member, and returns it. A `touch` record arrives without a
    * value, so the local value is filled in. If the record cannot be accepted, this member detaches its copy of the
-   * shard from the holder, and so stores none of the records in the same frame.
+   * shard from the holder, and so stores none of that shard's records from the frame.
    */
   #checked(channel: Channel, record: StoreRecord): StoreRecord {
     const { shard, kind } = record;

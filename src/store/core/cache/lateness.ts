@@ -9,8 +9,8 @@ import { Relapses } from "../../../base/core/throttling/relapses.js";
  */
 const ALLOWED = { share: 0.01, spareMs: 150 };
 /**
- * How long a reader that has delayed writes is denied a lease for its near cache. The time doubles each time the reader
- * delays writes again, because every new lease risks further delays.
+ * How long a reader that has delayed writes is denied a lease for its near cache. The time doubles, up to `maxMs`, if
+ * the reader soon delays writes again, because every new lease risks further delays.
  */
 const BARRED = { baseMs: 10_000, maxMs: 40_000 };
 

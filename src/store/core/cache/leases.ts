@@ -78,9 +78,9 @@ export class Leases {
   }
 
   /**
-   * Whether this holder may answer a read without the risk of returning stale data. A reader that is itself a holder is
+   * Whether this holder may answer a read without the risk of returning stale data. A reader that is another holder is
    * always answered: it takes part in confirming every shard claim, so it would know if this holder had been replaced.
-   * Any other reader is answered only while this holder has a valid lease from another holder.
+   * Any other reader is answered only if this holder has a valid lease from another holder, or cannot be replaced.
    */
   mayAnswer({ isOwn, address }: Channel, madeAtMs: number, now: number): boolean {
     return (!isOwn && this.#context.directory.isAdmitted(address)) || this.useOwn(madeAtMs, now);

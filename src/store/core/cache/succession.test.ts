@@ -164,7 +164,7 @@ test.each([
   ["a holder that has crashed", { hasCrashed: true, openAtMs: 0 }, false],
   ["a holder that failed three seconds ago", { hasCrashed: false, openAtMs: 3_000 }, false],
 ])(
-  "a shard's new holder delays serving only if the failed holder could still answer reads (taken over from %s, %j, waits: %s)",
+  "a shard's new holder waits for a failed holder only if the failed holder could still answer reads (taken over from %s, %j, waits: %s)",
   (_, { hasCrashed, openAtMs }, waits) => {
     const { context, failRival, open, succession } = rig();
     context.checkCrash = () => hasCrashed;
@@ -204,7 +204,7 @@ test("mayBeReplaced is true for a member whose shard a new holder has also opene
   expect(replaced()).toEqual(["gone"]);
 });
 
-test("confirming a shard claim needs an answer from every holder of the store, but not from a member that only calls the store", () => {
+test("confirming a shard claim needs an answer from the store's other holders, but normally not from a member that only calls the store", () => {
   expect(["caller", "other"].map((at) => rig().isConfirmedWithout(at))).toEqual([true, false]);
 });
 

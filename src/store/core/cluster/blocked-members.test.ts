@@ -42,7 +42,7 @@ test("an unanswered ping is resent over a remaining link when its own link close
   expect(pingedLinks).toEqual([1, 2]);
 });
 
-test("a suspected member stays suspected and is pinged again after a late pong, and is cleared only by a timely pong", () => {
+test("a suspected member stays suspected and is pinged again after a late pong, and is cleared by a timely pong", () => {
   const { pingedLinks, words, pongAfter } = search();
   pongAfter(500, "b:1");
   expect([pingedLinks.length, words.size]).toEqual([2, 1]);

@@ -170,7 +170,10 @@ export class Channel {
       this.send({ kind: "uses", keys }, ITEM_BYTES * keys.length);
   }
 
-  /** Drops queued frames whose calls have all completed. Such frames would otherwise pile up behind a stalled link. */
+  /**
+   * If the channel is congested, drops the queued frames whose calls have all completed. Such frames would otherwise
+   * pile up behind a stalled link.
+   */
   dropCallsBefore(oldestId: number): void {
     for (let left = this.isCongested ? this.#unsent.size : 0; left > 0; left -= 1) {
       const batch = this.#takeUnsent();

@@ -3,7 +3,7 @@
 // rolling deploy.
 //
 // Invariant: a failed holder counts as missing until it has been back for a few seconds, or until thirty days have
-// passed.
+// passed. At most `MAX_MISSING` holders are remembered.
 
 import type { MissingHolder } from "../model/store-frames.js";
 import type { StoreDirectory } from "./store-directory.js";

@@ -43,7 +43,7 @@ export class MoveTracker {
     return (this.#move?.failed.size ?? 0) > 0;
   }
 
-  /** Called when a member is loading its journal, or is waiting for other members' journals. */
+  /** Called when a member's journal state changes in the registry, for example while the member loads its journal. */
   onJournalsChanged(now: number): void {
     this.#extend(now);
   }

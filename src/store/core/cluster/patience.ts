@@ -2,7 +2,10 @@
 
 /** Adapts how long a peer waits for other members. It is shared by all stores of the peer. */
 export interface Patience {
-  /** The factor by which all timeouts are lengthened while the cluster is overloaded. It is 1 otherwise. */
+  /**
+   * The factor by which the timeouts for unresponsive members are lengthened while the cluster is overloaded. It is 1
+   * otherwise.
+   */
   factorAt(now: number): number;
   /** Reports a timer tick. A late tick shows that this process itself is slow. */
   onTick(dueAtMs: number, now: number): void;

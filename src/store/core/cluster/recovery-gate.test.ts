@@ -121,7 +121,7 @@ function survivorOf(...failedIds: number[]): Member {
 }
 
 describe("a member's list of known journals", () => {
-  test("a store's recovery logic remembers the other members' journal ids, and its update() returns true only when that list changes", () => {
+  test("a store's recovery logic remembers the other members' journal ids, and its update() returns true when it learns a new id", () => {
     const member = new Member([2]).begin(1);
     expect([3, 3, 0].map((id) => member.hear(fields(id)))).toEqual([true, false, false]);
     expect(member.gate.roster).toEqual([2, 3]);
@@ -276,14 +276,14 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(openedEmpty(0), true)).toBe("open");
   });
 
-  test("a store's recovery logic leaves its timer alone if no member with a journal has appeared or disappeared", () => {
+  test("a store's recovery logic leaves its timer alone if shards change while no member's journal is missing", () => {
     const member = survivorOf();
     member.timers.set = vi.fn();
     member.at(1).regainAllCopies();
     expect(member.timers.set).not.toHaveBeenCalled();
   });
 
-  test("a store's recovery logic reports a change only when a failure or timeout may alter which shards are allowed to open", () => {
+  test("a store's recovery logic reports a member's failure or a timeout as a change only if it may alter which shards are allowed to open", () => {
     const member = survivorOf();
     const counts = [2, 3, 4].map((id) => {
       member.lose(id);

@@ -87,8 +87,8 @@ export class RecoveryGate implements Gate {
    */
   #ownId: number | undefined;
   /**
-   * True if this member is still waiting for other members' journals after a restart. It read the list of those
-   * journals from disk.
+   * True if this member is still waiting for journals whose ids it read from disk, either after a restart or in
+   * `standIn`.
    */
   #isStarting = false;
   #hasLostTwo = false;
@@ -216,7 +216,8 @@ export class RecoveryGate implements Gate {
 
   /**
    * Called when a shard's claim or one of its copies has changed. Schedules a check of whether all shards are fully
-   * replicated again. If they are, this member stops waiting for the journals of absent members.
+   * replicated again. If they are, this member stops waiting for the journals of absent members, unless `#isStarting`
+   * is set.
    */
   onShardsChanged(): void {
     this.#isDue ||= this.#wait !== undefined || this.#givenUp.size + this.#standsFor.size > 0;
@@ -330,8 +331,8 @@ export class RecoveryGate implements Gate {
 
   /**
    * Publishes this member's journal state in the registry if it has changed. The state includes the absent journals
-   * that this member waits for, but only after a restart or after two members have failed. After a single failure or a
-   * leave that is unnecessary, because every member observes the event itself.
+   * that this member waits for, but only after a restart, after `standIn`, or after two members have failed. After a
+   * single failure or a leave that is unnecessary, because every member observes the event itself.
    */
   #announce(awaited: readonly number[], now: number): void {
     const { registry, directory } = this.#context;

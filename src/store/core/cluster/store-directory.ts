@@ -23,8 +23,8 @@ export const HOLDERS_TABLE = "store-holders";
  */
 export const COPIES_TABLE = "store-copies";
 /**
- * The registry table with one entry for each member that has loaded its journal, or is waiting for other members'
- * journals. The key is the store's name.
+ * The registry table with one entry for each member that is loading or keeping a journal, or is waiting for other
+ * members' journals. The key is the store's name.
  */
 export const JOURNALS_TABLE = "store-journals";
 /** The registry table with one entry for each member that is low on memory. The key is the store's name. */
@@ -58,7 +58,7 @@ export const NO_SHORTAGE: Shortage = {
  * The states in which the registry lists a copy:
  * - `partial`: the copy has only some of the records;
  * - `whole`: it had all records at some time, but may be out of date;
- * - `current`: it is in sync with the holder that controls it.
+ * - `current`: the shard's holder serves from it, or it is a backup in sync with that holder.
  */
 const COPY_STATES = ["partial", "whole", "current"] as const;
 
@@ -302,8 +302,8 @@ export class StoreDirectory {
   }
 
   /**
-   * Whether all other holders of the store know that this member is a holder too. They then wait for its confirmation
-   * when they claim a shard.
+   * Whether all other holders of the store know that the member at `address` is a holder too. They then wait for its
+   * confirmation when they claim a shard.
    */
   isAdmitted(address: string): boolean {
     return this.candidates.get(address)?.isAdmitted === true;
@@ -325,8 +325,8 @@ export class StoreDirectory {
   }
 
   /**
-   * Returns the shard's replication state. `unbacked` means that the holder serves the shard, but no other member has a
-   * complete copy that is in sync.
+   * Returns the shard's replication state. `unbacked` means that the holder serves the shard, but no responsive backup
+   * is in sync, or some member still has a stale copy.
    */
   stateOf(shard: number): "closed" | "unbacked" | "backed" {
     const copies = this.copiesOf(shard);
@@ -348,7 +348,7 @@ export class StoreDirectory {
     return currentCount > 1 ? "backed" : "unbacked";
   }
 
-  /** Whether every shard is open, and has a backup if there are at least two holders. */
+  /** Whether every shard is open, and has a backup if at least two holders are not excluded. */
   hasAllCopies(shardCount: number): boolean {
     const needsBackup = this.holders.size - this.excluded.size > 1;
     for (let left = shardCount; left > 0; left -= 1) {

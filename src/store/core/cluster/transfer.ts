@@ -80,9 +80,9 @@ export function* pagesOf(
 }
 
 /**
- * Returns the copy's metadata (`summary`) with a shortened version vector, for the frames of a resync before the last.
- * The remaining entries show the backup which writes the holder has committed in its current uninterrupted run of
- * writes (its term).
+ * Returns the copy's metadata (`summary`) with a shortened version vector, for the first frame of a resync. The
+ * remaining entries show the backup which writes the holder has committed in its current uninterrupted run of writes
+ * (its term).
  */
 function withOpenMarks(summary: Summary): Summary {
   const marks = summary.marks?.filter(({ term }) => term === summary.openTerm || term === NO_TERM);

@@ -22,7 +22,7 @@ test.each([
     "declines",
   ],
   [
-    "a new member accepts shards if an older member runs on another machine",
+    "a new member accepts shards if all members share a zone and an older member runs on another machine",
     [NEW, {}, { machine: "far" }, FAR],
     [],
     undefined,

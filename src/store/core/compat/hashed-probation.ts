@@ -9,8 +9,8 @@ import type { HolderNotice } from "../model/holder-notice.js";
 import type { Site } from "../model/site.js";
 
 /**
- * The registry table through which newly started holders decline to hold a store's shards. A holder into which the
- * whole store does not fit also has an entry, which overrides those refusals. The key is the store's name.
+ * The registry table through which newly started holders decline to hold a store's shards. A holder that is too small
+ * for the whole store then adds an entry that overrides those refusals. The key is the store's name.
  */
 export const PROBATION_TABLE = "store-probation";
 
@@ -44,8 +44,8 @@ export function declinesOnProbation(directory: Directory, address: string): bool
 
 /**
  * Updates this member's registry entry about new members that decline shards. The entry is `declines` if this member is
- * new and declines shards. It is `too-large` if the store does not fit into this member, so that no new member may
- * decline. If neither applies, or `survey` is undefined, the entry is removed.
+ * new and declines shards. It is `too-large` if some member declines and the store does not fit into this member, which
+ * overrides the refusal. If neither applies, or `survey` is undefined, the entry is removed.
  */
 export function announceProbation(
   { registry, directory }: { registry: Pick<Registry, "set" | "delete">; directory: Directory },

@@ -133,7 +133,9 @@ export class Copy {
     this.isDoubtful = true;
   }
 
-  /** Marks the expiry times as reliable. Called after each record has been compared with another copy's record. */
+  /**
+   * Marks the expiry times as reliable, for example after all records have been compared with another copy's records.
+   */
   onExpiriesChecked(): void {
     this.isDoubtful = false;
   }

@@ -319,7 +319,7 @@ describe("the expiry time of a version that both copies have", () => {
 describe("before the last page of a merge", () => {
   const marks = [mark(1, 10)];
 
-  test("a complete copy does not change until the last batch of a merge arrives", () => {
+  test("a complete copy buffers a merge's records and write results until the last batch arrives", () => {
     const dropped = record(5, { key: "dropped" });
     const copy = copyOf({ records: [dropped] });
     const state = () => [recordsIn(copy), copy.receipts.all(), copy.summary.marks];

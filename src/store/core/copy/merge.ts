@@ -1,9 +1,9 @@
 // Merges another member's copy of a shard into this member's copy. The other copy arrives in batches (pages), and does
 // not change during the merge.
 //
-// Invariant: if only one copy has a record, the merge removes the record only if the other copy has seen it before, or
-// if the removal is counted as a loss. The version vector advances only with the last page, so an aborted merge marks
-// nothing as seen.
+// Invariant: if only one copy has a record, the merge removes the record only if the other copy is taken to have seen
+// it before, if a `clear` covers it, or if the removal is counted as a loss. The version vector advances only with the
+// last page, so an aborted merge marks nothing as seen.
 
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import type { Page, Receipt, Summary } from "../model/store-frames.js";

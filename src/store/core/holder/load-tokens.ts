@@ -1,6 +1,7 @@
 // Decides which callers of `getOrSet` may load the absent keys of one shard. Each permission to load is a token.
 //
-// Invariant: each write invalidates all tokens of its key, so a slow loader cannot undo an invalidation.
+// Invariant: a write that sets or deletes a key invalidates all of that key's tokens, so a slow loader cannot undo an
+// invalidation.
 
 import type { Membership } from "../../../mesh/core/member-lookup.js";
 import type { Operation } from "../model/operation.js";
@@ -23,8 +24,8 @@ export class LoadTokens {
   }
 
   /**
-   * Tries to grant the caller permission to run its `getOrSet` loader. Returns false while other callers are loading
-   * the key.
+   * Tries to grant the caller permission to run its `getOrSet` loader. Returns false if the caller must wait, usually
+   * because other callers are loading the key.
    */
   reserve({ key, ifVersion: id, ttlMs }: Operation, address: string, now: number): boolean {
     this.#expire(key, now);
@@ -45,9 +46,9 @@ export class LoadTokens {
   }
 
   /**
-   * Called after a write. Cancels all permissions to load the written keys into the cache. The exception is a `fill` (a
-   * loader's result) that stored nothing: it means that the loader failed, so only that loader's permission is
-   * released.
+   * Called after a write. Cancels all permissions to load the written keys into the cache, unless the write is a
+   * `touch`. A `fill` (a loader's result) that stored nothing means that the loader failed, so only that loader's
+   * permission is released.
    */
   onWrite({ name, key, ifVersion }: Operation, hasStored: boolean, now: number): void {
     if (this.#keys.size === 0 || !OPERATIONS[name].changesValue) return;

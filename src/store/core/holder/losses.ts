@@ -54,8 +54,8 @@ export class Losses {
 
   /**
    * Called when the holder has merged all available copies of a shard and starts to serve it. Records a data loss if
-   * the shard opens empty or from an outdated copy. `isUnsure` is true if some members that have the shard's data on
-   * disk are still absent.
+   * the shard opens from an outdated copy, or opens empty although a complete copy had existed. `isUnsure` is true if
+   * some members that have the shard's data on disk are still absent.
    */
   onServing(copy: Copy, isUnsure: boolean, now: number): void {
     const { isComplete, isOld } = copy.versions;

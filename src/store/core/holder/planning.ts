@@ -19,9 +19,9 @@ import type { ShardReplicas } from "./shard-replicas.js";
 /** A store below this size is rebalanced at once, without waiting for the holders to stay unchanged for a minute. */
 const SMALL_STORE_BYTES = 1_024 * 1_024;
 /**
- * The minimum interval between two computations of the shard placement plan: `perPairMs` times the square of the number
- * of holders, up to `mostMs`. It is quadratic because each additional holder both makes a plan more expensive and
- * computes plans itself.
+ * The minimum interval between two computations of the shard placement plan, unless a change affects this holder's own
+ * shards: `perPairMs` times the square of the number of holders, up to `mostMs`. It is quadratic because each
+ * additional holder both makes a plan more expensive and computes plans itself.
  */
 const PAUSE = { perPairMs: 15, mostMs: 5_000 };
 

@@ -203,8 +203,8 @@ export class ShardReplicas {
   }
 
   /**
-   * Resyncs a backup with this holder's copy of the shard. The resync is postponed if the backup lacks memory. Until
-   * then the backup still receives new writes, and no other member is told to drop its copy.
+   * Resyncs a backup with this holder's copy of the shard. The resync is postponed while the backup lacks memory.
+   * During that time the backup still receives new writes, and no other member is told to drop its copy.
    */
   #resync(replica: Replica, now: number): void {
     const lacksRoom = this.#parts.context.directory.lacksRoom(replica.address, this.#shard);

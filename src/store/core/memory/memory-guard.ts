@@ -85,7 +85,10 @@ export class MemoryGuard {
   readonly stores = new Set<GuardedStore>();
   /** The total size of this peer's pending calls. */
   #callBytes = 0;
-  /** True while the heap is nearly full. Queues and caches, which live on the heap, must then not grow. */
+  /**
+   * True while the heap is nearly full, or `isExhausted` is true. Queues and caches, which live on the heap, must then
+   * not grow.
+   */
   isHeapShort = false;
   /** True when the process is about to be killed for exceeding its container's memory limit. */
   isExhausted = false;
@@ -213,8 +216,8 @@ function stepOf({ limitBytes }: MemoryLimit, storeBytes: number): number {
  */
 function maxCallBytesOf(heap: HeapUse, freeResidentBytes: number): number {
   const freeBytes = heap.limitBytes - heap.usedBytes;
-  // Always allow calls to use half of the free heap. That is safe whether V8's young generation holds live calls or
-  // only garbage, which cannot be determined here.
+  // The heap-based limit on calls is at least half of the free heap. That is safe whether V8's young generation holds
+  // live calls or only garbage, which cannot be determined here.
   const inHeap = Math.max(freeBytes / 2, (freeBytes - heap.youngBytes) / CALL_RESERVE_SHARE);
   return Math.max(HARMLESS_BYTES, Math.min(inHeap, freeResidentBytes / 2));
 }
