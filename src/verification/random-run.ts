@@ -35,7 +35,7 @@ import { playStoreRun, type StoreRunResult } from "./workloads/store-run.js";
  */
 const MOST_PEERS_WITH_SHARDS = 12;
 /**
- * A separate simulation of a store under faults is run for only one in this many seeds, because that simulation takes
+ * `playStoreRun`, a separate simulation of a store under faults, runs for only one in this many seeds, because it takes
  * about a second.
  */
 const SEEDS_PER_STORE_RUN = 4;
@@ -202,9 +202,10 @@ class RandomWorld {
     this.#untilMs = untilMs;
     const { peers, originals, strangers, pingPeriodMs } = shape;
     const ours = peers - strangers;
-    // Use the first and the last process as seeds. Each has the other as its seed, and all other processes have both.
-    // If the simulation has legacy peers, the last process is a legacy peer, so a peer that restarts without state has
-    // both a native and a legacy seed. A peer that advertises another peer's address (a twin) is never a seed.
+    // Use the first and the last process of the main cluster as its seeds. Each has the other as its seed, and the
+    // cluster's other processes have both. If the simulation has legacy peers, the last process is a legacy peer, so a
+    // peer that restarts without state has both a native and a legacy seed. A peer that advertises another peer's
+    // address (a twin) is never a seed.
     const last = originals > 0 ? peers + originals - 1 : ours - 1 - (shape.hasTwin ? 1 : 0);
     this.#seeds = [[0, last], [ours]];
     this.sim = this.#simulator(seed, costs);

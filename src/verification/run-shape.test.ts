@@ -1,5 +1,5 @@
-// Tests the shapes (random configurations) of runs: every variant is drawn often enough, incompatible variants are
-// never combined, and fixing one setting changes nothing else.
+// Tests the shapes (random configurations) of runs: variants are drawn often enough, incompatible variants are never
+// combined, and fixing one setting does not change unrelated settings.
 
 import { describe, expect, test } from "vitest";
 import { drawShape, type RunShape } from "./run-shape.js";

@@ -7,7 +7,10 @@ import { type RandomRunOptions, type RandomRunResult, tryRandom } from "./random
 
 /** The maximum number of simulations that may be run in the search for a smaller failing simulation. */
 const MOST_TRIES = 60;
-/** The maximum total of simulation steps that shrinking may use, which is a few minutes of work. */
+/**
+ * Shrinking starts no further simulation once it has used more than this many simulation steps, which is a few minutes
+ * of work.
+ */
 const MOST_STEPS = 3_000_000;
 const FEWEST_PEERS = 2;
 /**

@@ -1,5 +1,5 @@
-// The code that all test applications share. Each application is a child process that starts a peer with default
-// options, and is controlled by the test's `Deployment`.
+// The shared code of the test applications that a `Deployment` controls. Each application is a child process that
+// starts a peer with default options.
 
 import { Peer } from "gossip";
 import { serve } from "../support/child.js";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { Deployment } from "./deployment.js";
 
-test("a chat server with 1,500 rooms delivers every message through a rolling restart and a crash", async () => {
+test("a chat server with 1,500 rooms delivers every message through a rolling restart, and every message of the surviving servers through a crash", async () => {
   const deployment = new Deployment(new URL("chat-server.ts", import.meta.url));
   /** How many messages each publisher has sent, as of the last time that the test asked. */
   const sent = {};

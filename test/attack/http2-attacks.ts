@@ -25,7 +25,7 @@ const LINGER_MS = 300;
 const CUT_OFF_MS = 10_000;
 /** The attacker abandons a write if the peer does not read it within this time. */
 const WRITE_TIMEOUT_MS = 1_000;
-/** The number of frames in one write. */
+/** The most buffers that `writeMany` combines into one write. */
 const BATCH = 500;
 
 /** Encodes a header field as an HPACK literal, without Huffman coding or indexing. */

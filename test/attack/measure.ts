@@ -29,11 +29,14 @@ export interface Measured {
    * The fraction of samples, over all pairs of honest peers, in which the latest probe between the pair was not late.
    */
   readonly timelyShare: number;
-  /** The fraction of samples in which an honest peer was missing from another honest peer's member list. */
+  /**
+   * The fraction of samples, over all pairs of honest peers, in which one peer was missing from the other's member
+   * list.
+   */
   readonly missingShare: number;
   /**
-   * The time from the start of a new peer until that peer and the attacked agent list each other. Undefined if they
-   * never do.
+   * The time from the start of a new peer until that peer and the attacked agent list each other. Undefined if they do
+   * not within `AGREE_WITHIN_MS`.
    */
   readonly newcomerMs: number | undefined;
 }
@@ -76,7 +79,8 @@ export class Agents {
    */
   async look(request: AgentRequest = "look"): Promise<Seen | undefined> {
     if (this.hasEnded) return undefined;
-    // Uses a listener rather than `ask`, so that a late reply is not mistaken for the reply to the next request.
+    // Use a listener rather than `ask`, so that a late reply that arrived before this request is ignored. A late reply
+    // that arrives during this request is still accepted.
     let stop = () => {};
     const answer = new Promise<Seen>((resolve) => {
       stop = this.#child.messages.each((seen) => resolve(seen as Seen));

@@ -1,5 +1,4 @@
-// Attacks that need only network access to a peer's port or admin port. The attacker neither completes a link's
-// handshake nor has the admin token.
+// Attacks that need only network access to a peer's port or admin port. The attacker does not have the admin token.
 
 import { connect as connectHttp2 } from "node:http2";
 import { gzipSync } from "node:zlib";

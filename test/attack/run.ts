@@ -18,10 +18,7 @@ import { isWithinGoals, tableOf } from "./table.js";
 
 const LONG: Durations = { attackMs: 10_000, restMs: 60_000 };
 const SHORT: Durations = { attackMs: 3_000, restMs: 2_000 };
-/**
- * The attacks that `--few` and `--short` select. They do the most damage to a peer without defences, and include at
- * least one attack on each component of a peer.
- */
+/** The attacks that `--few` and `--short` select. They do the most damage to a peer without defences. */
 const FEW: readonly string[] = [
   "false declarations on all, five times a second",
   "a generation that is 47 h ahead",

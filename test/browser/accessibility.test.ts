@@ -37,7 +37,7 @@ test.each([
   { colorScheme: "light", ...PHONE, viewport: { width: 390, height: 780 } },
   { colorScheme: "dark" },
 ] as const)(
-  "the dashboard's membership views pass the accessibility checks and clip no text with the browser options %j",
+  "the dashboard's membership views pass the accessibility checks and clip no count, filter or event cell with the browser options %j",
   async (options) => {
     const { admin, cluster, page } = await openMock(12, "members", options);
     expect(await page.locator("html").getAttribute("data-theme")).toBe(options.colorScheme);

@@ -1,5 +1,5 @@
-// Checks that in a settled cluster all peers hold the same messages of each topic log. The simulator reports violations
-// under its invariants 3 (equal messages), 4 (trustworthy hashes) and 5 (no lagging copies).
+// Checks that in a settled cluster all peers hold the same messages of each topic log: no copy lags, no message
+// differs, and equal hashes mean equal sequence numbers. Violations are reported under the invariant `messages`.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { BatchReader } from "../../topics/core/model/message-batch.js";
@@ -13,8 +13,8 @@ interface Holder {
 }
 
 /**
- * Reports each peer whose copy of a topic log lags behind the log's publisher (the simulator's invariant 5). Logs
- * without messages are skipped, because peers forget such expired logs at different times.
+ * Reports each peer whose copy of a topic log lags behind the log's publisher. Logs without messages are skipped,
+ * because peers forget such expired logs at different times.
  */
 export function laggingLogs(peers: readonly SimPeer[]): string[] {
   const holders = peers.map(holderOf);
@@ -30,10 +30,7 @@ export function laggingLogs(peers: readonly SimPeer[]): string[] {
   );
 }
 
-/**
- * Reports each case in which two peers hold different topic messages under the same message ID (the simulator's
- * invariant 3).
- */
+/** Reports each topic log in which a peer holds a different message than the first peer under the same message ID. */
 export function differingMessages(peers: readonly SimPeer[]): string[] {
   const [first, ...others] = peers.map(holderOf);
   if (first === undefined) return [];
@@ -47,8 +44,8 @@ export function differingMessages(peers: readonly SimPeer[]): string[] {
 }
 
 /**
- * Reports peers whose topic logs have the same hash although they have reached different sequence numbers (the
- * simulator's invariant 4). Such peers would never repair each other.
+ * Reports peers whose topic logs have the same hash although they have reached different sequence numbers. Such peers
+ * would never repair each other.
  */
 export function misleadingHashes(peers: readonly SimPeer[]): string[] {
   const seen = new Map<number, { readonly address: string; readonly heads: string }>();

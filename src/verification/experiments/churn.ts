@@ -126,8 +126,8 @@ function sendAway({ sim, anomalous }: Cluster, peer: SimPeer, crashes: boolean):
  */
 function sample({ sim }: Cluster, into: Queues[]): false {
   const lengths = sim.running.flatMap(({ native, isLeaving }) => {
-    // Skip a leaving peer. It probes all its neighbours at once, and those probes would inflate the queue lengths even
-    // without churn.
+    // Skip a leaving peer. It probes all its neighbours at once, however little else is going on, and those probes
+    // would inflate the queue lengths.
     if (native === undefined || isLeaving) return [];
     const { candidates, rumors, probes, suspected } = native.sizes;
     return [candidates + rumors + probes + suspected];

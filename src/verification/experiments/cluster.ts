@@ -106,7 +106,10 @@ export class Cluster {
     }
   }
 
-  /** Returns the measurements that were taken since the last call of `startCounting`. */
+  /**
+   * Returns the run's measurements. Virtual time, traffic and CPU time count from the last call of `startCounting`.
+   * False positives and list sizes cover the whole run.
+   */
   numbers(
     label: string,
     isFinished: boolean,

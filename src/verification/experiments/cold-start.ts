@@ -68,8 +68,8 @@ interface ColdStart {
    */
   readonly oneAfterMs: number | undefined;
   /**
-   * The number of warnings that a peer belongs to a different cluster. Each is a false alarm, because the experiment
-   * has only one cluster.
+   * The number of `peer-warned` events. Each counts as a false alarm about another cluster, because the experiment has
+   * only one cluster.
    */
   readonly falselyWarned: number;
 }
@@ -120,7 +120,7 @@ function drawSize(random: Random): number {
   return Math.floor(FEWEST_PEERS / Math.sqrt(share));
 }
 
-/** Gives each peer some others as seeds, so that the seed graph is connected. */
+/** Gives every peer but one some other peers as seeds, so that the seed graph is connected. */
 function drawSeeds(peers: number, random: Random): readonly (readonly number[])[] {
   const order = Array.from({ length: peers }, (_, index) => ({ index, place: random() }))
     .sort((a, b) => a.place - b.place)

@@ -4,7 +4,10 @@
 import type { Budget } from "./budget.js";
 import type { Chart } from "./chart.js";
 
-/** How much of an experiment to run: a small random sample (`part`), a tenth, or all of it. */
+/**
+ * How many of an experiment's runs to perform: a small sample (`part`), a tenth, or all. An experiment with a fixed set
+ * of runs only gets a larger CPU budget.
+ */
 export type Scale = "part" | "tenth" | "full";
 
 /** The unit of a figure. Durations are held in milliseconds, and amounts of data in bytes. */
@@ -18,13 +21,16 @@ export type Goal = { readonly atMost: number } | { readonly atLeast: number };
  * with.
  */
 export interface Row {
-  /** A description of what was measured, including the size of the cluster. */
+  /** A description of what was measured. */
   readonly what: string;
   readonly unit: Unit;
   /** The published figure to compare with, or a description if no number was published. */
   readonly anchor?: number | string | undefined;
   readonly goal?: Goal | undefined;
-  /** The figure that this experiment measured. Undefined if the run did not finish within the CPU budget. */
+  /**
+   * The figure that this experiment measured. Undefined if the run ended without one, for example because the CPU
+   * budget ran out.
+   */
   readonly ours: number | undefined;
   /** For an unfinished run: a lower bound on the figure, from the part that was simulated. */
   readonly atLeast?: number | undefined;
@@ -37,7 +43,7 @@ export interface RunNumbers {
   readonly label: string;
   readonly seed: number;
   readonly peers: number;
-  /** False if the simulation was cut short because its CPU budget ran out. */
+  /** False if the simulation ran out of CPU time or virtual time before its scenario completed. */
   readonly isFinished: boolean;
   readonly virtualMs: number;
   /**
@@ -88,7 +94,7 @@ export interface Experiment {
   readonly summary: string;
   /** The published result that the experiment is compared with. */
   readonly anchor: string;
-  /** The experiment's settings, by label. They include every peer option that differs from its default. */
+  /** The experiment's main settings, by label. */
   readonly parameters: Readonly<Record<string, string | number | readonly number[]>>;
   /**
    * The CPU budget in seconds at the default scale, `part`. The scale `tenth` gets ten times as much, and `full` a

@@ -20,7 +20,7 @@ function formatFigure(value: number, unit: Unit): string {
   }
 }
 
-/** Formats each column of a row. A column without a value is shown as a dash. */
+/** Formats each column of a row. A missing anchor, ratio or goal is shown as a dash. */
 export function formatRow(row: Row) {
   const { what, unit, anchor, goal, note } = row;
   return {

@@ -1,4 +1,4 @@
-// Kills one peer, or most peers at once, by a process crash or by a vanished host. Measures how long the survivors take
+// Kills one peer, or many peers at once, by a process crash or by a vanished host. Measures how long the survivors take
 // to agree, and whether their later updates still reach all survivors.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";

@@ -12,8 +12,8 @@ import type { Waited } from "./cluster.js";
 const FIRST_SHARE = 0.4;
 
 /**
- * Runs the experiment with each cluster size in turn, and stops at the first run that finishes within its CPU budget.
- * Returns one result for each run, including the runs that exceeded their budget.
+ * Runs the experiment with each cluster size in order, and stops at the first run that finishes. Returns one result for
+ * each run, including the unfinished runs.
  */
 export function runLadder<T extends { readonly isFinished: boolean }>(
   sizes: readonly number[],
@@ -48,7 +48,8 @@ export function runCases<C, T>(
 }
 
 /**
- * Returns the report text for an experiment run that exceeded its CPU budget. `howFar` describes the run's progress.
+ * Returns the report text for an experiment run that ran out of CPU time or virtual time. `howFar` describes the run's
+ * progress.
  */
 export function unfinished({ cut, tookMs }: Waited, howFar: string): string {
   return `not finished: the budget of ${cut} ended it after ${inSeconds(tookMs)} of virtual time, with ${howFar}`;

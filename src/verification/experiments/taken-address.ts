@@ -1,6 +1,6 @@
 // An experiment in which a stopped peer's address is reused by a peer of another cluster, as happens with containers.
-// No peer has that address as a seed. The two clusters must stay separate, and each peer that meets the other cluster
-// must log one warning.
+// No peer has that address as a seed. The two clusters must stay separate. At least one peer of each must warn about
+// the other cluster, and no process may repeat a warning.
 
 import { randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../../simulator/world/random.js";

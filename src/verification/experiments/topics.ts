@@ -38,8 +38,8 @@ interface Setting {
 }
 
 /**
- * The scenarios by name. The most expensive scenario comes last, so that it is the only one left unfinished if the CPU
- * budget is too small.
+ * The scenarios by name. The most expensive scenario comes last, so that it cannot use up the CPU budget of the other
+ * scenarios.
  */
 const SCENARIOS: Readonly<Record<string, (setting: Setting) => Promise<Measured>>> = {
   "1 KiB to 1,000 peers": (setting) => small(setting, 0, 10),

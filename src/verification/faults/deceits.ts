@@ -135,7 +135,7 @@ const DECEITS = {
     rewrites: (frame, random) =>
       frame.type === "probe-answer" && random() < 0.5 ? undefined : frame,
   },
-  /** Floods the other members with probes and protocol requests, each of which they must answer. */
+  /** Floods the linked peers with probes and protocol requests. */
   questions: {
     says(liar, random) {
       for (let seq = 1; seq <= QUESTIONS_AT_ONCE; seq += 1) {

@@ -137,7 +137,7 @@ describe.each(PLANNED_KINDS)("the fault %s", (kind) => {
   });
 
   test.each([0, 0.35, 0.7, 0.999])(
-    "a planned fault of strength %d ends within its duration, and restores the network and all hosts to normal",
+    "a planned fault of strength %d ends within its duration, and leaves the network whole and no host paused, blocked, slowed, drifting or throttled",
     (strength) => {
       const fault = faultOf(kind, { strength, reach: strength });
       const stage = stageOf(6);

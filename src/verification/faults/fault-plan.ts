@@ -42,7 +42,7 @@ export const PLANNED_KINDS = Object.keys(KINDS) as readonly PlannedKind[];
 const KIND_SHARE = 0.4;
 /** The minimum number of faults in a run. */
 const FEWEST = 2;
-/** The number of faults in a simulation is `FEWEST` plus a random number below this value. */
+/** The number of ordinary faults in a simulation is `FEWEST` plus a random number below this value. */
 const MORE = 12;
 /** The fraction of simulations that get one long fault, which repeats or lasts until the end of the fault phase. */
 const LONG_SHARE = 1 / 3;
@@ -51,7 +51,7 @@ const SHORTEST_MS = 200;
 
 /** The properties of a run that determine its fault plan. */
 export interface PlanShape {
-  /** Every fault ends before this time. */
+  /** Every fault ends by this time. */
   readonly endMs: number;
   /** Whether the run includes a hostile member. */
   readonly hasLiar?: boolean | undefined;

@@ -16,7 +16,10 @@ export interface PlannedFault {
   readonly durationMs: number;
   /** Selects the first affected peer, as a fraction from 0 to 1 of the peer list. */
   readonly place: number;
-  /** The fraction of the other peers that are affected too, from 0 to 1. */
+  /**
+   * The fraction of the other peers that are affected too, from 0 to 1. Some kinds ignore it, or use it for another
+   * random choice.
+   */
   readonly reach: number;
   /** The fault's intensity, from 0 to 1. Some kinds ignore it. */
   readonly strength: number;

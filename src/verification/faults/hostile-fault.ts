@@ -8,8 +8,8 @@ import { type FaultKindSpec, firstOf, type PlannedFault, type Stage } from "./fa
 import { HostileMember } from "./hostile-member.js";
 
 /**
- * The lower and upper bounds of the random interval between the false frames that a hostile member sends, in
- * milliseconds.
+ * The interval between a hostile member's lies is `SHORTEST_MS` plus a random number of milliseconds below
+ * `LONGEST_MS`.
  */
 const SHORTEST_MS = 20;
 const LONGEST_MS = 1_000;

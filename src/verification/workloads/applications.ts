@@ -1,6 +1,6 @@
-// The simulated applications of a random simulation. While faults are injected, each process publishes and subscribes
-// to topics, asks and answers questions, and handles requests for the keys that it owns. Any violated guarantee is
-// reported.
+// The simulated applications of a random simulation. While faults are injected, each native peer publishes and
+// subscribes to topics, asks and answers questions, and handles requests for the keys that it owns. Any violated
+// guarantee is reported.
 
 import { GossipError } from "../../base/core/errors.js";
 import { type Random, randomIndex } from "../../base/core/random.js";
@@ -22,7 +22,7 @@ import { RequestBursts } from "./request-bursts.js";
 import { SharedState } from "./shared-state.js";
 import type { WorkloadContext } from "./workload-context.js";
 
-/** The topics in use. Every process subscribes to the first topic. */
+/** The topics in use. Every application subscribes to the first topic. */
 const TOPICS = ["news", "prices", "logs", "rest"] as const;
 const QUESTION = "echo";
 /** The name of the request that is sent to the owner of a key. */
@@ -42,8 +42,8 @@ const QUESTION_TIMEOUT_MS = 3_000;
 /** The longest time that a slow handler or a slow subscriber spends on one request or message. */
 const MOST_WORK_MS = 800;
 /**
- * In the final check, the last message that each process publishes must reach the subscribers of all running processes
- * within this time.
+ * In the final check, each running application must receive the last message of every application, or a gap that covers
+ * it, within this time.
  */
 const DELIVERED_WITHIN_MS = 30_000;
 const LOOK_MS = 500;
@@ -83,8 +83,8 @@ interface Application {
 }
 
 /**
- * Runs a simulated application in every process of a random simulation, and checks the guarantees of the features that
- * the applications use.
+ * Runs a simulated application in every native peer of a random simulation, and checks the guarantees of the features
+ * that the applications use.
  */
 export class Applications implements StepObserver {
   readonly #context: ApplicationsContext;
@@ -155,8 +155,8 @@ export class Applications implements StepObserver {
   }
 
   /**
-   * The final check of a settled cluster. Each process publishes one message, which must reach all other processes, and
-   * asks one question, to which all must reply.
+   * The final check of a settled cluster. Each application publishes one message, which all must receive or be told of
+   * by a gap. Each also asks one question, to which all members must reply.
    */
   async checkAtRest(): Promise<void> {
     const { sim, violate } = this.#context;

@@ -39,7 +39,7 @@ interface Server {
   ids: Set<string> | undefined;
 }
 
-/** Runs a simulated chat server in every process, and checks the messages that the servers receive. */
+/** Runs a simulated chat server in every native peer, and checks the messages that the servers receive. */
 export class ChatRooms {
   readonly #context: WorkloadContext;
   readonly #servers = new Map<SimPeer, Server>();

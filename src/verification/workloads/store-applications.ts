@@ -50,7 +50,7 @@ interface Application {
   blockedAtMs: number;
 }
 
-/** Runs a store in every process of a random simulation, makes calls to it, and checks their results. */
+/** Runs a store in every native peer of a random simulation, makes calls to it, and checks their results. */
 export class StoreApplications implements StepObserver {
   readonly #context: ApplicationsContext;
   readonly #histories = new Map<string, KeyHistory>();
@@ -290,8 +290,9 @@ export class StoreApplications implements StepObserver {
   }
 
   /**
-   * Sets `#splitAtMs` to the current time if the store is split. It counts as split if member A is running and has
-   * shard copies, but is missing from the list of a member B that has shard copies or claims.
+   * Sets `#splitAtMs` to the current time if the store is split. It counts as split if member A has shard copies, but
+   * is missing from the list of a member B that has shard copies or claims. A removal during or just after a stall of A
+   * may be excused: see `stoodStillAtMs`.
    */
   #detectSplit(): void {
     const all = [...this.#applications.values()];

@@ -78,7 +78,7 @@ export class StoreCluster {
     });
   }
 
-  /** The running members, in a random order. */
+  /** The running holders, in a random order. */
   shuffled(): [SimPeer, ...SimPeer[]] {
     const peers: SimPeer[] = [];
     for (const peer of this.processes.keys())

@@ -15,8 +15,8 @@ export const HOUR_MS = 3_600_000;
 const LONGEST_PAUSE_MS = 18 * HOUR_MS;
 const OUTAGE_MS = 25_000;
 /**
- * How long the simulation blocks a member's incoming messages. That is long enough for its shards to be taken over, but
- * too short to count as a split.
+ * The longest time for which the simulation blocks a member's messages. That is long enough for its shards to be taken
+ * over, but too short to count as a split.
  */
 export const DEAF_MS = 1_450;
 /**

@@ -35,14 +35,14 @@ const MOST_PIPELINED = 5;
 const SHARED_KEYS = 3;
 /**
  * These two limits keep the linearizability search small. If a key has more than `MOST_FAILED` failed calls, it gets no
- * further writes until the store is idle again. `MOST_SHARED_CALLS_OF_MEMBER` bounds one member's pending calls to the
- * keys that all members share.
+ * further random writes until the store is idle again. `MOST_SHARED_CALLS_OF_MEMBER` bounds one member's pending calls
+ * to the keys that all members share.
  */
 const MOST_FAILED = 4;
 const MOST_SHARED_CALLS_OF_MEMBER = 4;
 const BURST_BATCHES = 4;
 /**
- * The delay between two batches of store calls. It starts at `leastMs` with each burst, and grows by the factor
+ * The mean delay between two batches of store calls. It starts at `leastMs` with each burst, and grows by the factor
  * `growth` up to `mostMs`. The store's timestamps can only order writes that are at least `leastMs` apart.
  */
 const GAP = { leastMs: 2, mostMs: 700, growth: 1.5 };
@@ -59,8 +59,8 @@ type Batch = (readonly [CheckedKey, MadeCall])[];
 /** The exceptions to the store's guarantees that the manual allows during the currently injected fault. */
 interface Excuses {
   /**
-   * Whether the injected fault is a network split. During a split, calls may return stale results, but the later of two
-   * conflicting writes must still win.
+   * Whether the injected fault is a network split, or has the same effect. During a split, calls may return stale
+   * results, but the later of two conflicting writes must still win.
    */
   readonly isSplit?: boolean;
   /** The members whose calls may time out. */
@@ -147,7 +147,10 @@ export class StoreLoad {
     }
   }
 
-  /** Makes every member send one call, chosen at random from `calls`, to each of `keys`. */
+  /**
+   * Makes each active member send one call, chosen at random from `calls`, to each of `keys`, within the limit of
+   * `MOST_SHARED_CALLS_OF_MEMBER`.
+   */
   contend(calls = ALL_CALLS, keys = this.#sharedKeys): void {
     for (const caller of this.#callers())
       for (const key of keys) this.#callShared(caller, key, this.#cluster.pick(calls));

@@ -14,7 +14,7 @@ import type { StoreLoad } from "./store-load.js";
 const RELEASE_GAP_MS = 11_000;
 const LONGEST_START_GAP_MS = 15_000;
 
-/** The old replicas are killed together, as soon as the new ones are ready. A second deploy may follow at once. */
+/** The old replicas are killed together, as soon as the new ones are ready. A second deploy may follow. */
 export const killOldReplicas: Incident = async (cluster, load) => {
   for (let left = cluster.pick([1, 2]); left > 0; left -= 1) {
     await age(cluster, load, RELEASE_GAP_MS);
@@ -27,8 +27,8 @@ export const killOldReplicas: Incident = async (cluster, load) => {
 };
 
 /**
- * Simulates a deploy in which one new replica keeps restarting. The new replicas are therefore sometimes as many as the
- * old replicas, and sometimes one fewer.
+ * Simulates a deploy in which one new replica restarts up to three times. The new replicas are therefore sometimes as
+ * many as the old replicas, and sometimes one fewer.
  *
  * Afterwards, either the old replicas are killed, or all replicas keep running for `PROBATION_MS`. After that time the
  * store may place both copies of a shard on new replicas. In both cases the shard moves must finish.
