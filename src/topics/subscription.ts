@@ -46,7 +46,7 @@ export interface Subscription<Value> extends AsyncItems<TopicEvent<Value>> {
   readonly cursor: string;
   /**
    * Resolves once all live members know of this subscription. The subscription then receives every message that those
-   * members publish. Members that fail or leave are not waited for.
+   * members publish, or a gap if it misses some. Members that fail or leave are not waited for.
    *
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
    */

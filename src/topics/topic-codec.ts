@@ -111,7 +111,7 @@ class TopicFrameReader {
 
   /**
    * Decodes a frame's entries. Each entry concerns one log, that is, one publisher's messages on one topic. Every frame
-   * type has the entries in its first field, so the same protobuf tag works for all types.
+   * type that has entries keeps them in its first field, so the same protobuf tag works for all these types.
    */
   #logs<About extends object>(
     frame: NativeFields,

@@ -27,7 +27,8 @@ interface MessageHead extends EventHead {
   readonly id: string;
   /**
    * A hybrid logical timestamp for sorting the messages of different publishers. After a peer has seen a message, its
-   * own messages get later timestamps.
+   * own messages get later timestamps, unless that message's timestamp was more than a minute ahead of the peer's
+   * clock.
    */
   readonly clock: number;
   /** The headers, if the message was published with any. */

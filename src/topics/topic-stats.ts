@@ -23,9 +23,9 @@ const ALL_INBOXES = `${INBOX_PREFIX}all`;
 /** The statistics of one topic at one peer; see {@link Peer.topicStats}. */
 export interface TopicStats {
   /**
-   * The name of the topic. A peer keeps separate counts for the first 1,024 topics that it publishes on or reads from.
-   * It adds the counts of later topics to one entry with an empty name. The topics of `gossip/pubsub` share the entry
-   * `gossip/pubsub/all`.
+   * The name of the topic. A peer keeps separate counts for the first 1,024 topics that it publishes on or reads from,
+   * or for `limits.maxTopics` topics if that is lower. It adds the counts of later topics to one entry with an empty
+   * name. The topics of `gossip/pubsub` share the entry `gossip/pubsub/all`.
    */
   readonly name: string;
   /** Messages that this peer published. */
@@ -39,11 +39,11 @@ export interface TopicStats {
   readonly gaps: number;
   /** The total number of missed messages that gap events have reported to this peer's subscribers. */
   readonly missed: number;
-  /** The number of members that this peer remembers as publishers on the topic. */
+  /** The number of members that this peer remembers as having published on the topic with retention. */
   readonly publishers: number;
   /**
-   * Messages published by all known publishers, as far as this peer knows. The number falls when the peer forgets a
-   * publisher.
+   * Messages that all known publishers have published with retention, as far as this peer knows. The number falls when
+   * the peer forgets a publisher.
    */
   readonly messages: number;
   /** Messages that this peer retains for later subscribers. */
@@ -59,7 +59,7 @@ export interface TopicStats {
 export interface TopicPublisher {
   /** The address of the member. */
   readonly address: string;
-  /** The number of messages that the member has published, as far as this peer knows. */
+  /** The number of messages that the member has published with retention, as far as this peer knows. */
   readonly messages: number;
   /** The number of the member's messages that this peer retains. */
   readonly retainedMessages: number;

@@ -1,5 +1,5 @@
-// The tags of the topic frames in proto/gossip/v1/gossip.proto; see native-tags.ts. The tests compare them with the
-// generated code.
+// The tags of the topic frames in proto/gossip/v1/gossip.proto; see native-tags.ts. The tests compare most of them with
+// the generated code.
 
 /** The tag of each type of topic frame. */
 export const TOPIC_KIND = {

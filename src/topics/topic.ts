@@ -113,12 +113,14 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * Queues a value for all subscribers, including those of this peer, and returns the ID of the message. Without a
-   * codec, bytes are sent as they are and other values as JSON.
+   * Queues a value for all subscribers, including those of this peer, and returns the ID of the message. A topic with
+   * neither a schema nor a codec accepts only bytes. With only a schema, bytes are sent as they are and other values as
+   * JSON.
    *
    * @throws {@link GossipError} INVALID_VALUE for a value that the schema rejects, that cannot be encoded, or that is
-   * longer than `limits.maxPayloadBytes`; INVALID_OPTION for bad headers; TOO_MANY_MESSAGES when the publish queue is
-   * full (use {@link Topic.send} to wait instead); STOPPED.
+   * longer than `limits.maxPayloadBytes`; INVALID_OPTION for bad headers, or beyond `limits.maxTopics`;
+   * TOO_MANY_MESSAGES when the publish queue is full or beyond `limits.maxPublishedPerSecond` (use {@link Topic.send}
+   * to wait instead); STOPPED.
    */
   publish(value: PublishedValue<Schema, Value>, options: PublishOptions = NO_OPTIONS): string {
     knownOptions("publish", options, PUBLISH_OPTIONS, this.#parts.logger);
@@ -126,8 +128,9 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * Publishes like {@link Topic.publish}, but waits while the publish queue is full. Resolves with the id once the
-   * message is queued; {@link Peer.flush} waits for its delivery. Calls on one topic keep their order.
+   * Publishes like {@link Topic.publish}, but waits while the publish queue is more than half full or
+   * `limits.maxPublishedPerSecond` is reached. Resolves with the id once the message is queued; {@link Peer.flush}
+   * waits for its delivery. Calls on one topic keep their order.
    *
    * @throws {@link GossipError} As `publish`, but TOO_MANY_MESSAGES only after `timeoutMs`. Whatever the signal was
    * aborted with.
@@ -148,8 +151,8 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
    * you stop iterating, the signal is aborted or the peer stops. Each call returns an independent subscription. On a
    * topic without retention, await {@link Subscription.ready} before you rely on messages from other members.
    *
-   * @throws {@link GossipError} INVALID_OPTION for a cursor that is malformed or belongs to another topic;
-   * REGISTRY_FULL; STOPPED.
+   * @throws {@link GossipError} INVALID_OPTION for a cursor that is malformed or belongs to another topic, or beyond
+   * `limits.maxTopics`; REGISTRY_FULL; STOPPED.
    */
   subscribe(options: SubscriptionOptions = {}): Subscription<ReceivedValue<Schema, Value>> {
     const settings = {

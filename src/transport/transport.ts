@@ -63,7 +63,7 @@ export interface ListenOptions {
   readonly receiveTimeoutMs: number;
   /** How long a caller may take to read the answer. Then its connection is closed. */
   readonly sendTimeoutMs: number;
-  /** Called when a caller is cut off for exceeding the rate limit on calls. */
+  /** Called when a caller is cut off for exceeding the rate limit on calls or on resets of calls. */
   readonly onTooFast?: ((from: string) => void) | undefined;
   /** Called when the system could not accept a connection, or the limit on open connections was reached. */
   readonly onNotAccepted?: ((reason: string) => void) | undefined;
@@ -124,7 +124,8 @@ export interface Link {
   /** The size of the frames that are still queued because the network or the reader is slow. */
   readonly unsentBytes: number;
   /**
-   * The identity in the remote peer's certificate. It is set once a frame has arrived, and stays undefined without TLS.
+   * The identity in the remote peer's certificate. It is set once a frame has arrived, and stays undefined if the link
+   * does not use certificates.
    */
   readonly holder?: CertificateHolder | undefined;
   /**
@@ -157,8 +158,8 @@ export interface LinkListener {
   /** Called each time queued frames have been written to the network. */
   onDrained(): void;
   /**
-   * Called when the first frame has not arrived within the timeout. The link then keeps waiting for a further
-   * {@link LinkRequest.graceMs}.
+   * Called when TCP has connected but the first frame has not arrived within the timeout, if the request has a
+   * {@link LinkRequest.graceMs}. The link then keeps waiting for that much longer.
    */
   onOverdue?(): void;
   /** Called once when the link ends. No other callback follows it. */
@@ -217,7 +218,7 @@ export interface Transport {
   isConnectedTo(address: string): boolean;
   /** The number of outbound connections that are open or being established. */
   readonly connectionCount: number;
-  /** Ends all calls and connections without notice, and stops listening. Safe to call twice. */
+  /** Ends all calls and connections without notifying the other side, and stops listening. Safe to call twice. */
   close(): Promise<void>;
 }
 

@@ -261,7 +261,7 @@ it("subscribers receive a publisher's next message after another member forged a
   }
 });
 
-it("subscribers receive a publisher's messages even after another member has forged messages with higher generations in the publisher's name", () => {
+it("subscribers receive the messages that a publisher sends eleven minutes after another member forged higher generations in the publisher's name", () => {
   const net = new MessagesNet(6, "overlay", { seed: 3 });
   const readers = [1, 2, 3].map((index) => net.subscribe(index));
   const { address, generation } = net.nodes[0];

@@ -443,7 +443,7 @@ export class Topics implements Service<TopicFrame> {
   /**
    * Whether a log must be kept although its messages have expired, because its topic has a subscriber. If the log were
    * dropped, the subscriber would mistake the publisher's next log on that topic for a restart of the publisher.
-   * Members that run older releases do not announce their subscriptions, so they count as subscribers.
+   * Members that run older releases do not announce their subscriptions, so they count as subscribers of our own logs.
    */
   #isFollowed({ id, isOwn, publisher }: HeldLog): boolean {
     if (isOwn) return this.#remote.isNamed(id.topic) || this.#hasOlderMembers();

@@ -21,8 +21,9 @@ export class ConnectionSlot implements Holder {
   }
 
   /**
-   * Whether this connection may be closed to make space for a new one. True while it has no call in progress. An idle
-   * connection must not lock out a client that has work to do, and its own client can reconnect later.
+   * Whether this connection is among the first to be closed to make space for a new one. True while it has no call in
+   * progress. An idle connection must not lock out a client that has work to do, and its own client can reconnect
+   * later.
    */
   get isSpare(): boolean {
     return this.#connection?.isBusy !== true;

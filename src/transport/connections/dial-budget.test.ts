@@ -73,7 +73,7 @@ test("a peer may make a burst of 2,000 unanswered dials to a host that has conne
 });
 
 test.each(["we had linked to", "had linked to us"])(
-  "a peer may quickly redial each of 100 peers on a dead host 20 times before backoff applies (peers that %s)",
+  "a peer may quickly redial each of 100 peers on a dead host 20 times, and backs off later (peers that %s)",
   (who) => {
     const { clock, dials } = budget();
     const others = Array.from({ length: 100 }, (_, index) => ({ host: VICTIM, port: 1 + index }));

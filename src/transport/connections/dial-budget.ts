@@ -32,9 +32,7 @@ const FREE_ATTEMPTS = 8;
  */
 const FREE_ATTEMPTS_AT_PEER = 48;
 const FIRST_BACKOFF_MS = 250;
-/**
- * The maximum backoff between dials to one port. Failed members may come back, so they are retried at least this often.
- */
+/** The maximum backoff between dials to one port. Failed members may come back, so the backoff must stay short. */
 const MAX_BACKOFF_MS = 5_000;
 /** Maximum number of IP addresses, and of ports, to remember. */
 const MAX_REMEMBERED = 4_096;
@@ -55,8 +53,8 @@ interface Attempts {
 const UNTRIED: Attempts = { count: 0, charged: 0, untilMs: 0, isPeer: false };
 
 /**
- * Rate-limits a peer's outbound connection attempts. Each dial is charged when it starts, and refunded if a gRPC server
- * answers it.
+ * Rate-limits a peer's outbound connection attempts. A dial to a port that is not known to belong to a peer is charged
+ * when it starts, and refunded if a gRPC server answers it.
  */
 export class DialBudget {
   readonly #now: () => number;

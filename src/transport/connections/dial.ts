@@ -1,6 +1,6 @@
-// Opens a TCP connection to a host that may have several addresses. Attempts start staggered, and all stay open until
-// the deadline (RFC 8305). Node's built-in `autoSelectFamily` instead abandons each address after a quarter of a
-// second, and never retries it.
+// Opens a TCP connection to a host that may have several addresses. Attempts start staggered, and stay open until one
+// of them connects or the dial is cancelled (RFC 8305). Node's built-in `autoSelectFamily` instead abandons an address
+// after a quarter of a second, and never retries it.
 
 import { connect, isIP, type Socket } from "node:net";
 import type { HostAndPort } from "../../base/core/members/address.js";
@@ -47,8 +47,8 @@ export type Endpoint = Pick<HostAndPort, "host" | "port">;
 type Connect<Connection> = (to: Endpoint, connecting: Connecting) => Connection;
 
 /**
- * Opens a TCP socket. Every outbound connection starts here, so the address allowlist and the rate limit on unanswered
- * dials apply to all of them.
+ * Opens a TCP socket, after applying the address allowlist and the rate limit on unanswered dials, if they are given.
+ * The connections of calls, links and port probes all start here.
  */
 export function openSocket(to: Endpoint, { filter, budget }: Omit<DialSetup, "names">): Socket {
   const socket = connect({ ...to, ...SOCKET_OPTIONS });

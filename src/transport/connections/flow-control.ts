@@ -3,6 +3,6 @@
 
 /**
  * The HTTP/2 flow-control window. It can be large, because a window reserves no memory, and incoming data rarely piles
- * up: it is read by the next event-loop iteration, except when an admin tool's call is handled slowly.
+ * up: it is read by the next event-loop iteration.
  */
 export const WINDOW_BYTES = 1_048_576;

@@ -18,14 +18,15 @@ export interface ConnectionSetup extends DialSetup {
   readonly keys?: TransportKeys | undefined;
   /**
    * True if the connection carries several streams. Its streams are then opened only after the other side has announced
-   * its limit on streams. If false, the connection's single stream is opened without waiting.
+   * its limit on streams. If false, the single stream is opened without waiting, provided that the target is an IP
+   * address and no shared keys are used.
    */
   readonly isShared: boolean;
 }
 
 /**
- * A pending request to open an HTTP/2 stream on a connection. Exactly one of the two callbacks is called, and only
- * once.
+ * A pending request to open an HTTP/2 stream on a connection. One of the two callbacks is called, once, unless `close`
+ * drops the request first.
  */
 export interface StreamWaiter {
   readonly headers: OutgoingHttpHeaders;

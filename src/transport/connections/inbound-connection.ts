@@ -54,7 +54,7 @@ export class InboundConnection {
   readonly holder: TlsIdentity | undefined;
   /**
    * The client name under which this connection counts against the per-client limits. It is the name in the client's
-   * certificate, or else the client's IP address.
+   * certificate, or else the client's IPv4 address or IPv6 /64 network.
    */
   readonly caller: string;
   /** The idle timeout while there is no call, or the drain timeout while the connection drains. */

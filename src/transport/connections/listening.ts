@@ -9,9 +9,9 @@ import { listenError } from "../grpc-errors.js";
 import { stoppedError } from "../transport.js";
 
 /**
- * The size of the accept backlog, which matches the limit on connections. Node's default of 511 is too small when all
- * members of a cluster start at once and join through one seed. A client that finds the backlog full retries only after
- * a second.
+ * The size of the accept backlog, which matches the default limit on inbound connections. Node's default of 511 is too
+ * small when all members of a cluster start at once and join through one seed. A client that finds the backlog full
+ * retries only after a second.
  */
 const BACKLOG = 4_096;
 

@@ -161,7 +161,7 @@ describe("a look-up", () => {
     expect(onEnd).not.toHaveBeenCalled();
   });
 
-  test("a look-up is queued while 64 other look-ups are running, unless its name is in the hosts file", async () => {
+  test("a DNS look-up is queued while 64 other look-ups are running, but a name in the hosts file is resolved without waiting", async () => {
     const names = new TestNames({ local: ["10.0.0.1"] });
     const ended: string[] = [];
     for (let count = 0; count <= MAX_LOOKUPS; count += 1) {

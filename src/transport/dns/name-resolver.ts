@@ -113,7 +113,7 @@ class Lookup {
     this.#local = localAddresses(name, sources.files.addressesOf(name));
   }
 
-  /** Whether the name is in the hosts file or is `localhost`, so that no DNS query is needed. */
+  /** Whether the name is in the hosts file, or is `localhost` or a subdomain of it, so that no DNS query is needed. */
   get isLocal(): boolean {
     return this.#local.length > 0;
   }

@@ -38,7 +38,7 @@ export function deadlineHeader(timeoutMs: number | undefined): Record<string, st
   return /^\d{1,8}$/.test(digits) ? { "grpc-timeout": `${digits}m` } : {};
 }
 
-/** Encodes status details for a header: every byte but printable ASCII is percent-encoded. */
+/** Encodes status details for a header: `%` and all bytes that are not printable ASCII are percent-encoded. */
 export function encodeDetails(details: string): string {
   // Replace lone surrogates first, because they have no UTF-8 encoding.
   return details
@@ -51,7 +51,10 @@ export function encodeDetails(details: string): string {
     );
 }
 
-/** Returns the gRPC status that HTTP/2 headers or trailers carry. Returns undefined if they carry none. */
+/**
+ * Returns the gRPC status that HTTP/2 headers or trailers carry. If they carry none, derives it from an HTTP status
+ * other than 200, or else returns undefined.
+ */
 export function statusOf(headers: NodeJS.Dict<string | string[] | number>): GrpcStatus | undefined {
   const code = headers["grpc-status"];
   if (code === undefined) {

@@ -100,6 +100,6 @@ test("the gRPC message reader refuses a compressed message when the client's dec
   };
   expect(read(true, "identity")).toEqual({ fault: STATUS.INTERNAL, inflated: [] });
   expect(read(false)).toEqual({ fault: STATUS.RESOURCE_EXHAUSTED, inflated: [] });
-  // A decompression is charged at least 16 KiB, however small the message.
+  // A successful decompression is charged at least 16 KiB, however small the message.
   expect(read(true)).toEqual({ fault: undefined, inflated: [16_384] });
 });

@@ -27,8 +27,8 @@ export const MAX_HELLO_BYTES = 32_768;
 const MAX_SHORT_PIECES = 1_000;
 const SHORT_PIECE_BYTES = 64;
 /**
- * Each decompression is charged to the sender's budget as at least this many bytes. That reflects its fixed cost in
- * time and memory.
+ * Each successful decompression is charged to the sender's budget as at least this many bytes. That reflects its fixed
+ * cost in time and memory.
  */
 const LEAST_INFLATED_BYTES = 16_384;
 /** Decompressors by encoding name. */

@@ -142,7 +142,8 @@ export class GrpcTransport implements Transport {
   ): void {
     if (this.#closing !== undefined) return;
     // A probe that holds its connection open (`holdMs`) bypasses the rate limit on unanswered dials, which earlier
-    // redials to the member may have used up. This is safe because only one such probe is made for each member failure.
+    // redials to the member may have used up. Only the shards and the store make such probes, to check whether a member
+    // has crashed.
     const setup = holdMs > 0 ? { ...this.#dialSetup, budget: undefined } : this.#dialSetup;
     const probePort = new PortProbe({ address, timeoutMs, holdMs }, setup, (outcome) => {
       this.#portProbes.delete(probePort);

@@ -38,8 +38,8 @@ export interface InboundStreamListener {
 const CALL_COST_BYTES = 4_096;
 
 /**
- * How many chunks we still accept and ignore after we have refused a call, since they may have been in flight. If the
- * client sends more, its connection is destroyed.
+ * How many chunks we still accept and ignore after we have ended a call for unreadable input, since they may have been
+ * in flight. If the client sends more, its connection is destroyed.
  */
 const MAX_LATE_PIECES = 1_000;
 
@@ -158,7 +158,9 @@ export class InboundStream implements Holder {
     this.end(fault);
   }
 
-  /** Counts a chunk that arrived after we sent an error status, and cuts off a caller that keeps sending. */
+  /**
+   * Counts a chunk that arrived after we ended the call for unreadable input, and cuts off a caller that keeps sending.
+   */
   #onLate(): void {
     this.#latePieces += 1;
     if (this.#latePieces > MAX_LATE_PIECES) this.#connection.cut();

@@ -89,8 +89,8 @@ export class OutboundCall {
       return this.#end({ type: "answered", messages, dropped }, "sound");
     }
     const { pooled } = this.#attempt;
-    // A reused connection may simply have been closed by the server while it was idle, so retry the call. This retry
-    // happens at most once, because it uses a new connection.
+    // A reused connection may simply have been closed by the server while it was idle, so retry the call on another
+    // connection. A call that fails on a new connection is not retried.
     if (status.code === STATUS.UNAVAILABLE && pooled.hasAnswered && messages.length === 0) {
       this.#attempt = undefined;
       this.#pool.giveBackBroken(pooled);

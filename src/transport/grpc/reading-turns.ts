@@ -46,7 +46,7 @@ export class ReadingTurns {
     this.#atMs = now;
   }
 
-  /** Call after reading a chunk. Pauses the stream if this iteration's time budget is spent. */
+  /** Call after reading a chunk. May pause the stream if this iteration's time budget is spent. */
   end(stream: Stream, chunkBytes: number): void {
     this.#charge();
     if (!this.#isSpent || this.#waiting.size >= MAX_WAITING_STREAMS) return;

@@ -1,5 +1,5 @@
-// The sending half of a gRPC link. It batches frames that are sent together, limits the size of each write, and counts
-// the unsent bytes.
+// The sending half of a gRPC link or of an outbound call. It batches frames that are sent together, limits the size of
+// each write, and counts the unsent bytes.
 
 import { queueMicrotask } from "../../base/platform-timers.js";
 /** How long a link may take to finish once one side has closed it. */

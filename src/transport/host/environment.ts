@@ -34,8 +34,8 @@ export interface Environment extends Clock {
 }
 
 /**
- * Creates the environment of a real peer: the system's clock, randomness and DNS. The resolver `names` is closed when
- * the transport closes.
+ * Creates the environment of a real peer: the system's clock, randomness and DNS. Pass the transport's own resolver as
+ * `names`, so that the resolver is closed when the transport closes.
  */
 export function realEnvironment(
   transport: Transport,

@@ -16,7 +16,8 @@ export class Audiences {
 
   /**
    * Starts tracking a wait in which `caller` awaits confirmation from `others`. The returned function ends the
-   * tracking. It returns those of `others` that kept running and stayed in the caller's member list throughout.
+   * tracking. It returns those of `others` that kept running, stayed in the caller's member list throughout, and are
+   * not leaving.
    */
   begin(caller: SimPeer, others: readonly SimPeer[]): () => SimPeer[] {
     const lives = new Map([caller, ...others].map((each) => [each, each.host.life]));

@@ -1,9 +1,10 @@
 // Tracks the messages that this peer has published and other members have not yet confirmed. Confirmation works in
 // rounds: the publisher sends a delivery check to the members, and once all have confirmed it, the round's messages
-// leave the queue. `flush`, `send` and `leave` all wait for such rounds.
+// leave the queue. A round does not wait for members that have failed or are lagging. `flush`, `send` and `leave` wait
+// for such rounds.
 //
 // Backpressure on a message depends only on the unconfirmed bytes of the members that will receive it. A slow member
-// therefore delays only the topics that it subscribes to.
+// therefore does not delay a topic without retention unless it subscribes to that topic.
 
 import { ONCE_SUPPLIED } from "../../../mesh/core/confirmation.js";
 import type { LogBatch } from "../model/batch-groups.js";
@@ -61,9 +62,9 @@ interface Flush {
  */
 const ROUND_SHARE = 1 / 16;
 /**
- * A topic counts as quiet if its unconfirmed messages for a member use less than `QUIET_SHARE` of the publish queue.
- * Messages of a quiet topic may exceed the queue's limit by the fraction `OVERTAKING_SHARE`, so that busy topics do not
- * block them.
+ * A topic without retention counts as quiet if its unconfirmed messages for a member use less than `QUIET_SHARE` of the
+ * publish queue. Messages of a quiet topic may exceed the queue's limit by the fraction `OVERTAKING_SHARE`, so that
+ * busy topics do not block them.
  */
 const QUIET_SHARE = 1 / 128;
 const OVERTAKING_SHARE = 1 / 16;

@@ -1,6 +1,6 @@
 // Holds the message logs that a peer retains, indexed by publisher and topic, within a limit on their total size. When
-// all of a log's messages have expired, the table keeps only the log's last sequence number, and drops that too after
-// ten minutes.
+// all of a log's messages have expired, the table keeps only the log's last sequence number. It drops that too after
+// about ten minutes, unless a subscriber still relies on it.
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import type { LogId } from "../model/topic-frames.js";

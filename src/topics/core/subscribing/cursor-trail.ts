@@ -11,8 +11,8 @@ import type { Position, TopicPositions } from "./topic-positions.js";
 const MIN_MOVES = 256;
 
 /**
- * After a subscriber has read this many consecutive messages from one log, its cursors are serialized with a faster
- * method. That method reuses the cursor's text as a template, and fills in only the log's sequence number.
+ * After a subscriber has read at least this many consecutive messages from one log, its cursors may be serialized with
+ * a faster method. That method reuses the cursor's text as a template, and fills in only the log's sequence number.
  */
 const MIN_RUN = 32;
 const DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz";

@@ -124,8 +124,8 @@ export class LocalSubscribers {
   }
 
   /**
-   * Reports a gap of unknown size to local subscribers, for each topic without retention on which the failed member
-   * published. The lost messages cannot be counted, because only that member knew its latest messages.
+   * Reports a gap of unknown size to each local subscriber that was reading the failed member's messages on a topic
+   * without retention. The lost messages cannot be counted, because only that member knew its latest messages.
    */
   onMemberFailed(address: string): void {
     for (const reader of this.#readers) {

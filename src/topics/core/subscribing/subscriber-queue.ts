@@ -121,7 +121,10 @@ export class SubscriberQueue {
   readonly positions: TopicPositions<QueuedPosition>;
   /** The number of queued messages and gaps. */
   length = 0;
-  /** When the last live member confirmed the subscription. Infinity until all live members have confirmed it. */
+  /**
+   * When the subscription's `ready` first resolved, which means that all live members had confirmed the subscription.
+   * Infinity until then.
+   */
   readyAtMs = Number.POSITIVE_INFINITY;
   readonly #start: ReaderStart;
   readonly #limits: ReaderLimits;

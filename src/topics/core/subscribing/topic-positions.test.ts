@@ -4,7 +4,7 @@ import { MAX_POSITIONS, TopicPositions } from "./topic-positions.js";
 const TOPIC = { name: "t", isPattern: false };
 const PATTERN = { name: ">", isPattern: true };
 
-it("a subscriber remembers its read position for at most MAX_POSITIONS publishers, and evicts the least recently active publisher", () => {
+it("a subscriber remembers its read position for at most MAX_POSITIONS publishers, and evicts the least recently active publishers", () => {
   const positions = new TopicPositions(TOPIC);
   const logOf = (publisher: number) => ({ topic: "t", origin: `a:${publisher}`, generation: 1 });
   const hear = (publisher: number) => positions.moveTo({ log: logOf(publisher), next: 2 });
