@@ -10,7 +10,10 @@ import { serve } from "../support/child.js";
  */
 export interface View {
   readonly hasMessages: boolean;
-  /** The latest counter value that this member has written to its metadata and published on the topic. */
+  /**
+   * This member's current counter value. The member writes every second value to its metadata, and publishes every
+   * value if its version has topics.
+   */
   readonly tick: number;
   /** For each listed member's name, the latest counter value (`tick`) seen in that member's metadata. */
   readonly listed: Record<string, number>;

@@ -48,8 +48,8 @@ const PUBLIC_STORE_TESTS = [
 ];
 
 /**
- * For each release, the store and adapter tests that use only the public API. The simulated tests are excluded, because
- * they open their stores through an internal API.
+ * The tests of the store and the adapters to run, for each release from 0.4.0 on. The simulated tests are excluded,
+ * because they open their stores through an internal API.
  */
 export const STORE_AND_ADAPTER_TESTS: Readonly<Record<string, Selection>> = {
   a8614dc: {

@@ -77,7 +77,10 @@ export async function resumeCursor(writer: BuiltRevision, reader: BuiltRevision)
   deepEqual(event.type === "message" ? [...event.value] : event, [2]);
 }
 
-/** Returns the contents of a config file with every limit of the release, and every setting that has a default. */
+/**
+ * Returns the contents of a config file with every limit of the release, and every setting that has a default, except
+ * `advertise`.
+ */
 async function allSettings(release: BuiltRevision): Promise<object> {
   const { DEFAULT_LIMITS } = await load(release, "gossip");
   const settings = await checkedSettings(release);

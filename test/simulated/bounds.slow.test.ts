@@ -1,4 +1,5 @@
-// Tests the limits on how much other members can make a peer send, and how many links they can make it open.
+// Tests the limits on how much other members can make a peer send, on the peer's number of links, and on its health
+// score.
 
 import { DELIVERY_MS, LINKED_MS } from "./support/durations.js";
 import { forged, unusedAddressOf } from "./support/forger.js";

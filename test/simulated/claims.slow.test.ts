@@ -12,7 +12,7 @@ import {
   twoNeighbours,
 } from "./support/scene.js";
 
-/** How long a peer waits for a refutation before it applies a failure report: two probe timeouts. */
+/** How long a peer normally waits for a refutation when it holds back a failure report: two probe timeouts. */
 const GRACE_MS = 1_000;
 /**
  * How long a peer waits before it applies an unconfirmed failure report about a member that still answers probes: eight
@@ -151,7 +151,7 @@ alone(
 );
 
 alone(
-  "a peer accepts at most 8 unverified members from one sender's report, and dials the remaining members to verify them",
+  "in a small cluster, a peer accepts at most 8 unverified members from one sender's report, and dials a further reported member to verify it",
   ({ stage, subject, forger }) => {
     const reporters = forger.members(subject, 3);
     stage.pass(32_000);

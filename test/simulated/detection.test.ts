@@ -29,7 +29,7 @@ test.each(SEEDS.flatMap((seed) => [3, 5, 16].map((peers) => [peers, seed] as con
 );
 
 test.each([2, 5, 16])(
-  "in an idle cluster of %i, each peer sends about one probe per two ping periods",
+  "in an idle cluster of %i, a peer sends at most about one probe per two ping periods, on average",
   (peers) => {
     const sim = cluster(1, peers);
     const sent = () => sim.peers.reduce((sum, { host }) => sum + host.counters.messagesSent, 0);

@@ -1,5 +1,4 @@
-// Tests that a starting peer acts alone, for example by opening empty shards, only when it has evidence that it is the
-// first member.
+// Tests when a starting peer concludes that it is the first member and acts alone, for example by opening empty shards.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";

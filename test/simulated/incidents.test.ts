@@ -10,7 +10,7 @@ test.each([
   ["crash", "its port is closed"],
   ["pause", "it does not answer"],
 ])(
-  "after a member's %s, every member-failed event states the cause and the member that declared the failure",
+  "after a member's %s, every member-failed event states the cause, and peers that only received the declaration also name the member that made it",
   (fault, cause) => {
     const sim = cluster(1, 24);
     const sick = sim.peer(5);

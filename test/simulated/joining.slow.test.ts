@@ -1,4 +1,5 @@
-// Tests joining through late or wrong seeds, merging clusters, and receiving a large member list.
+// Tests receiving a large member list, forming a cluster again after a crash, merging clusters, and the cost of
+// joining.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -158,7 +159,7 @@ scenario(
 );
 
 alone(
-  "a peer warns about a caller that has no cluster ID only when that caller connects again 11 s later, still without an ID",
+  "a peer does not warn about a caller without a cluster ID at first, but warns when that caller connects again 11 s later, still without an ID",
   ({ stage, subject, forger }) => {
     forger.links(subject, unusedAddressOf(1), { process: 7, isMerging: true, clusterIds: [500] });
     stage.pass(DELIVERY_MS);

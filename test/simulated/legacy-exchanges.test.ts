@@ -88,7 +88,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a legacy-protocol peer prefers the record that a member sends about itself to a record that a third party relays",
+  "a legacy-protocol peer prefers a member's own record to a relayed record of the same version, and keeps a newer relayed record only until the member answers",
   [2, 0],
   (scene) => {
     const { stage, subject, members } = scene;

@@ -301,8 +301,8 @@ describe("a member that reports a victim as failed to everyone except the victim
 describe("a member that reports members that do not exist", () => {
   const AT_ONCE = 50;
   /**
-   * The most invented members that a peer may list: four for each honest member, plus the `FEW_NEWCOMERS` unverified
-   * members that a peer always accepts from one sender.
+   * The most invented members that a peer may list: four for each real member, plus `FEW_NEWCOMERS`, the minimum quota
+   * of unverified members from one sender.
    */
   const MOST_LISTED = 4 * PEERS + FEW_NEWCOMERS;
   const GIVEN_UP_MS = 60_000;

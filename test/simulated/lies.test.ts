@@ -1,4 +1,4 @@
-// Tests a member that lies about a single victim. The victim must stay listed and keep its links.
+// Tests a member that sends forged frames, mostly about a single victim. A healthy victim must stay listed.
 
 import { expect, test } from "vitest";
 import { deadRecord, type MemberRecord } from "../../src/membership/core/table/member-record.js";
@@ -47,7 +47,7 @@ function shareOf({ sim, honest }: Scene, forMs: number, isSo: (peer: SimPeer) =>
 }
 
 test(
-  "a malicious member cannot get a healthy member removed by ignoring its probes and flooding it with indirect-probe requests",
+  "a healthy member is unlisted less than 1% of the time while a malicious member ignores its probes and floods it with indirect-probe requests",
   TIMEOUT,
   () => {
     const it = scene(12);

@@ -113,7 +113,7 @@ scenario(
 );
 
 scenario(
-  "24 peers that join a cluster together establish their links with at most ten dials per peer",
+  "when 24 peers join a cluster together, all links are established with an average of at most ten dials per peer",
   { peers: 36, start: "stopped" },
   (stage) => {
     const { sim } = stage;

@@ -171,7 +171,7 @@ test.each([
   [{ pausedMs: 20_000 }, "job:1", 1],
   [{ pausedMs: 20_000 }, "other", 0],
 ])(
-  "a pub/sub subscriber gets a gap only if a member that missed its subscription publishes on a subscribed channel (setup %j, channel %s, %i gaps)",
+  "when a paused member that missed a pub/sub subscription resumes, the subscriber gets a gap if that member published on a subscribed channel (setup %j, channel %s, %i gaps)",
   async (options, channel, count) => {
     const { sim, a, gaps, got, publisher } = await subscribePastPausedMember(options);
     void a.publish(channel, "lost");

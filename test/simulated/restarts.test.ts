@@ -1,5 +1,5 @@
-// Tests restarts, in which a new process instance immediately replaces the old one. Several members may share a name,
-// but only one may own an address.
+// Tests restarts, in which a new process instance replaces the old one. Several members may share a name, but only one
+// may own an address.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";

@@ -210,7 +210,7 @@ test("stopping a singleton releases its lease even if the write that acquired th
   expect([...records.values()]).toMatchObject([{ holder: "", token: 1 }]);
 });
 
-test("a singleton's fencing tokens keep increasing even if its lease record is deleted", async () => {
+test("a singleton that reacquires its lease after the lease record is deleted gets a higher fencing token", async () => {
   const sim = new Simulator({ seed: 1, peers: 1 });
   const [records, tokens] = [new Map(), []];
   const options = { lease: memoryLease(records), onError() {} };

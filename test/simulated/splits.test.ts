@@ -164,7 +164,7 @@ test.each([2, 3, 7, 12, 14, 15])(
 );
 
 test.each([5, 22, 23, 24, 25])(
-  "all members are listed again within 3 s, with no rejoin backoff, when a split heals just after the halves declared each other failed (seed %i)",
+  "all members are listed again within 3 s when a split heals just after the halves declared each other failed (seed %i)",
   (seed) => {
     const network = { latency: { oneWayMs: 40, jitterMs: 30 } };
     const sim = new Simulator({ seed, peers: 6, network, seedsOf: () => [0, 1] });
@@ -200,7 +200,7 @@ test.each([
 );
 
 test.each([9, 24, 40])(
-  "a member that is cut off from a cluster of %i keeps its member list for 55 s, and reports isCutOff after 70 s",
+  "a member that is cut off from a cluster of %i keeps its member list for 55 s, and reports isCutOff within 70 s",
   (peers) => {
     const sim = new Simulator({ seed: peers, peers, start: "converged" });
     sim.runFor(10_000);

@@ -5,9 +5,7 @@ import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { cluster, expectFullMemberLists } from "./support/cluster.js";
 import { isListedByNone, type ListChange, ListWatch } from "./support/removals.js";
 
-/**
- * The longest time that a member stays suspected before it is declared failed: eight ping periods. See `nativeTiming`.
- */
+/** The maximum suspicion timeout: eight ping periods. See `nativeTiming`. */
 const LONGEST_SUSPICION_MS = 8_000;
 const SHORT = { pingPeriodMs: 200, probeTimeoutMs: 50 };
 const SEEDS = [1, 2, 3, 4, 5];
@@ -177,7 +175,7 @@ test.each(SEEDS)(
 );
 
 test.each(SEEDS)(
-  "a stalled member rejoins within 2 s of resuming, with no rejoin backoff, even if it was also removed in a recent network outage (seed %i)",
+  "a stalled member rejoins within 2 s of resuming, even if it was also removed in a recent network outage (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 5, start: "converged" });
     const member = sim.peer(4);

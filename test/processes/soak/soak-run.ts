@@ -239,7 +239,7 @@ export class Soak {
 
 /**
  * Compares each peer's member list with the latest updates that the live peers have made. Returns one line for each
- * dead member that is still listed, and for each update that a peer lacks.
+ * dead member that is still listed, for each update that a peer lacks, and for a wrong number of live peers.
  */
 function differencesOf(lists: readonly PeerList[], peers: number): string[] {
   const truth = new Map(lists.map(({ address, updates }) => [address, updates[address] ?? 0]));

@@ -9,9 +9,9 @@ import { load } from "../build.js";
 const KEYS = Array.from({ length: 100 }, (_, index) => `key-${index}`);
 
 /**
- * Checks that the build `reader` correctly reconciles the store files that two members wrote with the build `writer`.
- * The files of the member that left first must be opened as possibly stale. They must then be superseded by the files
- * of the member that left last.
+ * Checks that stale and forked store files are reconciled across two builds. Two members write the files with the build
+ * `writer`. The build `reader` must open the files of the member that left first as possibly stale, and then writes to
+ * them. Back on `writer`, the files of the member that left last must supersede those writes.
  */
 export async function openOldCopies(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);

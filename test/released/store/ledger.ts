@@ -23,8 +23,8 @@ export class StoreLedger {
   readonly #entries = new Map<string, Entry | undefined>();
 
   /**
-   * Makes one batch of writes, with one write of each kind, and records them in the model of the expected contents.
-   * Calls must not overlap.
+   * Makes one batch of writes of several kinds, and records them in the model of the expected contents. Calls must not
+   * overlap.
    *
    * Each batch also changes the keys of a much earlier batch. As a result, one library version deletes keys that the
    * other version wrote, while old files still contain those keys.

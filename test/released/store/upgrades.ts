@@ -70,9 +70,9 @@ export async function reopenStore(release: BuiltRevision, build: BuiltRevision, 
 }
 
 /**
- * Checks that the current build can recover a store from journals that the previous release wrote before a crash, and
- * can keep appending to them. The test then stops the holders gracefully and rolls back to the release. A rollback
- * after a crash is not supported.
+ * Checks that the current build can recover a store from journals that an earlier release wrote before a crash, and can
+ * keep appending to them. The test then stops the holders gracefully and rolls back to the release. A rollback after a
+ * crash is not supported.
  */
 export async function recoverJournals(release: BuiltRevision, build: BuiltRevision) {
   await using holders = new Holders();
@@ -182,7 +182,7 @@ class Holders implements AsyncDisposable {
 
   /**
    * Waits until every running holder has shards and every shard has a backup, so that one holder can crash without data
-   * loss.
+   * loss. A sole holder only needs to have all shards open.
    */
   backedUp(): Promise<void> {
     const running = this.all.filter(({ hasEnded }) => !hasEnded);

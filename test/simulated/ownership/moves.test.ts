@@ -42,7 +42,7 @@ test("a cordoned holder keeps a shard that no other member can take, until it le
   expect(await scene.append(1, "b")).toBe("NOT_OWNER");
 });
 
-test("the abort signal passed to a shard's `open` aborts only after the shard's `close` has finished", async () => {
+test("when a member calls `stop` on its shards, the abort signal passed to a shard's `open` aborts after the shard's `close` has finished", async () => {
   const scene = await startScene(1);
   const seen = {};
   await scene.hold([0], {

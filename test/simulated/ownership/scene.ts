@@ -39,7 +39,7 @@ class OwnershipScene extends Simulator {
   readonly sets: Shards<Note>[] = [];
 
   /**
-   * Makes these peers eligible to hold the shards named "notes". By default there is one shard, and its state is a
+   * Makes these peers eligible to hold the shards named "notes". By default there is one shard, and its state holds a
    * string.
    */
   async hold(indexes: number[], options: Partial<ShardsOptions<Note>> = {}): Promise<void> {

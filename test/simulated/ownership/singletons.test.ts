@@ -17,7 +17,7 @@ test.each([
   ["has returned", 2_000, 2_000],
   ["has ignored its abort signal for timeoutMs", 60_000, 5_000],
 ])(
-  "after `stop`, a singleton job starts at the next member only when the job's function at the old member %s",
+  "after `stop`, a singleton job starts at the next member when the job's function at the old member %s",
   async (_, runsMs, waitMs) => {
     const scene = await startScene(2);
     const job = await scene.runJob(0, () => scene.delay(runsMs), { timeoutMs: 5_000 });

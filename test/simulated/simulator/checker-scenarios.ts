@@ -10,7 +10,10 @@ import { drawShape } from "../../../src/verification/run-shape.js";
 import { StoreApplications } from "../../../src/verification/workloads/store-applications.js";
 
 export const PING_PERIOD_MS = 200;
-/** How long after the start the checkers begin to treat the cluster as converged, and to enforce its time bounds. */
+/**
+ * How long a scenario waits after the start. By then the checkers treat the cluster as converged, and enforce its time
+ * bounds.
+ */
 const CALM_MS = 6_000;
 const HOUR_MS = 3_600_000;
 
@@ -188,8 +191,8 @@ const NATIVE = {
     }
   }),
   /**
-   * Runs the fixed sequence of faults with which every randomized simulation ends (`playEpilogue`). The random value is
-   * fixed at 0.1, which makes the sequence end by pausing the first peer a second time.
+   * Runs the closing actions of a randomized simulation (`playEpilogue`). The random value is fixed at 0.1, which makes
+   * the actions end by pausing the first peer a second time.
    */
   secondPause: scenario((sim) => {
     playEpilogue({ sim, pingPeriodMs: PING_PERIOD_MS }, () => 0.1);

@@ -36,7 +36,7 @@ function simulator(protocol: Protocol, options: Partial<SimulatorOptions>): Simu
   return new Simulator({ seed: 42, peers: 10, costs: COSTS, ...options, options: all });
 }
 
-/** Scenarios that together exercise every part of the simulator. */
+/** Scripted scenarios that exercise the simulator's network, processes and clocks. */
 const SCENARIOS: Readonly<Record<string, (protocol: Protocol) => Simulator>> = {
   "a quiet cluster of 50 that begins joined": (protocol) => {
     const sim = simulator(protocol, { peers: 50, start: "converged" });

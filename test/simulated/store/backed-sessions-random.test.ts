@@ -118,8 +118,8 @@ async function play(seed) {
   });
   const lossAt = steps.includes("cluster") ? -1 : Math.floor(random() * REQUESTS);
   for (const index of range(REQUESTS)) {
-    // Pick from a sliding window of session IDs, so that later requests use new sessions. Each session is eventually
-    // logged out.
+    // Pick from a sliding window of session IDs, so that later requests use new sessions. A session that kept receiving
+    // requests would soon be logged out.
     const id = `${Math.floor((index / REQUESTS) * (SESSIONS - 1) + 2 * random())}`;
     if (histories.has(id)) request(pick(adapters), id).catch(() => {});
     await sim.runForAsync(pick([0, 2, 10, 80]));

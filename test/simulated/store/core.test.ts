@@ -1,5 +1,5 @@
-// Tests the rules of the store's replication state machine that depend on the order in which frames are delivered, with
-// one test for each rule.
+// Tests the rules of the store's replication state machine on a scripted network, which lets each test control the
+// order in which frames are delivered.
 
 import { describe, expect, test } from "vitest";
 import { DAY_MS } from "../../../src/store/core/cluster/missing-holders.js";
