@@ -75,8 +75,8 @@ test("aborting a hanging `postgresLease` read frees its connection slot in the p
 test.each([
   ["a locked row", "select from locked for update", "1"],
   ["another transaction's uncommitted delete", "delete from locked", undefined],
-  ["a table that is locked for writes", "lock table locked in share mode", "1"],
-  ["a table that is locked for reads", "lock table locked", "1"],
+  ["a table that is locked against writes", "lock table locked in share mode", "1"],
+  ["a table that is locked against reads and writes", "lock table locked", "1"],
 ])(
   "a `postgresLease` write that waits for %s fails with PostgreSQL's lock timeout",
   async (_, lock, revision) => {

@@ -120,8 +120,7 @@ test("the manual's \"log out everywhere\" recipe ends all of a user's sessions, 
   const again = await logIn(platform, "ada");
   await expectLogins(platform, [bob, again], [laptop, phone]);
 
-  // The user's second device (the tablet) has made no request since the logout, so its session is still in the
-  // database.
+  // The user's third device (the tablet) has made no request since the logout, so its session is still in the database.
   await platform.kill(platform.serving);
   await startReplicas(platform);
   await expectLogins(platform, [bob, again], [laptop, phone, tablet]);

@@ -19,7 +19,7 @@ const FAULT_MS = 10_000;
 for (const hours of [12, -12]) {
   const direction = hours > 0 ? "forward" : "back";
   faultTest(
-    `the clock of h6 set ${direction} by 12 hours, and right again: a wall-clock jump on host h6 and its correction remove no running member, and h6 rejoins after each restart`,
+    `when the wall clock of host h6 is set ${direction} by 12 hours and then corrected, no running member is removed, and h6 rejoins after each restart`,
     {
       env: withClock,
       prepare: async (network, folder) => {

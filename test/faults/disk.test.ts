@@ -15,7 +15,7 @@ const CANNOT = "cannot be written (ENOSPC";
 const AGAIN = "is written again";
 
 faultTest(
-  "the disk of h6 full under its snapshot: an agent keeps running and can restart while its data directory is full, and saves its state again after space is freed",
+  "an agent keeps running and can restart while the disk of its data directory is full, and saves its state again after space is freed",
   {
     prepare: mountDisk,
     flags: (host, folder) => ["--data-dir", join(folder, `${host.name}-data`)],

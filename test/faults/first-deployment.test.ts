@@ -23,7 +23,7 @@ function run({ namespace }: Host, argv: string[], env: NodeJS.ProcessEnv = {}) {
   return child;
 }
 
-test("the five-line program forms an encrypted cluster without being told its address: this example from the deploy guide detects its advertise address automatically", async () => {
+test("the deploy guide's five-line program detects its advertise address and forms an encrypted cluster", async () => {
   await using network = await Network.build(4);
   const [first, second, third, outsider] = network.hosts as Host[];
   // Add a second private address, like the one that Docker's bridge adds.
@@ -44,7 +44,7 @@ test("the five-line program forms an encrypted cluster without being told its ad
   );
 }, 60_000);
 
-test("doctor tells a one-way pair from a cut one: `gossip doctor` reports whether a firewall blocks connections between two members in one direction or in both", async () => {
+test("`gossip doctor` reports whether a firewall blocks connections between two members in one direction or in both", async () => {
   await using network = await Network.build(5);
   const [first, a, b, c, d] = network.hosts as Host[];
   const flags = ["agent", "--listen", "0.0.0.0", "--seed", first.ip, "--name", ""];

@@ -9,7 +9,7 @@ const DELAY_MS = 100;
 const FAULT_MS = 60_000;
 
 faultTest(
-  `${LOST_PERCENT} % loss for ${FAULT_MS / 1_000} s, ${DELAY_MS} ms each way, profile wan: despite this packet loss and latency, metadata updates reach all members and no member is removed`,
+  `with the wan profile, metadata updates reach all members and no member is removed, despite ${LOST_PERCENT} % packet loss for ${FAULT_MS / 1_000} s and a delay of ${DELAY_MS} ms each way`,
   {
     ip: slowIp,
     flags: () => ["--profile", "wan"],

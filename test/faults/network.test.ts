@@ -10,7 +10,7 @@ const FAULT_MS = 30_000;
 const SPLIT_MS = 60_000;
 
 faultTest(
-  "the link of h6 down for 30 s: while the network interface of host h6 is down, the other members remove only h6, which rejoins afterwards",
+  "while the network interface of host h6 is down for 30 s, the other members remove only h6, which rejoins afterwards",
   {},
   (cluster) =>
     expectVictimIsolated(cluster, "link down", {

@@ -17,7 +17,7 @@ const PORT = 7_946;
 const FAULT_MS = 20_000;
 
 faultTest(
-  "all ports of h6 taken, and its links reset: no member is removed when host h6 loses its connections and has no ephemeral port for opening new ones",
+  "no member is removed when host h6 loses its connections and has no ephemeral port for opening new ones",
   {},
   async (cluster) => {
     const { victim, others } = cluster.roles;

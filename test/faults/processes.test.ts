@@ -5,7 +5,7 @@ import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 
 faultTest(
-  "kill -9 of h6, started again: when the agent on host h6 is killed, the other members declare only h6 failed, and h6 rejoins after its restart",
+  "when the agent on host h6 is killed with SIGKILL, the other members declare only h6 failed, and h6 rejoins after its restart",
   {},
   async (cluster) => {
     const { victim, others } = cluster.roles;

@@ -79,7 +79,7 @@ faultTest(
 );
 
 faultTest(
-  `a split among ${PODS} dead pods: two live members find each other again after a network split heals, even though their member lists are full of dead members`,
+  `two live members find each other again after a network split heals, even though ${PODS} short-lived pods have left many dead members in their lists`,
   { hosts: 4 },
   async (cluster) => {
     const [one, other] = [cluster.host(3), cluster.host(4)];

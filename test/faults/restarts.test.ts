@@ -11,7 +11,7 @@ const BOOTS = 300;
 const HOSTS = 6;
 
 faultTest(
-  `${BOOTS} boots of a peer at the address of h6: a peer's repeated restarts make no other members remove each other, and all members end up with that peer's latest metadata`,
+  `when a peer starts ${BOOTS} times at one address, the other members do not remove each other, and all end up with that peer's latest metadata`,
   { hosts: HOSTS, agents: HOSTS - 1 },
   async (cluster) => {
     const { victim: restarted, others } = cluster.roles;

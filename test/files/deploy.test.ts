@@ -13,7 +13,7 @@ import { read } from "../support/markdown.js";
 import { ROOT } from "./packages.js";
 
 const { leaveTimeoutMs } = resolveOptions({ address: "127.0.0.1:0" }).timing;
-/** The longest time that an agent takes to exit after a stop signal. */
+/** The longest time that an agent with the default settings and no stores takes to exit after a stop signal. */
 const END_MS = leaveTimeoutMs + STOP_GRACE_MS;
 
 const packageJson = JSON.parse(read("package.json"));
@@ -67,7 +67,7 @@ describe("deploy/gossip-agent.service", () => {
     );
     expect(settingIn("ExecReload")).toBe("/bin/kill -HUP $MAINPID");
     expect(settingIn("Restart")).toBe("on-failure");
-    // Without this setting, systemd would stop restarting the agent after five consecutive failures.
+    // Without this setting, systemd would stop restarting the agent after five starts in ten seconds.
     expect(settingIn("StartLimitIntervalSec")).toBe("0");
   });
 
@@ -197,7 +197,7 @@ describe("deploy/kubernetes.yaml", () => {
     expect(service?.["selector"]).toEqual(template.metadata.labels);
     expect(deployment.selector.matchLabels).toEqual(template.metadata.labels);
     expect(service?.["clusterIP"]).toBe("None");
-    // Without this setting, the first pods could not find each other through DNS, and no pod would ever become ready.
+    // Without this setting, pods that are not ready yet could not find each other through DNS.
     expect(service?.["publishNotReadyAddresses"]).toBe(true);
     expect(deployment.replicas).toBeGreaterThan(1);
     const [port] = (service?.["ports"] ?? []) as { port: number; targetPort: string }[];

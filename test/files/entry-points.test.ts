@@ -17,7 +17,7 @@ test.each(["await import", "require"])(
   },
 );
 
-// `require` can load an ES module only in Node 20.19 and later.
+// `require` can load an ES module only from Node 20.19 and 22.12 on.
 test.runIf("require_module" in process.features)(
   '`require("gossip")` and `import("gossip")` return the same Peer class',
   () => {

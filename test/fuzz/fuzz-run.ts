@@ -1,5 +1,5 @@
-// Sets the random seed and the duration of the fuzz tests. `npm test` checks a fixed number of inputs from a fixed
-// seed. `npm run fuzz` runs for minutes, with a new seed each time.
+// Sets the random seed and the duration of the fuzz tests. By default, a test checks a fixed number of inputs from a
+// fixed seed. `npm run fuzz` runs for minutes, with a new seed each time.
 
 import fc from "fast-check";
 

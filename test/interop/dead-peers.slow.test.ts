@@ -1,5 +1,5 @@
 // Tests crashes of this library's peers at addresses that legacy peers have previously marked as deleted. A legacy peer
-// never dials a deleted address again, so it can learn of such a crash only from other peers.
+// does not redial a deleted address by itself, so it can learn of such a crash only from other peers.
 
 import type { Peer } from "gossip";
 import { expect, test } from "vitest";

@@ -98,8 +98,8 @@ forEachFailureDetection((kind) => {
   });
 
   test("a legacy peer that starts an exchange every millisecond is not rate limited during 800 exchanges", async () => {
-    // Rate limiting would be harmful here, because a legacy peer permanently deletes any peer that cuts off one of its
-    // calls.
+    // Rate limiting would be harmful here, because a legacy peer deletes any peer that cuts off one of its calls, and
+    // stops dialling that peer.
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original", pingPeriodMs: 1 });
     await cluster.startOurs({ name: "ours", seeds: [original.addr] });

@@ -212,7 +212,10 @@ export class MixedCluster {
     return changes;
   }
 
-  /** Waits until every peer has completed `count` more exchanges. */
+  /**
+   * Waits until every peer has completed `count` more exchanges. For a non-legacy peer, a probe that was acknowledged
+   * in time also counts as an exchange.
+   */
   async untilExchanges(count: number, boundMs = BOUND_MS): Promise<void> {
     const oursBefore = new Map(this.#oursWith((_, peer) => countAnswered(peer)));
     const originalsBefore = new Map(this.#exchanges);
@@ -228,7 +231,7 @@ export class MixedCluster {
     }, boundMs);
   }
 
-  /** Returns the number of exchanges that a legacy peer has made. It makes one per ping period. */
+  /** Returns the number of exchanges that a legacy peer has made. It makes at most one per ping period. */
   exchangesOf(original: OriginalPeer): number {
     return this.#exchanges.get(original) ?? 0;
   }

@@ -110,7 +110,7 @@ test("a legacy peer starts no new anti-entropy exchange while its current exchan
   expect(exchanges.original).toBe(before.original);
 });
 
-test("a legacy peer neither lists nor dials a deleted member again unless that member is added as a seed", async () => {
+test("a legacy peer neither lists nor dials a deleted legacy member that has restarted, until that member is added as a seed", async () => {
   const listen = await unusedAddress();
   const peer = await start({ name: "peer", listen });
   const original = await start({ name: "original", seeds: [listen] });

@@ -210,8 +210,8 @@ export class OriginalPeer {
   }
 
   /**
-   * Adds an address that has answered a ping to the round-robin of anti-entropy exchanges. Also resets the address's
-   * record to version 0 with no name.
+   * Adds an address that has answered a ping to the round-robin of anti-entropy exchanges, and resets the address's
+   * record to version 0 with no name. Changes nothing if the address is already in the round-robin.
    */
   #dialFromNowOn(addr: string, client: Client): void {
     if (this.#entries.get(addr)?.client !== undefined) {

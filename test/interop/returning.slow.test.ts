@@ -12,7 +12,7 @@ import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
  */
 const RETURN_BOUND_MS = 25_000;
 
-/** When the peer restarts: before any member has detected its death, or after all have. */
+/** When the peer restarts: immediately, or after all members have detected its death. */
 const returns = ["at once", "once all have noticed"];
 
 forEachFailureDetection(() => {

@@ -1,5 +1,5 @@
-// Compares each adapter with the built-in store of the third-party library that it plugs into. Both get the same seeded
-// random calls in virtual time, and must return the same results.
+// Compares the session, rate limit and Keyv adapters with the built-in stores of the third-party libraries that they
+// plug into. Both stores get the same seeded random calls in virtual time, and must return the same results.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";

@@ -52,7 +52,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(FOLDER, { recursive: true, maxRetries: 5 }));
 
-test("Nuxt keeps its sessions through five saves of its source files, with one member and one job (hot reloads duplicate neither the peer nor the cron job), and useFetch sees the same sessions", async () => {
+test("Nuxt keeps its sessions through five saves of its source files, duplicates neither the peer nor the cron job, and shares the sessions with useFetch", async () => {
   const { url } = await checkSaves({
     folder: FOLDER,
     argv: (port) => [NUXT, "dev", "--host=127.0.0.1", `--port=${port}`, "--no-fork"],

@@ -118,7 +118,7 @@ describe.concurrent("the installed packages", () => {
 });
 
 test.concurrent.each(["20.19", "22", "newest"])(
-  "Node %s requires all entry points successfully, and runs an application and a worker-thread detector (a peer whose failure detection runs in a worker thread)",
+  "Node %s requires all entry points successfully, and runs an application and a peer whose failure detection runs in a worker thread",
   async (version) => {
     const program = await install(await findRelease(version));
     const script = `${JSON.stringify(ENTRIES)}.forEach((entry) => require(entry));
@@ -224,7 +224,7 @@ describe.concurrent("an application's test", () => {
   );
 
   test.each(["20.17", "22", "newest"])(
-    "passes in stock Jest on Node %s, and leaves no open handle: an application's CommonJS tests can use the installed package with no Jest configuration",
+    "an application's CommonJS tests that use the installed package pass in unconfigured Jest on Node %s, and leave no open handle",
     async (version) => {
       const program = await install(await findRelease(version));
       const jest = [

@@ -65,7 +65,7 @@ function shown(value) {
   return `${typeof value} ${value?.length} ${JSON.stringify(value?.slice?.(0, 20) ?? value)}`;
 }
 
-test("random calls give the same results and messages as ioredis when they publish and subscribe through `pubSubClient`", async () => {
+test("random publish and subscribe calls give the same results and messages with `pubSubClient` as with ioredis", async () => {
   const { server, address } = await startBroker("redis");
   onTestFinished(() => server.stop());
   const peers = await startCluster(2);
@@ -123,7 +123,7 @@ describe("with the packed package", () => {
     return { name, child, printed, address: printed("address")[0] };
   }
 
-  test("each row of the guide's table of libraries works between two peers: the listed pub/sub library delivers a message through `pubSubClient`", async () => {
+  test("each library in the pub/sub guide's table delivers a message between two peers through `pubSubClient`", async () => {
     const rows = tableRows(read("docs/guides/pubsub.md"), "library");
     const printed = await node(folder, "libraries.js", JSON.stringify(rows));
     expect(JSON.parse(printed)).toEqual(rows.map(([name]) => name));

@@ -17,7 +17,7 @@ const LIBRARIES = [
   "unstorage@1.17.6",
 ];
 
-test("each recipe works between two peers: the code blocks of docs/guides/recipes.md pass their checks with the real libraries", async () => {
+test("the code blocks of docs/guides/recipes.md pass their checks with two peers and the real libraries", async () => {
   const folder = mkdtempSync(join(tmpdir(), "gossip-recipes-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(join(ROOT, "test/packed/recipes"), folder, { recursive: true });

@@ -73,8 +73,8 @@ export class Replicas {
   }
 
   /**
-   * Restarts both replicas one after the other, and then kills replica 0. During and after each step, calls `check`
-   * with the index of a running replica.
+   * Restarts both replicas one after the other, and then kills replica 0. Calls `check` with the index of a running
+   * replica during each shutdown, after each restart, and before and after the kill.
    */
   async restartAndKill(check: (index: number) => Promise<void>): Promise<void> {
     for (const index of [0, 1]) {

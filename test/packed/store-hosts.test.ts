@@ -1,6 +1,6 @@
-// Tests the store adapters with the lowest and the newest supported version of each third-party library that they plug
-// into. The same script runs against the library's Redis store and against the gossip adapter, and must get the same
-// results. Needs redis-server.
+// Tests the store adapters with the lowest and the newest supported version of each library in `VERSIONS`. Most tests
+// run the same script against the library's Redis store and against the gossip adapter, and must get the same results.
+// Needs redis-server.
 
 import "reflect-metadata";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -117,7 +117,7 @@ async function sessionStep(request, store) {
   return { count, stored, hasDate: cookie?.expires instanceof Date };
 }
 
-test("the manual's recipe keeps a user of connect-redis logged in, for as long as before, when it imports the sessions into a store: each session keeps its data and its remaining TTL", async () => {
+test("the manual's recipe for importing connect-redis sessions into a store keeps each session's data and remaining TTL", async () => {
   const load = createRequire(join(folders[1], "package.json"));
   const [before, after] = [
     new (load("connect-redis").RedisStore)({ client: redis }),

@@ -1,6 +1,6 @@
 // A mock cluster of any size for the dashboard to show, with members, links and events. Members are arranged in four
-// rings, and linked to the adjacent members in each ring. Tests call its methods to change members, and each change is
-// reported to the listeners of `watch`.
+// rings, and linked to the adjacent members in each ring. Tests call its methods to change members, and the resulting
+// events are reported to the listeners of `watch`.
 
 import { create } from "@bufbuild/protobuf";
 import { type Duration, DurationSchema, timestampFromMs } from "@bufbuild/protobuf/wkt";

@@ -15,8 +15,8 @@ const browser = await launchBrowser();
 afterAll(() => browser.close());
 
 /**
- * Opens `url` in a new page. The test fails if the page logs an error or warning, throws, or sends a request to another
- * origin.
+ * Opens `url` in a new page. The test fails if the page logs an unexpected error or warning, throws, or sends a request
+ * to another origin.
  */
 export async function openPage(url: string, options: BrowserContextOptions = {}): Promise<Page> {
   const page = await browser.newPage(options);

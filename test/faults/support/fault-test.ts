@@ -20,7 +20,7 @@ declare module "vitest" {
 const HOSTS = 6;
 /**
  * The timeout of a whole fault test, long enough for the hundreds of restarts in restarts.test.ts on a busy machine.
- * Each wait within a test has its own shorter timeout.
+ * The waits of `FaultCluster` have their own shorter timeouts.
  */
 const TEST_TIMEOUT_MS = 480_000;
 

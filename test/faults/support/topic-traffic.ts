@@ -1,5 +1,5 @@
-// Background traffic for every fault test. Each agent publishes numbered messages to a topic, and reads the messages of
-// all agents.
+// Background traffic for every test declared with `faultTest`. Each agent publishes numbered messages to a topic, and
+// reads the messages of all agents.
 
 import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";

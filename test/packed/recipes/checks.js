@@ -52,7 +52,7 @@ test("a logout ends all sessions of one user, at both peers, with the recipe's `
   assert.deepEqual(await Promise.all(cookies.map(userOf)), ["", "", "bob", "ada"]);
 });
 
-test("the work of an idempotency key runs once, even for concurrent calls at two peers, when an application follows the manual's idempotency recipe", async () => {
+test("the idempotency recipe runs the work of a key once, even for concurrent calls at two peers", async () => {
   const a = idempotency(peers[0]);
   const b = idempotency(peers[1]);
   let runs = 0;
@@ -92,7 +92,7 @@ test("Auth.js shares its sessions and tokens between two peers", async () => {
   assert.equal(await a.useVerificationToken(token), null);
 });
 
-test("oidc-provider spends a code once, and a replay revokes its token, even across two peers: a second attempt to redeem an authorization code fails, and revokes the access token from the first", async (context) => {
+test("oidc-provider redeems an authorization code only once across two peers, and a second attempt revokes the access token from the first", async (context) => {
   const redirectUri = "http://127.0.0.1/back";
   const client = { client_id: "app", client_secret: "secret", redirect_uris: [redirectUri] };
   const [a, b] = peers.map(

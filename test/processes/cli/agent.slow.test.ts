@@ -140,7 +140,7 @@ describe("a running agent", () => {
     expect(stdout).not.toContain("failed");
   });
 
-  test("a restarted agent restores the name and metadata set by `gossip info set`, unless a key's configured value has changed since then", async () => {
+  test("a restarted agent restores the name and metadata set by `gossip info set`, unless a key's configured value has changed or --forget-info is given", async () => {
     const dataDir = ["--data-dir", testFolder()];
     const flags = [...dataDir, "--metadata", "zone=eu", "--metadata", "old=1"];
     {

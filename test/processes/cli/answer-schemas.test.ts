@@ -1,4 +1,5 @@
-// Checks that each command's --json output matches its JSON schema, for any answer from an agent.
+// Checks that the --json output of CLI commands matches their JSON schemas, with randomly generated answers from an
+// agent.
 
 import {
   create,

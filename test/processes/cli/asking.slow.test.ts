@@ -416,7 +416,7 @@ describe("gossip top without a terminal", () => {
 describe("gossip request", () => {
   const answer = { kind: { case: "data" as const, value: Buffer.from("raw\u0000") } };
 
-  test("`gossip request` sends valid JSON as JSON and any other value as bytes, and reads the value from its argument or a file", async () => {
+  test("`gossip request` sends a JSON object as JSON, and sends plain text, an unsafe integer or a --raw value as bytes, from its argument or a file", async () => {
     const kinds: unknown[] = [];
     await using admin = await serveAdmin({
       request({ value }) {

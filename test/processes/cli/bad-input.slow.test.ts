@@ -84,7 +84,7 @@ describe("command-line mistakes that cause one error line and exit code 2", () =
     ],
     ["`gossip events` rejects a --count of zero", ["events", "--count", "0"], /whole number/],
     [
-      "`gossip info set` rejects a key=value argument without a value",
+      "`gossip info set` rejects an argument without an equals sign",
       ["info", "set", "zone"],
       /key=value/,
     ],

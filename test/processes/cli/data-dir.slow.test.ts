@@ -22,7 +22,10 @@ const SHARERS_SCRIPT = fileURLToPath(new URL("data-dir-sharers.js", import.meta.
  */
 const SHARERS = 5;
 const PERMITTED_PEER = fileURLToPath(new URL("permitted-peer.js", import.meta.url));
-/** The flags that enable the permission model in this version of Node without restricting the network. */
+/**
+ * The flags that this version of Node accepts. `PERMISSION` picks the flags that enable the permission model without
+ * restricting the network.
+ */
 const FLAGS = process.allowedNodeEnvironmentFlags;
 const PERMISSION = [
   FLAGS.has("--permission") ? "--permission" : "--experimental-permission",

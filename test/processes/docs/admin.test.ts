@@ -1,9 +1,9 @@
-// docs/reference/admin-api.md lists every GET route of the admin service.
+// Checks that docs/reference/admin-api.md lists every GET route in plain-routes.ts.
 
 import { expect, test } from "vitest";
 import { read, tableRows } from "../../support/markdown.js";
 
-test("docs/reference/admin-api.md lists each GET route of the admin service with the RPC method that serves it", () => {
+test("docs/reference/admin-api.md lists each GET route in plain-routes.ts with the RPC method that serves it", () => {
   const documented = tableRows(read("docs/reference/admin-api.md"), "path").map((row) =>
     row.slice(0, 2),
   );

@@ -1,5 +1,5 @@
-// Checks that every TypeScript block in the documents compiles, and that every CLI command in them exists and accepts
-// the flags shown.
+// Checks that every `ts` code block in the documents compiles, and that the CLI commands in their shell blocks exist
+// and accept the flags shown.
 
 import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
@@ -56,7 +56,7 @@ function problemsOf(blocks: ReadonlyMap<string, string>): Map<string, string[]> 
   );
 }
 
-test("every TypeScript block in the documents compiles", { timeout: 120_000 }, () => {
+test("every `ts` code block in the documents compiles", { timeout: 120_000 }, () => {
   expect(BLOCKS.size).toBeGreaterThan(5);
   // Add a deliberately wrong block. Its error proves that type errors are reported, and that the compiler options taken
   // from src/ are strict.

@@ -1,4 +1,4 @@
-// Runs the programs and commands in the documents, with their addresses replaced by free loopback ports.
+// Runs example programs and commands from the documents, with fixed addresses replaced by free loopback ports.
 
 import { execFile, spawn, spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
@@ -57,7 +57,7 @@ async function runGossip(line: string, env: Record<string, string> = {}): Promis
   }
 }
 
-test("the agent commands in docs/reference/command.md run successfully", {
+test("the example in docs/reference/command.md that starts an agent and sends it commands runs successfully", {
   timeout: 3 * BOUND_MS,
 }, async () => {
   const ports = await freePorts(2);
@@ -93,8 +93,8 @@ describe.each(DOCUMENTS.filter((document) => programsOf(document).length > 0))("
 });
 
 /**
- * Returns the document's TypeScript blocks that can be run: those that exit by themselves and need no fixed port or
- * external service. The remaining blocks are only type-checked.
+ * Returns the document's `ts` blocks that this file runs: those that call `leave()` or create a `Simulator`, and need
+ * no fixed port or external service.
  */
 function programsOf(document: string): string[] {
   return blocksOf(document, "ts").filter(
@@ -149,7 +149,7 @@ test("the admin service accepts every curl example in docs/reference/admin-api.m
   await admin.left;
 });
 
-// Skipped without Python, so that the test suite needs only Node. `.ci/run` installs Python.
+// Skipped without Python, so that the test suite needs only Node. `.ci/install` installs Python.
 test.skipIf(spawnSync("python3", ["--version"]).error !== undefined)(
   "the Python example can publish, subscribe, send a request to all members and answer that request through an agent's admin API",
   async () => {

@@ -1,4 +1,4 @@
-// Checks that every link and path in the documents exists.
+// Checks that the repository files, headings and paths that the documents refer to exist.
 
 import { describe, expect, test } from "vitest";
 import {

@@ -1,5 +1,5 @@
-// Runs the programs in the documents against the built package. The singleton example that needs PostgreSQL runs in
-// test/engines instead.
+// Runs selected programs from the documents against the built package, and checks their output. The singleton example
+// that needs PostgreSQL runs in test/engines instead.
 
 import { expect, test } from "vitest";
 import { startNode } from "../../support/child.js";

@@ -32,7 +32,7 @@ export interface Sample {
   readonly residentBytes: number;
   /** The number of open files and sockets. */
   readonly handles: number;
-  /** The length of each bounded queue by name, summed over the process's peers. */
+  /** The length of each queue in `QUEUES` (worker.ts) by name, summed over the process's peers. */
   readonly queues: Readonly<Record<string, number>>;
   /** The number of dead members whose tombstones are still kept, summed over the process's peers. */
   readonly deadMembers: number;
