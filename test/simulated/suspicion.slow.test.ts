@@ -110,7 +110,7 @@ alone(
 );
 
 alone(
-  "a peer reports a suspected member as failed only after the member's other watchers have had time to probe it and reply",
+  "a peer gives the other watchers of an unresponsive member time to probe it and reply before reporting that member as failed",
   (scene) => {
     const { stage, forger, subject } = scene;
     const links = forger.members(subject, 8);
@@ -240,28 +240,31 @@ alone(
   },
 );
 
-alone("a peer suspects at most 64 members at a time", ({ stage, subject, forger }) => {
-  const links = forger.members(subject, 90);
-  stage.pass(SECOND_MS);
-  const asker = nth(links, 0);
-  for (const [seq, { address }] of links.slice(10).entries()) {
-    nth(links, seq + 10).answers = false;
-    asker.sends({
-      type: "indirect-probe",
-      seq: seq + 1,
-      address,
-      generation: GENERATION,
-      qualityCheck: 0,
-    });
-  }
-  let most = 0;
-  for (let step = 0; step < 20; step += 1) {
-    stage.pass(100);
-    most = Math.max(most, subject.native?.sizes.suspected ?? 0);
-  }
-  stage.atMost("suspects", most, 64);
-  stage.check("many members are suspected", most > 40);
-});
+alone(
+  "a peer suspects at most 64 members at a time when 80 members stop answering",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 90);
+    stage.pass(SECOND_MS);
+    const asker = nth(links, 0);
+    for (const [seq, { address }] of links.slice(10).entries()) {
+      nth(links, seq + 10).answers = false;
+      asker.sends({
+        type: "indirect-probe",
+        seq: seq + 1,
+        address,
+        generation: GENERATION,
+        qualityCheck: 0,
+      });
+    }
+    let most = 0;
+    for (let step = 0; step < 20; step += 1) {
+      stage.pass(100);
+      most = Math.max(most, subject.native?.sizes.suspected ?? 0);
+    }
+    stage.atMost("suspects", most, 64);
+    stage.check("many members are suspected", most > 40);
+  },
+);
 
 alone(
   "a peer reports no member as failed when all other members stop answering at once",

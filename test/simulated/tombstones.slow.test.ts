@@ -7,7 +7,7 @@ import { STABLE_AFTER_MS, scenario } from "./support/stage.js";
 
 const NOW_MINUTES = GENERATION / 60_000;
 alone(
-  "a peer forwards a duplicate tombstone only if the duplicate expires much later than the tombstone that the peer already has",
+  "a peer forwards a duplicate tombstone that expires much later than its own tombstone, but not a duplicate that expires earlier",
   (scene) => {
     const [reporter, other] = twoNeighbours(scene, 2);
     for (const days of [1, 3, 2]) {

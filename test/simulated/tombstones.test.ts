@@ -214,7 +214,7 @@ test("the survivor of a two-peer cluster can forget() the dead peer, although no
 });
 
 describe("a single membership core", () => {
-  test("after forget(), a peer announces that the member is forgotten, and ignores that member's records unless they have a higher incarnation", () => {
+  test("after forget(), a peer announces that the member is forgotten, ignores that member's old records, and accepts a record with a higher incarnation", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT, { status: "failed" }));

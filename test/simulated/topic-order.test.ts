@@ -1,5 +1,6 @@
-// Tests the two ordering guarantees of topics without retention. A publisher's messages stay in order across topics.
-// And a message never arrives before the subscriptions that its sender made before publishing it.
+// Tests the two ordering guarantees of topics without retention. A pattern subscription receives a publisher's messages
+// in order across topics. And a message never arrives before the subscriptions that its sender made before publishing
+// it.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";

@@ -93,7 +93,7 @@ test.each([
   },
 );
 
-test("a subscriber that stops reading applies backpressure only to the busy topic that it subscribes to", async () => {
+test("a paused subscriber applies backpressure only to the busy topic that it subscribes to", async () => {
   const options = { limits: { maxPublishQueueBytes: 1_048_576 } };
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged", options });
   const [publisher, healthy, slow] = sim.peers;

@@ -1,5 +1,5 @@
 // Checks that a callback runs in the AsyncLocalStorage context of the call that supplied it, and never in that of
-// another call.
+// another call. A codec that decodes a value runs outside any caller's context.
 
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";

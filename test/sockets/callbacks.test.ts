@@ -173,7 +173,7 @@ describe("an allow callback", () => {
 });
 
 describe("a promise that the application does not await", () => {
-  test("a peer method that fails causes no unhandled rejection if it is not awaited, and still rejects if it is awaited later", async () => {
+  test("a failing addSeed(), askLinks() or reloadTls() causes no unhandled rejection if it is not awaited, and still rejects if it is awaited later", async () => {
     const logger = new RecordingLogger();
     const peer = await startPeer({ logger, limits: { maxSeeds: 1 } });
     const failures = [

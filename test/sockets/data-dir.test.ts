@@ -153,7 +153,7 @@ describe("the lock on a data directory", () => {
   });
 });
 
-test("a peer that has stopped leaves only its snapshot in the data directory", async () => {
+test("a peer without maps or stores leaves only its snapshot in the data directory after leave()", async () => {
   const dataDir = testFolder();
   const peer = await startPeer({ dataDir });
   expect(existsSync(join(dataDir, "lock"))).toBe(!IS_WINDOWS);

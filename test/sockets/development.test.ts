@@ -27,7 +27,7 @@ function newProject(): string {
   return project;
 }
 
-test("with GOSSIP_DEV, a peer keeps its data in a git-ignored folder across a restart, shuts down without a delay, and does not wait for other members", async () => {
+test("with GOSSIP_DEV, a lone peer keeps its data in a git-ignored folder across a restart, shuts down without a delay, and does not wait for other members", async () => {
   const options = optionsIn(newProject());
   const first = await startPeer(options);
   await first.store("sessions").set("ada", 1);

@@ -1,4 +1,4 @@
-// Tests invalid options of `Peer.start`. Each is rejected with an error code and a message that names the option.
+// Tests invalid options of `Peer.start`, and the error codes and messages with which they are rejected.
 
 import { Peer, type PeerOptions } from "gossip";
 import { expect, test } from "vitest";

@@ -172,12 +172,15 @@ describe("in another realm, errors from Node", () => {
   });
 });
 
-/** Matches `instanceof` checks for built-in and web classes, of which each realm has its own copy. */
+/**
+ * Matches `instanceof` checks for any error class, and for the built-in and web classes of which each realm has its own
+ * copy.
+ */
 const PER_REALM_INSTANCEOF =
   /instanceof (\w*Error|\w+Array|ArrayBuffer|DataView|Map|Set|WeakMap|Promise|RegExp|Date|Function|Object|Array|URL|AbortSignal|Headers|Buffer)\b/g;
 /**
- * Error classes that are safe to use with `instanceof`: the package's own classes, and those of libraries whose
- * `instanceof` checks a marker property instead of the prototype, as GossipError does.
+ * Error classes that are safe to use with `instanceof`, because they are not built in. They belong to this package, to
+ * commander or to Connect.
  */
 const BRANDED_ERRORS: readonly string[] = [
   "CommanderError",
@@ -188,7 +191,7 @@ const BRANDED_ERRORS: readonly string[] = [
   "WrongNameError",
 ];
 
-test("no source file uses instanceof with a built-in class that differs between JavaScript realms", () => {
+test("no source file outside the dashboard and the generated code uses instanceof with a built-in class that differs between JavaScript realms", () => {
   const root = fileURLToPath(new URL("../../src", import.meta.url));
   const files = readdirSync(root, { recursive: true, encoding: "utf8" }).filter((name) => {
     return /^(?!agent.dashboard|agent.gen|gen).*[.]ts$/.test(name) && !/[.]test[.]ts$/.test(name);

@@ -144,7 +144,7 @@ test("store.ready() at a deploy's new replicas waits for the shard copies, even 
   expect(warnings).toEqual([]);
 });
 
-test("a store with a holder of release 0.6.0 disables its protection against data loss in deploys, and keeps all other features", () => {
+test("dialectOf() gives a store member with the capabilities of release 0.6.0 every feature except the protection against data loss in deploys", () => {
   const capabilities = Object.values(CAPABILITIES).filter((bit) => bit <= 131_072);
   const dialect = dialectOf(capabilities.reduce((sum, bit) => sum | bit));
   expect(dialect).toEqual({ ...OWN_DIALECT, protectsDeploys: false });

@@ -316,7 +316,7 @@ describe("a stale copy of a shard on disk", () => {
     expect(errors.join()).toMatch(/may be missing or old.*lost their latest writes/);
   });
 
-  test("a write to a stale shard copy overrides a change that the copy missed only if the copy reopened at least ten minutes before the write", async () => {
+  test("a write to a stale shard copy loses to a value that the copy missed if the copy has just reopened, but wins if it reopened ten minutes earlier", async () => {
     const { sim, run, stores, start, write } = await cluster(3, { running: 2, shards: 1 });
     await run(sim.peer(0).peer.leave());
     await write(1, "missed");
@@ -507,7 +507,7 @@ describe("a store's wait for other members' journals after a crash", () => {
     expect([new Set(values), errors]).toEqual([new Set([1]), []]);
   });
 
-  test("a store's timeout for crashed members to return with their journals starts when the first of them restarts, even with an empty disk", async () => {
+  test("a store's timeout for crashed members to return with their journals starts again when the first of them restarts, even with an empty disk", async () => {
     const { sim, run, start, read } = await cluster(3, { shards: 24 });
     for (const peer of sim.peers.slice(1)) sim.crash(peer);
     await sim.runForAsync(6_000);
@@ -554,7 +554,7 @@ describe("a store's wait for other members' journals after a crash", () => {
     await expect(run(read(0))).rejects.toThrow(/waits for members to return/);
   });
 
-  test("a restarted member waits for other members before it reopens a store, unless it was the last member to leave", async () => {
+  test("after both members of a store have left, the member that left last reopens the store without waiting, but the member that left first waits for the other", async () => {
     const { sim, run, start, write, read, errors } = await cluster(2);
     await run(sim.peer(0).peer.leave());
     await write(1, 2);

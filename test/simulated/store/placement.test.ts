@@ -23,7 +23,7 @@ async function clusterWithLaterMembers(running, later, options) {
   return { ...world, join };
 }
 
-test("a new member gets its share of a large store only after a minute without membership changes", async () => {
+test("a member that joins two healthy holders of a large store gets its share of the shards only after about a minute", async () => {
   const { sim, store, run, join } = await clusterWithLaterMembers(2, 1);
   await run(fill(store, 300));
   join(2);

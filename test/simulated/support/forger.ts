@@ -120,8 +120,8 @@ export class ForgedLink {
 }
 
 /**
- * A simulated process that sends only the frames that the test tells it to. It answers handshakes (hellos) and probes
- * automatically.
+ * A simulated process that answers handshakes (hellos) and probes automatically, and otherwise sends only the frames
+ * that the test specifies.
  */
 export class Forger {
   readonly peer: SimPeer;

@@ -1,4 +1,4 @@
-// Runs a scenario on its own simulated cluster, with all invariant checkers attached.
+// Runs a scenario on its own simulated cluster. By default, all invariant checkers are attached.
 
 import { expect, test } from "vitest";
 import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";

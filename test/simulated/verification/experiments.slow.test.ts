@@ -139,7 +139,6 @@ describe("false positives", () => {
 describe("measuring failure detection and update spread", () => {
   test("the experiments' Removals class records when the first and the last peer removed a crashed member, and counts how often that member is listed again", () => {
     const cluster = converged(8);
-    // Use peer 1, which can rejoin through its seed. Peer 0 has no seed.
     const first = cluster.sim.peer(1);
     const rest = cluster.sim.peers.filter((peer) => peer !== first);
     const removals = new Removals(cluster, [first], rest);

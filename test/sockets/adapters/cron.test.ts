@@ -27,7 +27,7 @@ test("node-cron runs a job only at the member to which the job's name hashes, an
   expect(ran.at(-1)?.isOwner("report")).toBe(true);
 });
 
-test("a cron job runs exactly once even if two members briefly both consider themselves its owner", async () => {
+test("a cron job runs exactly once even if its owner's crash, restart or pause briefly gives the job two owners", async () => {
   const [twoOwners, ranTwice, didNotRun] = (await cronRows(12, 0)).map(({ ours }) => ours);
   expect(twoOwners).toBeGreaterThan(0);
   expect([ranTwice, didNotRun]).toEqual([0, 0]);

@@ -1,4 +1,4 @@
-// Test helpers that start an admin service, and create a client for each protocol that it supports.
+// Test helpers that start an admin service, and create a client for each RPC protocol that it supports.
 
 import { type CallOptions, createClient, type Transport } from "@connectrpc/connect";
 import {
@@ -29,7 +29,7 @@ export async function serve(peer: Peer, options: AdminOptions = {}): Promise<Adm
   return admin;
 }
 
-/** The protocols that the admin service supports. */
+/** The RPC protocols that the admin service supports. */
 export const PROTOCOLS = ["grpc", "grpc-web", "connect", "connect-json", "connect-get"] as const;
 
 export type Protocol = (typeof PROTOCOLS)[number];

@@ -68,7 +68,7 @@ test("if the dashboard is not built, its URL serves a page that explains how to 
   expect(await response.text()).toMatch(/npm run build/);
 });
 
-test("the admin service serves the dashboard for GET /, and 404 for other paths and methods", async () => {
+test("the admin service serves the dashboard for GET /, and answers an unknown path or POST / with 404", async () => {
   const { admin } = await startAgent();
   const response = await fetch(admin.url);
   expect(response.status).toBe(200);

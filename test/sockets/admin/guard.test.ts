@@ -1,5 +1,5 @@
-// Tests the admin service's request guard: the Host header must name this machine, and cross-origin requests from web
-// pages are refused.
+// Tests the admin service's request guard: the Host header must name this machine or one of the `allowedHosts`, and
+// cross-origin requests from web pages are refused.
 
 import { request } from "node:http";
 import { connect as connectHttp2 } from "node:http2";

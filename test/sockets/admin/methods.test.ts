@@ -1,5 +1,5 @@
 // Tests the methods of the admin service. One read-only method, one mutating method and one streaming method are tested
-// over every protocol that the service supports.
+// over every RPC protocol that the service supports.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { describe, expect, test } from "vitest";

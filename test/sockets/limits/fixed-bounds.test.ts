@@ -1,5 +1,5 @@
-// Tests the limits and durations that cannot be configured, each at its bound and one beyond it. Fixed bounds that are
-// missing here are tested in the unit tests next to their source files.
+// Tests limits and durations that cannot be configured, each at its bound and one beyond it. More fixed bounds are
+// tested in the unit tests next to their source files.
 
 import { EventEmitter } from "node:events";
 import { writeFileSync } from "node:fs";

@@ -131,7 +131,7 @@ const LIMITS = {
   maxVersionLead: few((lead, maxVersionLead) => {
     const limits = limited({ maxVersionLead });
     const own = new OwnRecord(addressOf(1), { name: "" }, VERSION, limits, NOW_MS);
-    // Each call of `onUnlisted` raises the version of the peer's own record by two.
+    // The first call of `onUnlisted` for each address raises the version of the peer's own record by two.
     for (let raised = 0; raised < lead; raised += 2) {
       own.onUnlisted(`10.0.0.2:${raised + 1}`, own.record.version, NOW_MS);
     }

@@ -1,4 +1,4 @@
-// Tests each numeric option at both ends of its allowed range, and just outside them.
+// Tests the allowed ranges of a peer's main duration options, the peer and admin limits, and the timeout of `askLinks`.
 
 import type { PeerOptions } from "gossip";
 import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "gossip/admin";
@@ -11,7 +11,7 @@ import { resolveOptions } from "../../../src/peer/options/options.js";
 const ADDRESS = "127.0.0.1:7946";
 const MOST_TIMER_MS = 2 ** 31 - 1;
 
-/** The peer limits whose minimum is not 1. */
+/** The peer limits whose minimum is not 1, except `maxConnections`, whose minimum depends on other limits. */
 const LEAST: Partial<Limits> = {
   maxDeadMembers: 0,
   maxLinks: 32,
