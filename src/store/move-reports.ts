@@ -41,7 +41,7 @@ interface WatchedStore {
 
 /**
  * Reports the completed failovers, hand-overs and recoveries of the stores that this peer has opened. While there is a
- * listener, it watches all other stores too.
+ * listener, it watches other stores too, up to `MAX_UNOPENED_STORES` stores in total.
  */
 export class MoveReports {
   readonly #sources: MoveSources;

@@ -190,7 +190,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     });
   }
 
-  /** Whether some keys would be lost if this peer were killed instead of leaving gracefully. */
+  /** Whether a store that does not evict would lose keys if this peer were killed instead of leaving gracefully. */
   get dependOnLeave(): boolean {
     return [...this.members.values()].some((member) => dependsOnLeave(member, this.#context));
   }

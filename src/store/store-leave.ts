@@ -33,7 +33,8 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
 
 /**
  * Whether keys of the store would be lost unless this member leaves gracefully. A graceful leave saves such keys by
- * writing them to disk, or by handing them to members that have not opened the store.
+ * writing them to disk, or by handing them to members that have not opened the store. Always false for a store that
+ * evicts.
  */
 export function dependsOnLeave(
   store: StoreState,

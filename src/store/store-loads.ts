@@ -155,8 +155,8 @@ export class StoreLoads {
 
   /**
    * Serves the `getOrSet` calls that wait for one key, in batches. The calls of a batch query the key's holder in
-   * parallel. The batch size starts at 1 and doubles, so that the round-trip time does not limit throughput. It drops
-   * back to 1 when the holder tells a call to wait.
+   * parallel. The batch size starts at 1 and doubles, so that the round-trip time does not limit throughput. It never
+   * exceeds the number of further loaders that may run, and drops back to 1 when the holder tells a call to wait.
    */
   async #serve(calls: KeyCalls): Promise<void> {
     if (calls.isAsking) return;

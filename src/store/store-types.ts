@@ -42,9 +42,9 @@ export interface StoreOptions<
   /** How long a call waits for a holder and its backup. Default 15,000; at most 60,000. */
   readonly timeoutMs?: number | undefined;
   /**
-   * Called for each error of the store: STATE_LOST, STORE_FULL, INVALID_OPTION if holders have different options, or
-   * INVALID_VALUE when `getOrSet` first replaces an entry that does not match the schema. Errors also go to the peer's
-   * logger. Without `onError` or a logger, they become process warnings.
+   * Called for each error of the store, such as STATE_LOST, STORE_FULL, INVALID_OPTION if holders have different
+   * options, or INVALID_VALUE when `getOrSet` first replaces an entry that does not match the schema. Errors also go to
+   * the peer's logger. Without `onError` or a logger, they become process warnings.
    */
   readonly onError?: ((error: GossipError) => void) | undefined;
 }

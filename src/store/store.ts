@@ -42,8 +42,8 @@ const LOAD_TIMEOUT_MS = { byDefault: 10_000, most: 3_600_000 };
  * A key-value store whose shards are spread over the members, each with a backup. See {@link Peer.store}.
  *
  * Calls reject with a {@link GossipError}: INVALID_OPTION or INVALID_VALUE for bad input; STORE_FULL; NOT_OWNER if no
- * member holds the key's shard in time; REQUEST_FAILED after any other timeout; STOPPED. A write that rejects with
- * NOT_OWNER, REQUEST_FAILED or STOPPED may still have been applied.
+ * member holds the key's shard in time; REQUEST_FAILED after any other timeout, or if a holder is too old for the
+ * operation; STOPPED. A write that rejects with NOT_OWNER, REQUEST_FAILED or STOPPED may still have been applied.
  */
 export class Store<Schema extends StandardSchema | undefined = undefined, Value = unknown> {
   /** The name of the store. */
@@ -268,7 +268,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     options?: Pick<StoreSetOptions, "ifVersion">,
   ): Promise<boolean> {
     return this.#member.caller.call(() => {
-      // Invalid options cause a warning, not an error, because `touch` ignored its third argument in release 0.3.0.
+      // Options that are not an object cause a warning, not an error, because `touch` ignored its third argument in
+      // release 0.3.0.
       const { ifVersion } = knownOptions(
         "store.touch",
         options ?? {},

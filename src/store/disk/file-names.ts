@@ -3,8 +3,8 @@
 import { createHash } from "node:crypto";
 
 /**
- * The name prefix for files that must not survive a rollback to an earlier library version. Those versions treat a file
- * with this prefix as temporary, and remove it when they start.
+ * The name prefix for files that must not survive a rollback to library version 0.3.0. That version treats a file with
+ * this prefix as temporary, and removes it at start. Version 0.4.0 does so too, except for the directory's id file.
  */
 const UNTIL_ROLLBACK = "snapshot.json.";
 /**
@@ -33,8 +33,8 @@ export function manifestName(stem: string): string {
 }
 
 /**
- * The name to which a store's snapshot file is renamed when it has become outdated. Earlier library versions remove a
- * file with this name.
+ * The name to which a store's snapshot file is renamed when it has become outdated. Library versions 0.3.0 and 0.4.0
+ * remove a file with this name.
  */
 export function oldSavedName(stem: string): string {
   return `${UNTIL_ROLLBACK}${stem}.old`;
@@ -60,7 +60,7 @@ export function isSegment(name: string): boolean {
 
 /**
  * Returns the new name for an outdated journal segment, meaning a segment whose data lacks changes that were made
- * later. Earlier library versions ignore files with that name.
+ * later. Library versions 0.3.0 and 0.4.0 ignore files with that name.
  */
 export function oldNameOf(segment: string): string {
   return segment.replace(/journal$/, "old");

@@ -47,8 +47,8 @@ export type JournalEntry =
    */
   | { readonly type: "clock"; readonly clockMs: number; readonly wallMs: number }
   /**
-   * The first entry of each segment (journal file). It holds the id of the data directory, and the length of the
-   * previous segment up to its last complete block.
+   * Follows the `clock` entry at the start of each segment (journal file). It holds the id of the data directory, and
+   * the length of the previous segment up to its last complete block.
    */
   | { readonly type: "start"; readonly id: number; readonly previousBytes: number }
   /** Marks the end of a compaction: this segment now contains all copies, and earlier segments are not needed. */

@@ -85,8 +85,8 @@ export class JournalKeeper {
   }
 
   /**
-   * Closes the journal. First it writes a `keep` entry for each shard whose local copy is outdated. Earlier library
-   * versions drop a copy when they read that entry, so they cannot mistake the copy for an up-to-date one.
+   * Closes the journal. First it writes a `keep` entry for each shard whose local copy is outdated. Library version
+   * 0.4.0 drops a copy when it reads that entry, so it cannot mistake the copy for an up-to-date one.
    */
   close(): void {
     this.#isClosed = true;

@@ -183,7 +183,7 @@ describe("opening a journal", () => {
     [4, [[], [], [], [], HEAD]],
     [5, [compacted()]],
   ])(
-    "opening a journal waits for a compaction only if there are at least five segments (%i segments)",
+    "opening a complete journal waits for a compaction if there are five segments, but not if there are four (%i segments)",
     async (segmentCount, files) => {
       const rig = new Rig({ segmentCount });
       const onOpen = vi.fn();
@@ -279,7 +279,7 @@ describe("a sync", () => {
     expect(rig.synced).toEqual([...HEAD, "a", "b"]);
   });
 
-  test("a journal calls back the callers that await a sync only when its files contain all shard copies", async () => {
+  test("a healthy journal calls back the callers that await a sync only when its files contain all shard copies", async () => {
     const rig = new Rig({ isComplete: false });
     const calls = rig.awaitSync();
     await rig.clock.advance(MOMENT_MS);
@@ -411,7 +411,7 @@ describe("a compaction", () => {
     expect(await rig.compactsAt(0)).toBe(true);
   });
 
-  test("a journal keeps shard copies on disk for a minute after their hand-over to another member, and then drops them with a warning", async () => {
+  test("a journal postpones a due compaction for a minute after a hand-over to another member, and then warns that it drops the handed-over copies", async () => {
     const rig = await opened("a");
     rig.isRetiring = true;
     rig.copy.discard();

@@ -174,8 +174,9 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * Called when a shard's copy is dropped from memory but must stay in the journal files, so that the next start loads
-   * it as an outdated copy. Aborts any running compaction, which would remove that copy from the files.
+   * Records that the next start should load a shard's copy as outdated, even if the copy is dropped from memory. Aborts
+   * a running compaction, which would remove that copy from the files. If the files are not complete yet, the copy is
+   * released instead, and the compaction continues.
    */
   keepAsOld(shard: number): void {
     const { segments } = this.#parts;

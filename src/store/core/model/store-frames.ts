@@ -293,8 +293,9 @@ export interface AckFrame {
 }
 
 /**
- * A frame from a member with a near cache to a holder. `renew` requests a lease, and its id is the time of the request.
- * `revoked` acknowledges a cache invalidation; invalidations with the id 0 are not acknowledged.
+ * A frame to a holder, from a member with a near cache or from another holder. `renew` requests a lease, and its id is
+ * the time of the request. `revoked` acknowledges a cache invalidation; invalidations with the id 0 are not
+ * acknowledged.
  */
 interface ReaderFrame {
   readonly kind: "renew" | "revoked";

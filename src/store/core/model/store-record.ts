@@ -2,7 +2,10 @@
 
 /** The memory overhead that is counted for each record, call or stored result, in addition to its key and value. */
 export const ITEM_BYTES = 100;
-/** How long the tombstone of a deleted key is kept, provided that all members with a copy of the shard are present. */
+/**
+ * How long the tombstone of a deleted key is normally kept. It may be kept longer if an absent member's copy can
+ * return, and dropped sooner if the store is full.
+ */
 export const TOMBSTONE_MS = 600_000;
 /**
  * The first character in the key of the tombstone that `clear` writes for its prefix. It is a lone surrogate, which no

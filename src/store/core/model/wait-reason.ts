@@ -6,8 +6,8 @@ export const WAIT_REASONS = [
   "holder",
   // The link between the caller and the holder is missing or congested.
   "link",
-  // The call is queued behind earlier calls. They have filled the flow-control window to the holder, or are waiting for
-  // the holder's backups.
+  // The call is queued behind earlier calls, for example because they have filled the flow-control window to the
+  // holder, or are waiting for the holder's backups.
   "queue",
   // The next three reasons mean that the holder lacks the shard's data. `transfer`: the data is still being
   // transferred. `journals`: it is on the disks of absent members. `memory`: it does not fit in the holder's memory.

@@ -184,21 +184,21 @@ test.each([
     "2 of 12 no-holder",
   ],
   [
-    "a member that is still starting gets no new copy of a shard",
+    "the placement plan does not move an idle member's copy to a member that is still starting",
     [{}, IDLE, { status: "starting" }],
     "01",
     {},
     "0 of 01",
   ],
   [
-    "a member with capacity for one shard's copy gets only one copy",
+    "a member with capacity for one copy receives only one of an idle member's two copies",
     [{}, IDLE, { room: { ...ROOM, inMemory: 1 } }],
     "01 01",
     {},
     "0 of 02 unfit, 0 of 01",
   ],
   [
-    "without rebalancing, the placement plan never picks the holder's copy when it drops one of a shard's three copies",
+    "without rebalancing, the placement plan keeps the holder's copy when it drops one of three equally safe copies",
     [{}, { weight: 2 }, HEAVY],
     "012",
     {},
@@ -226,7 +226,7 @@ test.each([
     "1 of 12 leaving",
   ],
   [
-    "the placement plan never moves the holder's copy while members on older releases still choose holders by hashing",
+    "the placement plan leaves an idle holder's copies in place while members on older releases still choose holders by hashing",
     [IDLE, {}, HEAVY],
     "012 01",
     FIXED,

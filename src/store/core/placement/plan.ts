@@ -1,5 +1,5 @@
 // The placement function. It decides where each shard of a store should have its two copies, and which copy should
-// serve. Every holder computes the plan for all shards, but moves only the shards that it holds. Holders with the same
+// serve. Each holder that has shards computes the plan for all shards, but moves only its own. Holders with the same
 // view of the cluster therefore do not all pick the same target member, and do not undo each other's moves.
 //
 // Invariant: a copy moves only if that lowers a risk, or evens out the load at equal risk. Moves therefore terminate.
@@ -29,8 +29,8 @@ export interface Situation {
    */
   readonly balances: "nothing" | "holders" | "copies";
   /**
-   * True while any holder runs an older library version. Each shard's holder is then chosen by hashing, and the plan
-   * cannot change that choice.
+   * True while any holder runs a library version before 0.5.0. Each shard's holder is then chosen by hashing, and the
+   * plan cannot change that choice.
    */
   readonly areHoldersFixed: boolean;
 }

@@ -35,7 +35,11 @@ test.each([
   ["a new shard goes to the member with the highest weight", {}, "c"],
   ["a new shard gets no target if its preferred member refuses copies", { full: "c" }, undefined],
   ["a shard gets no target if no member takes work", { ...SERVING, takers: "" }, undefined],
-  ["a shard gets no target while a holder runs an older version", { isOlder: true }, undefined],
+  [
+    "a shard gets no target while a holder runs a version that chooses holders by hashing",
+    { isOlder: true },
+    undefined,
+  ],
   [
     "a serving holder that takes no work keeps its shard until it names a successor",
     { ...SERVING, takers: "bc" },

@@ -1,7 +1,7 @@
-// Decides, for the claim protocol, which member should hold each shard of a store. It reads only the registry, so all
-// members reach the same answer.
+// Decides, for the claim protocol, which member should hold each shard of a store. Members with the same view of the
+// cluster reach the same answer.
 //
-// Invariant: a serving shard stays where it is until its holder names the member that is to take it over.
+// Invariant: a serving shard stays where it is until its holder names a successor, fails, or is excluded as blocked.
 
 import type { Placement } from "../../../shards/core/placement.js";
 import { isHeld } from "../../../shards/core/shard-entries.js";

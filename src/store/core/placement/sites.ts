@@ -13,14 +13,14 @@ import { outgoingOf } from "./outgoing.js";
  * they start, so a shard's two copies must not both be at new holders.
  */
 export const PROBATION_MS = 180_000;
-/** Members that start within this time of the oldest member count as having started together with it. */
+/** Members that start within this time of the oldest working holder count as having started together with it. */
 const SAME_START_MS = 10_000;
 /** A member that still accepts no shards this long after its start counts as idle instead of starting. */
 const STARTING_MS = 60_000;
 
 /**
- * A store with at most this many holders counts as small. Its holders are then all neighbours of each other, and moving
- * a shard costs the cluster little.
+ * A store with at most this many holders counts as small. In a cluster of that size all members are neighbours of each
+ * other, and moving a shard costs the cluster little.
  */
 export const FEW_HOLDERS = 9;
 
@@ -31,7 +31,7 @@ export interface Survey {
   /** The holders by address. This member is always included. */
   readonly sites: ReadonlyMap<string, Site>;
   readonly own: Site;
-  /** Whether all holders have just started together. */
+  /** Whether all working holders have just started together. */
   readonly isJointStart: boolean;
   /**
    * When this snapshot becomes stale. The snapshot classifies members as starting or new by their age, so it is valid

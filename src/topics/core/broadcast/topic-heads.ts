@@ -1,5 +1,6 @@
 // Announces the highest sequence number (the head) of each of our topic logs to neighbours. When a link opens, all logs
-// are announced on it. Afterwards a log is announced only to neighbours to which we do not push its messages.
+// are announced on it if the two peers' hashes of their logs differ. Afterwards a log is announced to the neighbours to
+// which we do not push its messages.
 
 import { inFrames, type TopicHead } from "../model/topic-frames.js";
 import {
@@ -13,7 +14,7 @@ import { headOf } from "../state/topic-runs.js";
 import type { TopicLink } from "./topic-links.js";
 
 /**
- * When a link opens, we announce the latest sequence number of every message log. At most this many logs are announced
+ * When we announce the latest sequence number of every message log on a link, at most this many logs are announced
  * before we check the link for backpressure again.
  */
 const LISTED_AT_ONCE = 2_048;

@@ -66,7 +66,7 @@ export class TopicLink {
   readonly toAnnounce = new Set<HeldLog>();
   /**
    * The message logs whose highest sequence numbers we have yet to announce to this neighbour. All logs are added when
-   * the link opens, and they are taken from the end of the array.
+   * the initial announcement starts, and they are taken from the end of the array.
    */
   toList: HeldLog[] = [];
   readonly pushTokens: RateLimit;

@@ -14,7 +14,7 @@ function linksUsed(lone: LoneMessagesCore): number[] {
   return [...new Set(used)];
 }
 
-it("a peer sends topic messages only to neighbours that support topics", () => {
+it("a peer sends topic messages to a neighbour that supports topics, but not to a neighbour that lacks support, or to a non-neighbour that has sent nothing", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER, 3);
   lone.link(2, "10.0.0.3:7946", 3);
@@ -46,7 +46,7 @@ it("a peer sends topic messages on the newest of two links to a neighbour, and f
   expect(new Set(linksUsed(lone))).toEqual(new Set([1]));
 });
 
-it("a peer sends the hash of its topic logs when a new link opens", () => {
+it("a peer that has published sends the hash of its topic logs when a link to a neighbour opens", () => {
   const lone = new LoneMessagesCore();
   expect(linksUsed(lone)).toEqual([]);
   expect(lone.link()).toMatchObject([{ message: { type: "topics-hash" } }]);

@@ -110,7 +110,7 @@ test("a peer learns the age of a publisher's first topic message from a neighbou
   expect(births).toEqual([undefined, linked().now - 400]);
 });
 
-test("a peer asks a neighbour to stop forwarding topic messages when it delivers a duplicate, unless the same neighbour delivered the first copy", () => {
+test("a peer asks a second neighbour that delivers a duplicate topic message to stop forwarding, but does not ask the neighbour that delivered the first copy", () => {
   const lone = linked();
   const frame = { type: "topic-messages", runs: [runOf()] } as const;
   lone.hear(frame, 1);
@@ -127,7 +127,7 @@ test("a peer that receives a burst directly from a publisher asks a relay to sto
   expect(linksWith("topic-prune", lone.hear(burst(6), 2))).toEqual([2]);
 });
 
-test("a relaying peer only announces a large topic message to its neighbour, and sends the message when the neighbour requests it", () => {
+test("on a new link, a relaying peer only announces a large topic message, and sends the message when the neighbour requests it", () => {
   const lone = linked();
   const effects = lone.hear({
     type: "topic-messages",

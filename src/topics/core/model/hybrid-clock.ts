@@ -1,4 +1,4 @@
-// A hybrid logical clock: close to the wall clock, and later than every timestamp seen before.
+// A hybrid logical clock: close to the wall clock, and later than every plausible timestamp seen before.
 
 import { MAX_CLOCK_LEAD_MS } from "./topic-timing.js";
 
@@ -35,7 +35,10 @@ export class HybridClock {
     return hasHeaders ? this.#latest + 1 : this.#latest;
   }
 
-  /** Advances the clock past the time of a received message. */
+  /**
+   * Advances the clock to the time of a received message. Ignores a time that is more than `MAX_CLOCK_LEAD_MS` ahead of
+   * the wall clock.
+   */
   see(time: number, wallMs: number): void {
     if (time > (wallMs + MAX_CLOCK_LEAD_MS) * STEPS_PER_MS) return;
     this.#latest = Math.max(this.#latest, time - (time % 2));

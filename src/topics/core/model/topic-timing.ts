@@ -82,16 +82,18 @@ export const SPARE_BYTES_PER_SECOND = 262_144;
 export const HASHES_PER_SECOND = 10;
 /**
  * The maximum amount by which a relayed message's sequence number may exceed the highest sequence number that we have
- * in that log. The limit does not apply to messages that come directly from the publisher.
+ * in that log. The limit does not apply to messages that come directly from the publisher, or to a log that is new to
+ * us.
  */
 export const MAX_LEAD = 2 ** 32;
 /**
  * A publisher counts as active if its latest message is more recent than this. When the link that delivers an active
- * publisher's messages closes, we immediately ask another neighbour to push them.
+ * publisher's messages closes, we immediately ask another neighbour to push them, unless they are already sent
+ * redundantly over all links.
  */
 export const BUSY_MS = 10_000;
 /**
- * For this long after its first link opens, a peer counts as still joining, because it may not yet know of all
+ * For at most this long after its first link opens, a peer counts as still joining, because it may not yet know of all
  * publishers.
  */
 export const JOIN_MS = 5_000;
@@ -102,17 +104,17 @@ export const JOIN_MS = 5_000;
 export const GUEST_MS = 10_000;
 
 /**
- * A message that is outside its topic's retention is still kept for this long, so that neighbours that lack it can
- * request it. The time counts from the message's arrival here, because otherwise a peer could drop a delayed message
- * before forwarding it.
+ * A message that is outside its topic's retention is still kept for this long, space permitting, so that neighbours
+ * that lack it can request it. The time counts from the message's arrival here, because otherwise a peer could drop a
+ * delayed message before forwarding it.
  */
 export const REPAIR_MS = 5_000;
 /**
- * A neighbour counts as lagging if we send it a message at least this long after the message arrived here. The log then
- * keeps its messages for another {@link REPAIR_MS}, so that the neighbour can catch up.
+ * A neighbour counts as lagging if we send it a message that is outside its retention and arrived here at least this
+ * long ago. The log then keeps its messages for another {@link REPAIR_MS}, so that the neighbour can catch up.
  */
 export const LAG_MS = 1_000;
-/** The interval between two scans that drop the expired messages of all retained logs. */
+/** The minimum interval between two scans that drop the expired messages of all retained logs. */
 export const TRIM_PERIOD_MS = 5_000;
 /** How long a peer remembers a log's last sequence number after the log's messages have expired. */
 export const HEAD_KEPT_MS = 600_000;
@@ -128,8 +130,8 @@ export const SWEEP_PERIOD_MS = 30_000;
  */
 export const OWN_HEAD_KEPT_MS = HEAD_KEPT_MS + 2 * SWEEP_PERIOD_MS;
 /**
- * When the table of retained logs is full, it may evict a log that has been idle for `IDLE_LOG_MS`. A log that holds no
- * messages may be evicted after only `EVICTABLE_AFTER_MS`.
+ * When the table of retained logs is full, it may evict another publisher's log that has been idle for `IDLE_LOG_MS`.
+ * Any log that holds no messages may be evicted after only `EVICTABLE_AFTER_MS`.
  */
 export const IDLE_LOG_MS = 60_000;
 export const EVICTABLE_AFTER_MS = 2_000;
@@ -162,8 +164,8 @@ export const CHECK_STUCK_MS = 1_000;
  */
 export const RESUME_MS = 2_000;
 /**
- * How long a restarted peer without seeds waits to be found by other members, before it reports gaps for a resumed
- * cursor.
+ * How long a restarted peer with a fixed port, and without seeds or saved members, waits to be found by other members.
+ * After that it reports gaps for a resumed cursor.
  */
 export const FOUND_WITHIN_MS = 30_000;
 

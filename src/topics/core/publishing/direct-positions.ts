@@ -64,8 +64,8 @@ export class DirectPositions {
   }
 
   /**
-   * Sends a new or returning subscriber the sequence number of each publisher's latest message, for every topic without
-   * retention that matches `selector`.
+   * Sends a new or returning subscriber the latest sequence number of each log without retention whose topic matches
+   * `selector`. This covers this peer's own logs, and the logs that leaving publishers have handed over to this peer.
    */
   tell(address: string, selector: Selector, now: number): void {
     const index = new SelectorIndex<true>();
