@@ -87,11 +87,11 @@ test("a peer whose seed source finds no other peer becomes the first member", as
   await Promise.all([named.ready(), empty.ready()]);
 });
 
-test("a peer may use a seed source only if it also has a cluster name, keys or TLS configured", async () => {
+test("a peer with a seed source does not start without a cluster name, keys or TLS", async () => {
   await expect(startPeer({ seeds: [() => []] })).rejects.toThrow("requires cluster, keys or tls");
 });
 
-test("dnsSrv first resolves an SRV target with the peer's normal lookup, and falls back to its own DNS servers only if that fails", async () => {
+test("dnsSrv with its own DNS servers resolves an SRV target to an IP address, but keeps the host name if the peer's lookup finds the same address or the servers do not know the name", async () => {
   const records = { "shop.test": ["a.test:1", "b.test:1", "c.test:1"], "none.test": [":0"] };
   const ips = (name, family) => (family === 4 && name !== "c.test" ? ["127.0.0.1"] : []);
   const servers = [await startDnsServer(ips, records)];

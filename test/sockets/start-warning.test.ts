@@ -143,7 +143,7 @@ describe.each([
   );
 });
 
-test("the start-up warning says that DNS may list only healthy replicas when a seed's name does not resolve to the peer itself", async () => {
+test("the start-up warning says that DNS may list only healthy replicas when a seed's name has no record, or its port is closed", async () => {
   const servers = [await startDnsServer(() => [])];
   for (const options of [
     { seeds: ["shop.test:1"], lookup: resolvingTo() },

@@ -1,4 +1,5 @@
-// Checks that every API method warns about an option that it ignores, even if another method accepts that option.
+// Checks that the API methods listed here warn about an option that they ignore, even if another method accepts that
+// option.
 
 import { createServer } from "node:http";
 import { defineRequest, type Peer } from "gossip";
@@ -86,7 +87,7 @@ test.each(Object.entries(CALLS))(
   },
 );
 
-test("an option that has no effect without another option, such as maxWaiting without concurrency, causes one warning", async () => {
+test("maxWaiting without concurrency, and the option `where` in repeated request() calls, each cause one warning", async () => {
   const { peer, warnings } = await loggingPeer();
   peer.handle("job", { maxWaiting: 1 }, nothing);
   for (const where of ["a=b", "c=d"]) await peer.request(peer.address, "job", 1, { where });

@@ -1,4 +1,4 @@
-// Tests `detector: "worker"`. The `worker` project in vitest.config.ts also runs the other socket tests with this
+// Tests `detector: "worker"`. The `worker` project in vitest.config.ts also runs some other socket tests with this
 // option.
 
 import { once } from "node:events";

@@ -1,5 +1,4 @@
-// Tests peers in the worker processes of node:cluster and PM2, which are all configured with the same port and data
-// directory.
+// Tests peers that act as PM2 workers, which are configured with the same port and data directory.
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { testFolder } from "../support/folder.js";

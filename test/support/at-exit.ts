@@ -1,4 +1,4 @@
-// Registers cleanup functions that run when this process exits, including on Ctrl-C and other termination signals.
+// Registers cleanup functions that run when this process exits, including on SIGINT (Ctrl-C), SIGTERM and SIGHUP.
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const pending = new Set<() => void>();

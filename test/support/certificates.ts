@@ -1,5 +1,4 @@
-// Creates certificates for tests with the library behind `gossip certs`: valid certificates, and each kind of invalid
-// certificate.
+// Creates valid and invalid certificates for tests, with the library behind `gossip certs`.
 
 import { KeyObject, webcrypto } from "node:crypto";
 import {

@@ -1,5 +1,5 @@
-// Child processes for tests and benchmarks. A child never outlives its parent, and a wait for its output rejects when
-// the child exits. This file does not import Vitest, because benchmarks use it too.
+// Child processes for tests and benchmarks. A child is killed when its parent exits, and a wait for its output rejects
+// when the child exits. This file does not import Vitest, because benchmarks use it too.
 
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { constants, setPriority } from "node:os";

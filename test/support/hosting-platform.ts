@@ -1,5 +1,4 @@
-// Simulates a hosting platform on loopback. Its replicas run a program from the manual, with default options and
-// without disks.
+// Simulates a hosting platform on loopback. Its replicas run a program that the test supplies, and have no disks.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, onTestFinished } from "vitest";
@@ -14,8 +13,8 @@ const RELEASE_GAP_MS = 11_000;
 export const GRACE_MS = 5_000;
 
 /**
- * A simulated hosting platform. It starts and stops application replicas, and balances requests among the replicas that
- * have passed their health check.
+ * A simulated hosting platform. It starts and stops application replicas, and balances requests among them. A new
+ * replica gets traffic as soon as it answers an HTTP request.
  */
 export class Platform {
   serving = [];
@@ -58,7 +57,7 @@ export class Platform {
 
   /**
    * Starts one new replica for each serving replica, and returns the old and the new group when all new replicas are
-   * healthy.
+   * serving.
    */
   async startRelease() {
     await pause(Math.max(0, this.#releasedAtMs + RELEASE_GAP_MS - performance.now()));

@@ -69,8 +69,8 @@ export async function startSlowHost(): Promise<{ readonly address: string; open(
 }
 
 /**
- * Returns `count` free loopback ports. No other test takes them before the caller uses them, because each Vitest worker
- * has its own port range. These ranges lie below the ephemeral ports that the system assigns.
+ * Returns `count` free loopback ports. No other test of this run takes them before the caller uses them, because each
+ * Vitest worker has its own port range. These ranges lie below the ephemeral ports that the system assigns.
  */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];

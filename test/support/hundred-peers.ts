@@ -1,4 +1,4 @@
-// Runs as a separate process. Starts a hundred peers, stops them in every possible way, and prints what they left
+// Runs as a separate process. Starts about a hundred peers, stops them in several ways, and prints what they left
 // behind as one line of JSON. The script itself holds nothing that keeps the process alive.
 
 import { createServer } from "node:net";

@@ -32,7 +32,7 @@ export function tableRows(markdown: string, heading: string): string[][] {
 
 const ROOT = new URL("../../", import.meta.url);
 
-/** The paths of all Markdown documents, relative to the repository root. */
+/** The paths of the Markdown documents in the repository root and below docs, relative to the root. */
 export const DOCUMENTS = [...readdirSync(ROOT), ...filesBelow("docs")].filter((path) =>
   path.endsWith(".md"),
 );

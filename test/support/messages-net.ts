@@ -1,5 +1,5 @@
-// A simulated network of messaging state machines in virtual time, with a mocked membership. Every frame is encoded and
-// decoded. A node's neighbours are the nodes that it has a link to.
+// A simulated network of messaging state machines in virtual time, with a mocked membership. Every frame that a node
+// sends is encoded and decoded. A node's neighbours are the nodes that it has a link to.
 
 import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
@@ -137,8 +137,8 @@ export class MessagesNet {
       next.run?.();
     }
     this.now = endMs;
-    // Process each node once more, so that its maps discard expired entries. Maps set no timer for expiry, and check it
-    // only when their node runs.
+    // Process each node once more, so that its maps prune their version vectors. Maps set no timer for pruning, and
+    // prune only when their node runs.
     for (const node of this.nodes) this.#drain(node);
   }
 

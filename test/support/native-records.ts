@@ -63,10 +63,7 @@ export const recordsOfOne: fc.Arbitrary<MemberRecord> = fc
     return nativeRecord(addressOf(1), { generation, incarnation, version, ...info, ...life });
   });
 
-/**
- * Returns a newer record of the same member, which takes precedence over `record`. It reflects a random event: a
- * restart, a failure, a refutation or an update.
- */
+/** Returns the record of the same member after a random event: a restart, a failure, a refutation or an update. */
 export function changed(record: MemberRecord, random: Random): MemberRecord {
   const { generation, incarnation, version } = record;
   const chance = random();

@@ -26,8 +26,8 @@ export interface TestPeerOptions extends Partial<PeerOptions> {
 const LONG_TIMEOUTS = { probeTimeoutMs: 2_000, exchangeTimeoutMs: 10_000, pingTimeoutMs: 10_000 };
 
 /**
- * True in the `worker` project of vitest.config.ts, which runs the tests a second time with each peer's membership
- * protocol in a worker thread.
+ * True in the `worker` project of vitest.config.ts, which runs some socket tests a second time with the native
+ * membership protocol in a worker thread.
  */
 const IN_WORKER = process.env["TEST_DETECTOR"] === "worker";
 

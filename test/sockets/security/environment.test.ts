@@ -1,5 +1,5 @@
-// Checks that no connection of a peer, an agent or a CLI command is affected by the environment variables that skip
-// certificate checks, add CAs, set proxies or log TLS keys. Only explicit options configure these connections.
+// Checks that peers, agents and CLI commands ignore the environment variables that skip certificate checks, add CAs,
+// set proxies or log TLS keys. The exception is an HTTP health check, which does use NODE_EXTRA_CA_CERTS.
 
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";

@@ -200,7 +200,7 @@ test("rotating the shared key under load causes no member failure and loses no m
   expect(failures).toEqual([]);
 });
 
-test("reloadKeys rereads the keys file, and keeps the old keys if the file is invalid or readable by other users", async () => {
+test("reloadKeys rereads the keys file, and keeps the old keys if the file is invalid or world-readable", async () => {
   needsPosix("file modes");
   const keysFile = join(testFolder(), "gossip.keys");
   writeFileSync(keysFile, `\ufeff# current\r\n${OLD}\r\n\r\n`, { mode: 0o600 });

@@ -75,7 +75,7 @@ test.each([
   ],
   ["flexible", flexibleLimiter, { points: 4, duration: 60, blockDuration: 60 }],
 ])(
-  "%s rate limiters whose settings differ in a single field keep separate counts",
+  "%s rate limiters that differ in a single setting that affects counting keep separate counts",
   async (_, limiter, fields) => {
     const peer = await startPeer({ logger: spyLogger() });
     await limiter(peer, {})();

@@ -32,7 +32,7 @@ async function saved(): Promise<[string, string]> {
   return [dataDir, join(dataDir, filesIn(dataDir)[0])];
 }
 
-test("a store without a journal saves its keys and expiry times to a file when the peer leaves, and the next start loads and removes that file", async () => {
+test("a store without a journal saves its keys and expiry times to a file when the peer leaves, and a later start loads and removes that file", async () => {
   const [dataDir] = await saved();
   await (await open(dataDir, { cluster: "a wrong name" })).peer.leave();
   const { store } = await open(dataDir);

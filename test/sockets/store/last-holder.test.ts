@@ -41,7 +41,7 @@ describe("the last holder of a store", () => {
     ["leave", undefined, []],
     ["stop", undefined, []],
   ])(
-    "a store's last holder warns of lost keys only if it exits through shutDown() or runs in production (exit through %s(), NODE_ENV: %s)",
+    "a store's last holder without a logger warns of lost keys only if it exits through shutDown() or runs in production (exit through %s(), NODE_ENV: %s)",
     async (end, environment, expected) => {
       vi.stubEnv("NODE_ENV", environment);
       const peer = await startPeer();
@@ -73,7 +73,7 @@ describe("the last holder of a store", () => {
     expect(warnings).toEqual([]);
   });
 
-  test("a store's last holder warns once at shutdown if no other member can take over its keys, unless the store is an evicting cache", async () => {
+  test("a store's last holder without a logger warns once at shutdown if no other member can take over its keys, unless the store is an evicting cache", async () => {
     const peer = await startPeer();
     await (await startPeer({ seeds: [peer.address], ownsKeys: "auto" })).ready();
     await fill(peer);

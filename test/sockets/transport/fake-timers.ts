@@ -9,7 +9,10 @@ import { renewTimers } from "../../../src/base/platform-timers.js";
  */
 export const FAKE_TIMEOUT_MS = 30_000;
 
-/** Fakes all timers that are created from here on, including those of gRPC and of this package, until the test ends. */
+/**
+ * Fakes the timeouts and intervals that are created from here on, including those of gRPC and of this package, until
+ * the test ends.
+ */
 export function useFakeTimers(): void {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval"] });
   // The package keeps its own references to the platform's timer functions. Refresh them, so that it uses the fakes.

@@ -1,5 +1,5 @@
-// Tests the gRPC client against servers that misbehave. Each call must end in time with an explanatory error, leak
-// nothing, and not affect the next call.
+// Tests the gRPC client against servers that misbehave. Each call must end in time, leak nothing, and not affect the
+// next call. A call that fails must have an explanatory error.
 
 import type { ServerHttp2Stream } from "node:http2";
 import { connect } from "node:net";
@@ -198,8 +198,12 @@ describe("a server that is not a peer", () => {
 
 describe("a connection that breaks", () => {
   test.each<[string, (server: TestHttp2Server) => void, Buffer]>([
-    ["is closed before the answer starts", (server) => server.cut(), Buffer.alloc(0)],
-    ["is reset before the answer starts", (server) => server.reset(), Buffer.alloc(0)],
+    ["is closed before the first message of the answer", (server) => server.cut(), Buffer.alloc(0)],
+    [
+      "is reset before the first message of the answer",
+      (server) => server.reset(),
+      Buffer.alloc(0),
+    ],
     [
       "is closed between two messages of the answer",
       (server) => server.cut(),
@@ -211,7 +215,7 @@ describe("a connection that breaks", () => {
       Buffer.from([0, 0, 0, 0, 9, 1]),
     ],
   ])(
-    "a gRPC call fails with CALL_UNREACHABLE if its connection %s, and the next call uses a new connection",
+    "a gRPC call on a new connection fails with CALL_UNREACHABLE if the connection %s, and the next call reconnects",
     async (_, breakIt, part) => {
       let isFirst = true;
       const server = await TestHttp2Server.start((stream, path) => {
@@ -241,7 +245,7 @@ describe("a connection that breaks", () => {
     }
   });
 
-  test("a gRPC call fails with CALL_UNREACHABLE after one retry if the server breaks the connection on every call", async () => {
+  test("a gRPC call on a reused connection is retried once if the server breaks the connection, and fails with CALL_UNREACHABLE if the new connection breaks too", async () => {
     const server = await TestHttp2Server.start(oneAfterAnother(answerOk, () => server.cut()));
     const caller = newTransport();
     const { address } = server;

@@ -1,5 +1,4 @@
-// The conformance suite of the transport, run with and without TLS. The other files in this folder test misbehaving
-// networks and peers.
+// The conformance suite of the transport, run with and without TLS.
 
 import { describe, expect, test, vi } from "vitest";
 import type { GossipErrorCode } from "../../../src/base/core/errors.js";

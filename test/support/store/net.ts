@@ -323,7 +323,7 @@ export class StoreNet {
     }
   }
 
-  /** Advances time in steps of 50 ms and delivers all frames, until two steps in a row have sent nothing. */
+  /** Advances time in steps of 50 ms and delivers all frames, until at least two steps in a row have sent nothing. */
   settle() {
     for (let [quiet, ticks] = [0, 0]; quiet < 3; [quiet, ticks] = [quiet + 1, ticks + 1]) {
       if (ticks > 1_000) throw new Error("the store does not come to rest");
