@@ -11,7 +11,7 @@ const [suite] = process.argv.splice(2, 1);
 
 if (suite === undefined || !suites.includes(suite)) {
   console.log("npm run bench -- SUITE [--help]\n");
-  for (const name of suites) console.log(`  ${name.padEnd(14)}${helpOf(name).split("\n")[0]}`);
+  for (const name of suites) console.log(`  ${name.padEnd(23)}${helpOf(name).split("\n")[0]}`);
   process.exitCode = suite === undefined || suite === "--help" ? 0 : 2;
 } else if (process.argv.includes("--help")) {
   console.log(helpOf(suite));
