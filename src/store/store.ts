@@ -152,8 +152,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   /**
    * @internal Loads and stores a missing key, as {@link getOrSet} does after a miss. Here the loader chooses the TTL,
-   * and may return undefined if it finds nothing. `isStored` is true if this call's own loader ran and no concurrent
-   * write superseded its value.
+   * and may return undefined if it finds nothing. `isStored` is true if this call's own loader ran and its value was
+   * stored, which a concurrent write can prevent.
    */
   async fill(
     key: string,

@@ -77,7 +77,7 @@ function contrastInTheMiddle(selector: string): number {
   return best;
 }
 
-test("the dashboard's reachability matrix of 60 members shows member names, a tooltip for a hovered cell, and cells in the legend's colour", async () => {
+test("the dashboard's reachability matrix of 57 live members shows member names, a tooltip for a hovered cell, and cells in the legend's colour", async () => {
   const page = await open("reach");
   const present = MANY - 3;
   await expect.poll(() => page.locator(".reach-rows span").count()).toBe(present);

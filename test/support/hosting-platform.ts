@@ -39,7 +39,8 @@ export class Platform {
       PORT: `${port}`,
       SECRET: "a secret",
       GOSSIP_LISTEN: address,
-      // In production, a peer without seeds logs a warning, so the first replica uses its own address as its seed.
+      // In production, a peer on loopback with neither seeds nor a `dataDir` logs a warning, so the first replica uses
+      // its own address as its seed.
       GOSSIP_SEEDS: this.serving.map((replica) => replica.address).join() || address,
       ...this.release.env,
     };

@@ -1,5 +1,4 @@
-// Buffers the incoming messages of one gRPC call, up to a limit on their number and total size. Messages beyond the
-// limit are dropped and only counted.
+// The bounded buffer for the incoming messages of one gRPC call.
 
 /**
  * The limit on bytes kept per call. It is far more than a whole member list needs, but bounds the memory that a caller

@@ -46,7 +46,7 @@ test("a stream may still read 64 small chunks after another stream has used up t
   expect(chunks).toBe(64);
 });
 
-test("the server pauses at most four streams at a time for exceeding its reading budget, and lets a fifth keep reading", async () => {
+test("the server pauses at most four streams once it has used up an event-loop iteration's time for reading, and a fifth keeps reading", async () => {
   const turns = new ReadingTurns();
   const streams = Array.from({ length: 5 }, () => new Stream());
   for (const stream of streams) read(turns, stream, 10);

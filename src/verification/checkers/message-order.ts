@@ -10,8 +10,8 @@ import type { Simulator } from "../../simulator/world/simulator.js";
 import type { TopicEvent } from "../../topics/subscription.js";
 
 /**
- * A member guarantees that a new subscription reaches receivers before its later messages and requests, for at least
- * this long after it subscribed. The checker ignores older subscriptions.
+ * For at least this long after a member subscribes, its messages and requests cannot overtake that subscription. The
+ * checker ignores older subscriptions.
  */
 const RECENT_MS = 30_000;
 

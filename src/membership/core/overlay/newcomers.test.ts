@@ -279,7 +279,7 @@ test.each([
   [30, true],
   [50, false],
 ])(
-  "the unverified members that a peer listed while joining block later reports of new members if they fill half of maxMembers (%i of 100, next member listed: %s)",
+  "a peer lists a newly reported member without dialling it only if the unverified members from its own join fill less than half of maxMembers (%i of 100, listed: %s)",
   (count, isBelieved) => {
     const parts = loneParts({ maxMembers: 100 });
     const { newcomers, table } = parts;

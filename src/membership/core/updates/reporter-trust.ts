@@ -29,8 +29,8 @@ interface Believed {
 }
 
 /**
- * Tracks which peers sent us failure declarations that were later refuted, so that we stop applying their declarations
- * immediately.
+ * Tracks which peers sent us failure declarations that were later refuted. The further declarations of such a peer
+ * must wait for a grace period before we apply them.
  */
 export class ReporterTrust {
   /** The declarations that we applied immediately, by the address of the member that was declared dead. */
@@ -44,8 +44,8 @@ export class ReporterTrust {
   #missedAtMs = Number.NEGATIVE_INFINITY;
 
   /**
-   * `limit` is the number of promptly refuted failure declarations after which we stop applying their sender's
-   * declarations immediately.
+   * Once `limit` of a peer's recent failure declarations have been promptly refuted, its further declarations must wait
+   * for a grace period.
    */
   constructor(limit: number, timing: TrustTiming) {
     this.#timing = timing;

@@ -48,7 +48,7 @@ describe.each([
     expect([use(1_249), use(1_250), use(1_000 + LEASE_WAIT_MS)]).toEqual([true, false, false]);
   });
 
-  test("a read lease expires 250 ms after its grant arrives if the grant wrongly dates the lease request in the future", () => {
+  test("a read lease expires 250 ms after its grant arrives if the request timestamp that the grant echoes is in the future", () => {
     const { [method]: use, answer } = member();
     answer(9_000, 0);
     expect([use(249), use(250)]).toEqual([true, false]);
