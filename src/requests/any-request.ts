@@ -114,9 +114,9 @@ export class AnyRequests {
   }
 
   /**
-   * Chooses the next member to try. It skips the members that were tried or are known to lack the handler, and ranks
-   * the rest by recent `no-handler` answers, readiness and zone. It picks two of the best rank at random, and returns
-   * the less busy of the two.
+   * Chooses the next recipient of a request. Members in `tried`, and members known to lack the handler, are excluded.
+   * The other members are ranked by recent `no-handler` answers, readiness and zone. Two of the top-ranked members are
+   * drawn at random, and the less busy member is returned.
    */
   #choose(
     name: string,
