@@ -27,8 +27,7 @@ function read({ peer }, pattern, onValue = (_value) => {}) {
  * Starts two peers that subscribe to `room.*`. The first peer then synchronously publishes `count` consecutive numbers,
  * round-robin on 50 topics.
  */
-async function burst(count, limits) {
-  const network = { bytesPerMs: 1_000 };
+async function burst(count, limits, network = { bytesPerMs: 1_000 }) {
   const sim = new Simulator({
     seed: 1,
     peers: 2,
@@ -53,6 +52,19 @@ test("a pattern subscription receives a burst in order across topics, even if th
   // ticks than the simulator runs.
   await nextTurn();
   expect(got.map((values) => values.join() === sent.join())).toEqual([true, true]);
+});
+
+test("a pattern subscription receives a burst in order across topics, while a retained topic probes the same link", async () => {
+  const { sim, got } = await burst(0, {}, { bytesPerMs: 100_000 });
+  const sent = Array.from({ length: 2_000 }, (_, index) => `${index}`.padEnd(1_000));
+  for (const [index, value] of sent.entries())
+    topic(sim.peer(0), `room.${index % 50}`).publish(value);
+  for (let step = 0; step < 50; step += 1) {
+    sim.peer(0).peer.topic("retained").publish(new Uint8Array(5_000));
+    await sim.runForAsync(1);
+  }
+  await sim.runForAsync(3_000).then(() => nextTurn());
+  expect(got[1].join() === sent.join()).toBe(true);
 });
 
 test("a pattern subscription whose queue overflows reports gaps, and keeps the latest messages in order", async () => {

@@ -6,6 +6,7 @@ import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../base/core/memb
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../../mesh/core/service.js";
 import { DeliveryChecks } from "./broadcast/delivery-checks.js";
+import { PROBE } from "./broadcast/push-pacer.js";
 import { TopicOverlay } from "./broadcast/topic-overlay.js";
 import { type SpreadContext, TopicSpread } from "./broadcast/topic-spread.js";
 import { ArrivingGroups, type LogBatch } from "./model/batch-groups.js";
@@ -121,9 +122,10 @@ export class Topics implements Service<TopicFrame> {
       this.#groups.end(linkId, now);
       this.#checks.onCheck(linkId, address, frame, now);
     }),
-    "topic-confirm": this.#handler(({ address }, { id }, now) =>
-      this.queue.onConfirm(address, id, now),
-    ),
+    "topic-confirm": this.#handler(({ linkId, address }, { id }, now) => {
+      if (id === PROBE.id) this.#spread.onProbeConfirmed(linkId, now);
+      else this.queue.onConfirm(address, id, now);
+    }),
   };
 
   readonly facts: ServiceFacts = {
@@ -184,6 +186,7 @@ export class Topics implements Service<TopicFrame> {
     const spreadContext: SpreadContext = {
       ...shared,
       unjoinedLogs: this.queue.unjoinedLogs,
+      hasPartialGroup: (address) => this.queue.channels.get(address)?.hasPartialGroup === true,
       deliver: (id, updates, at) => this.#deliver(id, updates, at),
       onOwnLogSeen: (id, last) => this.#own.onSeen(id, last),
     };

@@ -2,12 +2,9 @@
 // neighbour's position in each log in which it is ahead of us or behind us.
 
 import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
-import {
-  HASHES_PER_SECOND,
-  PUSH_TOKENS_BURST,
-  PUSH_TOKENS_PER_SECOND,
-} from "../model/topic-timing.js";
+import { HASHES_PER_SECOND } from "../model/topic-timing.js";
 import type { HeldLog, Publisher } from "../state/log-table.js";
+import { PushPacer } from "./push-pacer.js";
 
 /** A link's role in the broadcast tree of one publisher. */
 export interface Branch {
@@ -69,7 +66,7 @@ export class TopicLink {
    * the initial announcement starts, and they are taken from the end of the array.
    */
   toList: HeldLog[] = [];
-  readonly pushTokens: RateLimit;
+  readonly pacer: PushPacer;
   nextPushAtMs = 0;
   announceAtMs = Number.POSITIVE_INFINITY;
   /** When the neighbour last delivered messages that we had requested. */
@@ -87,7 +84,7 @@ export class TopicLink {
     this.address = address;
     this.sinceMs = sinceMs;
     this.takesBatches = takesBatches;
-    this.pushTokens = new RateLimit(PUSH_TOKENS_PER_SECOND, sinceMs, PUSH_TOKENS_BURST);
+    this.pacer = new PushPacer(takesBatches, sinceMs);
   }
 
   branchOf({ publisher }: HeldLog): Branch {

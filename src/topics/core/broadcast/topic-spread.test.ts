@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, runOf } from "../../../../test/support/lone-messages-core.js";
 import { BOB } from "../../../../test/support/lone-parts.js";
+import { OWN_CAPABILITIES } from "../../../base/core/capabilities.js";
 import type { TopicFrame } from "../model/topic-frames.js";
 import {
   ANSWER_TIMEOUT_MS,
@@ -12,6 +13,7 @@ import {
   SMALL_BYTES,
 } from "../model/topic-timing.js";
 import { DEFAULT_RETENTION } from "../state/topic-log.js";
+import { PROBE } from "./push-pacer.js";
 
 const LARGE = { encoding: "bytes", payload: new Uint8Array(SMALL_BYTES + 1) } as const;
 
@@ -20,8 +22,8 @@ function linked(): LoneMessagesCore {
   const lone = new LoneMessagesCore();
   lone.statuses.set(BOB, "live");
   lone.neighbours = new Set([OTHER, BOB]);
-  lone.link(1, OTHER);
-  lone.link(2, BOB);
+  lone.link(1, OTHER, OWN_CAPABILITIES);
+  lone.link(2, BOB, OWN_CAPABILITIES);
   return lone;
 }
 
@@ -46,16 +48,18 @@ test("a publisher immediately pushes a large message to both of its neighbours i
   expect(linksWith("topic-messages", lone.core.effects(lone.now))).toEqual([1, 2]);
 });
 
+const PROBE_CONFIRMED = { type: "topic-confirm", id: PROBE.id } as const;
 const SMALL = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
 
 /**
  * Publishes or relays `count` messages through `addMessage`, `pauseMs` apart. Returns, for each message, how many
- * message frames the peer sent on link 2.
+ * message frames the peer sent on link 2. The neighbour on that link confirms each probe at once.
  */
 function framesAfterEach(count, pauseMs, addMessage): number[] {
   const lone = linked();
   return Array.from({ length: count }, (_, index) => {
     const effects = [...lone.wait(pauseMs), ...addMessage(lone, index + 1)];
+    if (linksWith("topic-check", effects).includes(2)) lone.hear(PROBE_CONFIRMED, 2);
     return linksWith("topic-messages", effects).filter((linkId) => linkId === 2).length;
   });
 }
@@ -86,6 +90,33 @@ test.each([
   const steady = framesAfterEach(600, pauseMs, addMessage).slice(-300);
   expect(steady.filter(Boolean).length).toBeGreaterThan(0);
   expect(steady.filter(Boolean).length).toBeLessThan(steady.length / 4);
+});
+
+/** Returns a peer that has relayed 20 messages on link 2, and has been waiting 100 ms for its second probe there. */
+function congested() {
+  const lone = linked();
+  for (let sequence = 1; sequence <= 20; sequence += 1) {
+    relaySmall(lone, sequence);
+    if (sequence === 2) lone.hear(PROBE_CONFIRMED, 2);
+  }
+  lone.wait(100);
+  return lone;
+}
+
+test("a congested link ends a long pause as soon as its probe is confirmed", () => {
+  const lone = congested();
+  relaySmall(lone, 21);
+  expect(linksWith("topic-messages", [...relaySmall(lone, 22), ...lone.wait(10)])).toEqual([]);
+  expect(linksWith("topic-messages", lone.hear(PROBE_CONFIRMED, 2))).toEqual([2]);
+});
+
+test("a link outside the broadcast tree carries no redundant copies while it is congested", () => {
+  const lone = congested();
+  lone.hear({ type: "topic-prune", logs: [runOf()] }, 2);
+  expect(linksWith("topic-messages", relaySmall(lone, 21))).toEqual([]);
+  lone.hear(PROBE_CONFIRMED, 2);
+  lone.wait(100);
+  expect(linksWith("topic-messages", relaySmall(lone, 22))).toEqual([2]);
 });
 
 test("a message that arrives through a relay is not sent back to its publisher", () => {

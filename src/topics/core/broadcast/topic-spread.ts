@@ -8,7 +8,6 @@ import type { LogId, SpreadFrame, TopicRun } from "../model/topic-frames.js";
 import {
   FULL_LINK_RETRY_MS,
   PUSH_BYTES,
-  RELAY_PUSH_TOKENS,
   RUN_BYTES,
   SETTLED_MS,
   SMALL_BYTES,
@@ -18,6 +17,7 @@ import {
 import { knowsBatches } from "../model/topics-context.js";
 import type { HeldLog } from "../state/log-table.js";
 import { baseOf, bytesOf, lastIn, runOf } from "../state/topic-runs.js";
+import { PROBE } from "./push-pacer.js";
 import { TopicHeads } from "./topic-heads.js";
 import { type IntakeContext, TopicIntake } from "./topic-intake.js";
 import { type LogProgress, TopicLink } from "./topic-links.js";
@@ -28,6 +28,8 @@ export interface SpreadContext extends IntakeContext {
    * confirmed yet.
    */
   readonly unjoinedLogs: ReadonlySet<HeldLog>;
+  /** Whether the member has been sent only part of a group of batches that it must deliver together. */
+  hasPartialGroup(address: string): boolean;
 }
 
 /**
@@ -95,6 +97,15 @@ export class TopicSpread {
   onRoom(linkId: number, now: number): void {
     const link = this.#links.get(linkId);
     if (link !== undefined && link.toPush.size > 0) this.#push(link, now);
+  }
+
+  /** The neighbour has caught up with a probe, which may shorten the link's current pause. */
+  onProbeConfirmed(linkId: number, now: number): void {
+    const link = this.#links.get(linkId);
+    if (link === undefined) return;
+    link.pacer.onProbeConfirmed(now);
+    link.nextPushAtMs = Math.min(link.nextPushAtMs, link.pacer.nextAtMs(now));
+    this.flush(now);
   }
 
   /**
@@ -197,7 +208,8 @@ export class TopicSpread {
     let runs: TopicRun[] = [];
     let room = RUN_BYTES;
     let budget = hasRoom(link.id) ? PUSH_BYTES : 0;
-    let tokens = 0;
+    let hasPushed = false;
+    let hasOwnMessages = false;
     for (const held of link.toPush) {
       if (budget <= 0) break;
       // Send all queued messages of one log before starting the next log. Otherwise the messages of a restarted
@@ -209,8 +221,8 @@ export class TopicSpread {
           break;
         }
         runs.push(run);
-        if (held.isOwn) tokens = 1;
-        else tokens ||= RELAY_PUSH_TOKENS;
+        hasPushed = true;
+        hasOwnMessages ||= held.isOwn;
         room -= bytesOf(run);
         if (room > 0 && lastIn(run) >= held.log.head) continue;
         send(link.id, { type: "topic-messages", runs });
@@ -220,11 +232,20 @@ export class TopicSpread {
       this.#moveToBack(link, held);
     }
     if (runs.length > 0) send(link.id, { type: "topic-messages", runs });
-    // Take rate-limit tokens only if they are available. Pushes of requested or large messages do not wait for a token,
-    // and must not leave a debt that delays later messages.
-    link.pushTokens.take(now, tokens);
+    if (hasPushed) {
+      link.pacer.onPush(hasOwnMessages, now);
+      this.#probeIfDue(link, now);
+    }
     const isFull = link.toPush.size > 0;
-    link.nextPushAtMs = isFull ? now + FULL_LINK_RETRY_MS : link.pushTokens.nextAtMs(now);
+    link.nextPushAtMs = isFull ? now + FULL_LINK_RETRY_MS : link.pacer.nextAtMs(now);
+  }
+
+  #probeIfDue({ id, address, pacer }: TopicLink, now: number): void {
+    const { hasPartialGroup, send } = this.#context;
+    // A delivery check makes its receiver deliver a partial group, which would break the order across topics.
+    if (!pacer.isProbeDue || hasPartialGroup(address)) return;
+    pacer.onProbeSent(now);
+    send(id, PROBE);
   }
 
   /**
@@ -245,9 +266,10 @@ export class TopicSpread {
     const progress = link.logs.get(held);
     if (progress === undefined || progress.has >= log.head) return void link.settle(held);
     const isAsked = progress.has < progress.askedTo;
-    // Never send a redundant copy back to the publisher. It has its own messages, even if they reached us through a
-    // relay.
-    const isSpare = !isAsked && spareHead >= log.head && link.address !== held.id.origin;
+    // A redundant copy would only lengthen the queue of a congested link. The publisher needs none either: it has its
+    // own messages, even if they reached us through a relay.
+    const takesSpares = link.address !== held.id.origin && !link.pacer.isCongested(now);
+    const isSpare = !isAsked && spareHead >= log.head && takesSpares;
     // A publisher always pushes its own messages to all its neighbours. No path to them is shorter, and the publisher
     // may be about to leave.
     if (!isAsked && !isSpare && !isOwn && !isPushed(link, progress, held, now)) {

@@ -1,17 +1,5 @@
 // The timeouts, periods and size limits for spreading, confirming and expiring topic messages.
 
-/**
- * The token bucket that paces pushes on each link. While it has tokens, each message is sent immediately. When it is
- * empty, messages are batched into one frame until the next token is available.
- */
-export const PUSH_TOKENS_PER_SECOND = 2_000;
-export const PUSH_TOKENS_BURST = 200;
-/**
- * The cost, in tokens of a link's rate limiter, of sending a frame that has only relayed topic messages. A frame with
- * our own messages costs one token. Relays cause most of the frames in a large cluster, and the higher cost makes them
- * start batching at a lower message rate.
- */
-export const RELAY_PUSH_TOKENS = 6;
 /** The maximum size of the messages in one frame. A single larger batch is still sent whole. */
 export const RUN_BYTES = 64_000;
 /** How many bytes are sent on a link before checking for backpressure again. */

@@ -103,6 +103,12 @@ export class MemberChannel {
     return this.#items.length === 0 && !this.isLagging;
   }
 
+  /** Whether the last batch that was sent must be delivered together with a batch that is still unsent. */
+  get hasPartialGroup(): boolean {
+    const last = this.#items[this.#sent - 1];
+    return last?.type === "batch" && last.isContinued;
+  }
+
   /** The retained logs whose latest messages the member has been asked to confirm, but has not yet confirmed. */
   get unconfirmedLogs(): HeldLog[] {
     return this.#items.flatMap((item) => (item.type === "check" ? item.logs : []));
