@@ -19,23 +19,40 @@ test.each([1, 150])(
   (roundTripMs) => {
     const pacer = pacerWith(roundTripMs);
     pacer.onProbeSent(0);
-    const pauses = [10, 12, 40, 1_000].map((lateMs) => pauseAfterPush(pacer, roundTripMs + lateMs));
-    expect(pauses).toEqual([0, 6, 20, 40]);
+    const pauses = [10, 12, 160, 1_000].map((lateMs) =>
+      pauseAfterPush(pacer, roundTripMs + lateMs),
+    );
+    expect(pauses).toEqual([0, 10, 20, 40]);
   },
 );
 
-test("a link counts as congested for longer each time the congestion returns, until it has been calm", () => {
+/** Lets a probe that is sent at `atMs` be confirmed late, and returns how long the link then counts as congested. */
+function congestedForMs(pacer, atMs) {
+  const confirmedAtMs = atMs + 20;
+  pacer.onProbeSent(atMs);
+  pacer.onProbeConfirmed(confirmedAtMs);
+  let forMs = 0;
+  while (pacer.isCongested(confirmedAtMs + forMs)) forMs += 1;
+  return forMs;
+}
+
+test("each late probe doubles the time for which a link counts as congested, even after an idle period", () => {
   const pacer = pacerWith(1);
-  let now = 0;
-  const durations = [0, 0, 0, 0, 0, 0, 0, 300].map((calmMs) => {
-    pacer.onProbeSent(now + calmMs);
-    const confirmedAtMs = now + calmMs + 20;
-    pacer.onProbeConfirmed(confirmedAtMs);
-    now = confirmedAtMs;
-    while (pacer.isCongested(now)) now += 1;
-    return now - confirmedAtMs;
-  });
-  expect(durations).toEqual([100, 200, 400, 800, 1_600, 3_200, 5_000, 100]);
+  const durations = Array.from({ length: 7 }, (_, index) => congestedForMs(pacer, index * 10_000));
+  expect(durations).toEqual([100, 200, 400, 800, 1_600, 3_200, 5_000]);
+});
+
+test.each([
+  ["reset the backoff if the link did not pause", 500, 100],
+  ["do not reset the backoff while the link pauses", 50, 200],
+])("timely probes %s", (_, fromMs, expectedMs) => {
+  const pacer = pacerWith(1);
+  congestedForMs(pacer, 0);
+  for (let now = fromMs; now < fromMs + 8; now += 1) {
+    pacer.onProbeSent(now);
+    pacer.onProbeConfirmed(now + 1);
+  }
+  expect(congestedForMs(pacer, 1_000)).toBe(expectedMs);
 });
 
 test("a link counts as congested after a slow first probe, because its neighbour may be overloaded already", () => {

@@ -103,13 +103,6 @@ function congested() {
   return lone;
 }
 
-test("a congested link ends a long pause as soon as its probe is confirmed", () => {
-  const lone = congested();
-  relaySmall(lone, 21);
-  expect(linksWith("topic-messages", [...relaySmall(lone, 22), ...lone.wait(10)])).toEqual([]);
-  expect(linksWith("topic-messages", lone.hear(PROBE_CONFIRMED, 2))).toEqual([2]);
-});
-
 test("a link outside the broadcast tree carries no redundant copies while it is congested", () => {
   const lone = congested();
   lone.hear({ type: "topic-prune", logs: [runOf()] }, 2);

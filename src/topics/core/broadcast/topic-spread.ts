@@ -99,13 +99,8 @@ export class TopicSpread {
     if (link !== undefined && link.toPush.size > 0) this.#push(link, now);
   }
 
-  /** The neighbour has caught up with a probe, which may shorten the link's current pause. */
   onProbeConfirmed(linkId: number, now: number): void {
-    const link = this.#links.get(linkId);
-    if (link === undefined) return;
-    link.pacer.onProbeConfirmed(now);
-    link.nextPushAtMs = Math.min(link.nextPushAtMs, link.pacer.nextAtMs(now));
-    this.flush(now);
+    this.#links.get(linkId)?.pacer.onProbeConfirmed(now);
   }
 
   /**
@@ -242,7 +237,8 @@ export class TopicSpread {
 
   #probeIfDue({ id, address, pacer }: TopicLink, now: number): void {
     const { hasPartialGroup, send } = this.#context;
-    // A delivery check makes its receiver deliver a partial group, which would break the order across topics.
+    // A delivery check makes its receiver deliver a partial group of batches. That would break the order across topics
+    // without retention.
     if (!pacer.isProbeDue || hasPartialGroup(address)) return;
     pacer.onProbeSent(now);
     send(id, PROBE);
