@@ -92,19 +92,14 @@ test.each([
   expect(steady.filter(Boolean).length).toBeLessThan(steady.length / 4);
 });
 
-/** Returns a peer that has relayed 20 messages on link 2, and has been waiting 100 ms for its second probe there. */
-function congested() {
+test("a link outside the broadcast tree carries no redundant copies while it is congested", () => {
   const lone = linked();
+  // The neighbour confirms the first probe at once, and leaves the second one unconfirmed.
   for (let sequence = 1; sequence <= 20; sequence += 1) {
     relaySmall(lone, sequence);
     if (sequence === 2) lone.hear(PROBE_CONFIRMED, 2);
   }
   lone.wait(100);
-  return lone;
-}
-
-test("a link outside the broadcast tree carries no redundant copies while it is congested", () => {
-  const lone = congested();
   lone.hear({ type: "topic-prune", logs: [runOf()] }, 2);
   expect(linksWith("topic-messages", relaySmall(lone, 21))).toEqual([]);
   lone.hear(PROBE_CONFIRMED, 2);
