@@ -9,7 +9,7 @@ import { DEFAULT_TIMEOUT_MS } from "../store/store-options.js";
 import type { StoreEntry } from "../store/store-types.js";
 import { checkOption } from "./common/option-checks.js";
 import type { PeerOrPromise } from "./common/starting-peer.js";
-import { BackedSessions, MARKER_PREFIX } from "./sessions/backed-sessions.js";
+import { BackedSessions } from "./sessions/backed-sessions.js";
 import { checkBacking } from "./sessions/backing-store.js";
 import type { BackingStore, HostObject, ReadFrom, SessionCallback } from "./sessions/host-types.js";
 import { type SessionClasses, sessionClasses } from "./sessions/session-classes.js";
@@ -22,6 +22,7 @@ import {
   sessionOf,
   ttlOf,
 } from "./sessions/session-lifetimes.js";
+import { MARKER_PREFIX } from "./sessions/session-logouts.js";
 import { SessionSaves } from "./sessions/session-saves.js";
 import { type SessionRead, SessionTouches } from "./sessions/session-touches.js";
 import { openStore, reporter, type StoreAdapterOptions } from "./stores/adapter-store.js";
@@ -252,7 +253,7 @@ export class SessionStore extends EventEmitter {
     id: string,
     readCopy: () => Promise<HostObject>,
   ): Promise<HostObject> {
-    const copy = backed.readFrom === "backing" ? null : await readCopy();
+    const copy = backed.readsCopies ? await readCopy() : null;
     if (copy !== null) return copy;
     const session = (await backed.load(id)) ?? null;
     this.#expiries.note(session);
@@ -278,7 +279,7 @@ export class SessionStore extends EventEmitter {
     const forwarded = this.#backed?.forwardTouch(id, session);
     // With `readFrom: "backing"`, wait until the backing store has extended the session. The user's next request may
     // reach a process that uses only the backing store.
-    if (this.#backed?.readFrom === "backing") await forwarded;
+    if (this.#backed?.readsCopies === false) await forwarded;
     const [entry] = await Promise.all([this.store.entry(key), this.store.touch(key, ttlMs)]);
     if (entry === undefined || !changesMaxAge(entry.value, session)) return;
     // This touch changes the cookie's `maxAge`, so write the whole session again instead of only extending its

@@ -1,5 +1,6 @@
 // Derives a session's lifetime from its cookie.
 
+import { isDeepStrictEqual } from "node:util";
 import type { StoreEntry } from "../../store/store-types.js";
 import type { HostObject } from "./host-types.js";
 
@@ -70,6 +71,19 @@ export function sessionOf(entry: StoreEntry<HostObject> | undefined): HostObject
 export function withTtl(session: HostObject, ttlMs: number): HostObject {
   const expires = new Date(Date.now() + ttlMs).toISOString();
   return { ...session, cookie: { ...session.cookie, expires } };
+}
+
+export function hasExpired(session: HostObject): boolean {
+  return (ttlOf(session) ?? Infinity) <= 0;
+}
+
+/** Whether the two sessions differ in nothing but their expiry. */
+export function onlyExtends(stored: HostObject, session: HostObject): boolean {
+  return isDeepStrictEqual(withoutExpiry(stored), withoutExpiry(session));
+}
+
+function withoutExpiry(session: HostObject): HostObject {
+  return { ...session, cookie: { ...session?.cookie, expires: null, originalExpires: null } };
 }
 
 /** Remembers each cookie's expiry, to detect whether the application has changed it. */
