@@ -12,18 +12,20 @@ import type { PeerOrPromise } from "./common/starting-peer.js";
 import { BackedSessions } from "./sessions/backed-sessions.js";
 import { checkBacking } from "./sessions/backing-store.js";
 import type { BackingStore, HostObject, ReadFrom, SessionCallback } from "./sessions/host-types.js";
+import { LoadedSessions } from "./sessions/loaded-sessions.js";
 import { type SessionClasses, sessionClasses } from "./sessions/session-classes.js";
 import {
   changesMaxAge,
   expiryOf,
   extendedTtlOf,
+  hasExpired,
   maxAgeOf,
   SeenExpiries,
   sessionOf,
   ttlOf,
 } from "./sessions/session-lifetimes.js";
 import { MARKER_PREFIX } from "./sessions/session-logouts.js";
-import { SessionSaves } from "./sessions/session-saves.js";
+import { SessionSaves, type SessionStorage } from "./sessions/session-saves.js";
 import { type SessionRead, SessionTouches } from "./sessions/session-touches.js";
 import { openStore, reporter, type StoreAdapterOptions } from "./stores/adapter-store.js";
 import { DEFAULT_STORES } from "./stores/default-stores.js";
@@ -48,6 +50,11 @@ export interface SessionStoreOptions extends StoreAdapterOptions {
    */
   readonly touchAfterMs?: number | undefined;
   /**
+   * Stops touches from extending a session, so that it ends one lifetime after its last save. A touch that shortens or
+   * ends a session still acts. Default: the property `disableTouch` of `backing`, or else false.
+   */
+  readonly disableTouch?: boolean | undefined;
+  /**
    * Another session store, such as connect-pg-simple or connect-redis. Every save and logout is written to it first,
    * and the cluster serves the reads. Sessions then survive a stop of all processes, even if the members have no disk.
    */
@@ -66,10 +73,13 @@ export class SessionStore extends EventEmitter {
   readonly store: Store;
   /** Creates a new session for a request. express-session sets this property. */
   declare generate: (request: HostObject) => void;
+  readonly #storage: SessionStorage;
   readonly #saves: SessionSaves;
   readonly #touches: SessionTouches;
   readonly #defaultTtlMs: number;
+  readonly #isTouchDisabled: boolean;
   readonly #backed: BackedSessions | undefined;
+  readonly #loaded = new LoadedSessions();
   /**
    * Remembers which store entry each session was read from, and when. The keys are the results of `get` and the session
    * objects created from those results. Saving a session removes it from this map.
@@ -88,19 +98,20 @@ export class SessionStore extends EventEmitter {
     store: Store,
     touches: SessionTouches,
     defaultTtlMs: number,
+    isTouchDisabled: boolean,
     backed?: BackedSessions,
   ) {
     super();
     this.store = store;
     this.#touches = touches;
     this.#defaultTtlMs = defaultTtlMs;
+    this.#isTouchDisabled = isTouchDisabled;
     this.#backed = backed;
-    this.#saves = new SessionSaves(
-      backed ?? {
-        read: (id) => store.entry(toStoreKey(id)),
-        write: (id, session, { version }) => this.#save(id, session, version),
-      },
-    );
+    this.#storage = backed ?? {
+      read: (id) => store.entry(toStoreKey(id)),
+      write: (id, session, { version }) => this.#save(id, session, version),
+    };
+    this.#saves = new SessionSaves(this.#storage);
   }
 
   /**
@@ -136,7 +147,7 @@ export class SessionStore extends EventEmitter {
       const isUnchanged = this.#expiries.isUnchanged(session);
       this.#expiries.note(session);
       if (isUnchanged) this.#touches.sendNow(toStoreKey(id));
-      if (this.#backed) await this.#backed.save(id, copyOf(session), isUnchanged);
+      if (this.#backed) await this.#saveBacked(this.#backed, id, session, isUnchanged);
       else if (isUnchanged) await this.#saveKeepingTouches(id, copyOf(session));
       else await this.#save(id, copyOf(session));
     };
@@ -150,7 +161,11 @@ export class SessionStore extends EventEmitter {
     session: HostObject,
     callback?: SessionCallback,
   ): Promise<void> {
-    const save = async (): Promise<void> => await this.#saves.add(id, generation, copyOf(session));
+    const save = async (): Promise<void> => {
+      const copy = copyOf(session);
+      const add = (): Promise<void> => this.#saves.add(id, generation, copy);
+      await (this.#backed ? this.#backed.deadlines.run(id, add) : add());
+    };
     return callBack(save(), callback);
   }
 
@@ -159,11 +174,15 @@ export class SessionStore extends EventEmitter {
    * makes after each request is usually deferred, and is then sent to the store within a second.
    */
   touch(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
-    this.#expiries.note(session);
-    if (callback === undefined || !this.#defer(id, session))
-      return callBack(this.#touchNow(id, session), callback);
+    if (this.#isTouchDisabled) {
+      if (this.#mayShorten(session)) return callBack(this.#touchIfShorter(id, session), callback);
+    } else {
+      this.#expiries.note(session);
+      if (callback === undefined || !this.#defer(id, session))
+        return callBack(this.#touchNow(id, session), callback);
+    }
     // Call back synchronously, so that express-session sends its response in one write instead of two.
-    callback(null);
+    callback?.(null);
     return Promise.resolve();
   }
 
@@ -215,6 +234,7 @@ export class SessionStore extends EventEmitter {
 
   /** Replaces the session of a request with a new one. */
   regenerate(request: HostObject, callback: SessionCallback): void {
+    this.#loaded.delete(request.session);
     void this.destroy(request.sessionID, (error) => {
       this.generate(request);
       callback(error);
@@ -244,6 +264,7 @@ export class SessionStore extends EventEmitter {
     if (this.#expiries.isUnchanged(data)) this.#expiries.note(session);
     const read = this.#reads.get(data);
     if (read !== undefined) this.#reads.set(session, read);
+    if (this.#backed) this.#loaded.add(request.sessionID, session);
     request.session = session;
     return session;
   }
@@ -260,6 +281,30 @@ export class SessionStore extends EventEmitter {
     return session;
   }
 
+  #saveBacked(
+    backed: BackedSessions,
+    id: string,
+    session: HostObject,
+    keepsTouches: boolean,
+  ): Promise<void> {
+    const wasLoaded = this.#loaded.has(id, session);
+    this.#loaded.add(id, session);
+    return backed.save(id, copyOf(session), { keepsTouches, wasLoaded });
+  }
+
+  /** Rules out the usual touch after a request without reading the stored session. */
+  #mayShorten(session: HostObject): boolean {
+    return ttlOf(session) !== undefined && !this.#expiries.isKeptOrExtended(session);
+  }
+
+  async #touchIfShorter(id: string, session: HostObject): Promise<void> {
+    if (hasExpired(session)) return await this.destroy(id);
+    const stored = await this.#storage.read(id);
+    if (stored === undefined) return;
+    const expiresAt = stored.expiresAt ?? Date.now() + (ttlOf(stored.value) ?? this.#defaultTtlMs);
+    if (expiryOf(session) < expiresAt) await this.#touchNow(id, session);
+  }
+
   #defer(id: string, session: HostObject): boolean {
     const read = this.#reads.get(session);
     // Write the touch immediately, instead of deferring it, in these cases:
@@ -268,7 +313,7 @@ export class SessionStore extends EventEmitter {
     if (read === undefined || read.key !== id || read.entry.value === session) return false;
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
     const backed = this.#backed;
-    const onSent = backed && ((): void => void backed.forwardTouch(id, session));
+    const onSent = backed && ((): void => backed.extendRow(id, session));
     return !changesMaxAge(read.entry.value, session) && this.#touches.defer(read, ttlMs, onSent);
   }
 
@@ -276,10 +321,7 @@ export class SessionStore extends EventEmitter {
     const key = toStoreKey(id);
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
     if (ttlMs <= 0) return await this.destroy(id);
-    const forwarded = this.#backed?.forwardTouch(id, session);
-    // With `readFrom: "backing"`, wait until the backing store has extended the session. The user's next request may
-    // reach a process that uses only the backing store.
-    if (this.#backed?.readsCopies === false) await forwarded;
+    if (this.#backed) await this.#backed.touchRow(id, session);
     const [entry] = await Promise.all([this.store.entry(key), this.store.touch(key, ttlMs)]);
     if (entry === undefined || !changesMaxAge(entry.value, session)) return;
     // This touch changes the cookie's `maxAge`, so write the whole session again instead of only extending its
@@ -343,7 +385,7 @@ export class SessionStore extends EventEmitter {
  * @throws GossipError INVALID_OPTION or STOPPED
  */
 export function sessionStore(peer: PeerOrPromise, options: SessionStoreOptions = {}): SessionStore {
-  const { touchAfterMs = 0, backing, readFrom = "both", ...storeOptions } = options;
+  const { touchAfterMs = 0, disableTouch, backing, readFrom = "both", ...storeOptions } = options;
   const isDuration = typeof touchAfterMs === "number" && touchAfterMs >= 0;
   checkOption(
     "touchAfterMs",
@@ -357,9 +399,11 @@ export function sessionStore(peer: PeerOrPromise, options: SessionStoreOptions =
   const report = reporter(peer, options);
   const touches = new SessionTouches(peer, store, report, touchAfterMs);
   const { ttlMs = DEFAULT_STORES.sessions.ttlMs, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+  const isTouchDisabled = Boolean(disableTouch ?? Object(backing).disableTouch);
   const backed =
-    backing && new BackedSessions({ peer, store, backing, readFrom, timeoutMs, report });
-  return new SessionStore(store, touches, ttlMs ?? Infinity, backed);
+    backing &&
+    new BackedSessions({ peer, store, backing, readFrom, timeoutMs, isTouchDisabled, report });
+  return new SessionStore(store, touches, ttlMs ?? Infinity, isTouchDisabled, backed);
 }
 
 function copyOf(session: HostObject): HostObject {

@@ -6,16 +6,27 @@
 // `Store.fill` holds while it loads. A failed save may still have changed the row, so the row and the copy are brought
 // back in sync afterwards.
 
-import { GossipError } from "../../base/core/errors.js";
 import { thrownCode } from "../../base/core/thrown.js";
 import type { Report } from "../stores/adapter-store.js";
+import type { BackedParts } from "./backed-parts.js";
 import type { Backing } from "./backing-store.js";
-import { MAX_ATTEMPTS, type SessionCopies, type SessionCopy } from "./session-copies.js";
+import type { HostObject } from "./host-types.js";
+import {
+  MAX_ATTEMPTS,
+  type SessionCopies,
+  type SessionCopy,
+  tooManyConflicts,
+} from "./session-copies.js";
+import { extendedTtlOf, hasExpired, withTtl } from "./session-lifetimes.js";
 import type { SessionLogouts } from "./session-logouts.js";
 import type { SessionRepairs } from "./session-repairs.js";
-import type { BackedParts } from "./backed-parts.js";
-import type { HostObject } from "./host-types.js";
-import { hasExpired } from "./session-lifetimes.js";
+
+export interface SaveOptions {
+  /** Whether the session keeps any extra lifetime that earlier calls of `touch` added in the cluster. */
+  readonly keepsTouches: boolean;
+  /** Whether the request found the session stored. Only such a save is dropped after a logout. */
+  readonly wasLoaded: boolean;
+}
 
 /** The writes that change both a session's row and its copy. */
 export class BackedSaves {
@@ -33,22 +44,23 @@ export class BackedSaves {
     this.#report = parts.report;
   }
 
-  async save(id: string, sessionFor: (entry: SessionCopy | undefined) => HostObject): Promise<void> {
+  async save(id: string, given: HostObject, options: SaveOptions): Promise<void> {
+    const { keepsTouches, wasLoaded } = options;
     for (let attempt = 1; ; attempt += 1) {
       const entry = await this.#copies.entry(id);
-      const session = sessionFor(entry);
+      if (wasLoaded && entry === undefined && (await this.#logouts.hasMarker(id))) return;
+      const ttlMs = keepsTouches ? extendedTtlOf(entry, given) : undefined;
+      const session = ttlMs === undefined ? given : withTtl(given, ttlMs);
       const isLastAttempt = attempt === MAX_ATTEMPTS;
-      if (isLastAttempt && !this.#copies.areReloaded) throw this.#tooManyConflicts(id);
+      if (isLastAttempt && !this.#copies.areReloaded) {
+        this.#repairs.add(id);
+        throw tooManyConflicts();
+      }
       if (!this.#copies.areRead || hasExpired(session) || isLastAttempt) {
-        await this.#writeRowAndUnmark(id, session);
+        await this.#writeRow(id, session, wasLoaded);
         return await this.#copies.delete(id);
       }
-      if (entry === undefined) {
-        if (await this.#create(id, session)) return;
-      } else {
-        await this.#backing.set(id, session);
-        if (await this.#replaceCopy(id, session, entry.version)) return;
-      }
+      if (await this.#writeBoth(id, session, entry, wasLoaded)) return;
     }
   }
 
@@ -58,12 +70,7 @@ export class BackedSaves {
    */
   async replaceUnlessEnded(id: string, session: HostObject, version?: number): Promise<boolean> {
     await this.#backing.set(id, session);
-    // Check for a logout only after the write. A logout that begins after this check will itself delete the session
-    // that was just written to the backing store.
-    if (await this.#logouts.hasMarker(id)) {
-      await this.#logouts.end(id);
-      return false;
-    }
+    if (await this.#logouts.endIfMarked(id)) return false;
     if (version === undefined || hasExpired(session)) {
       await this.#copies.delete(id);
       return true;
@@ -71,19 +78,34 @@ export class BackedSaves {
     return await this.#replaceCopy(id, session, version);
   }
 
+  /** Makes one attempt to write the row and the copy. Returns false if the caller must retry. */
+  async #writeBoth(
+    id: string,
+    session: HostObject,
+    entry: SessionCopy | undefined,
+    wasLoaded: boolean,
+  ): Promise<boolean> {
+    if (entry === undefined) return await this.#create(id, session, wasLoaded);
+    await this.#backing.set(id, session);
+    if (wasLoaded && (await this.#logouts.endIfMarked(id))) return true;
+    return await this.#replaceCopy(id, session, entry.version);
+  }
+
   /**
    * Saves a session that the cluster's store does not have yet. Returns false if a concurrent write or load interfered,
    * so that the caller must retry.
    */
-  async #create(id: string, session: HostObject): Promise<boolean> {
-    let hasRow = false;
+  async #create(id: string, session: HostObject, wasLoaded: boolean): Promise<boolean> {
+    let hasRow: boolean | undefined;
     const writeRow = async (): Promise<HostObject> => {
-      await this.#writeRowAndUnmark(id, session);
-      hasRow = true;
-      return session;
+      const isWritten = await this.#writeRow(id, session, wasLoaded);
+      // A loaded session may have lost its copy in a logout whose marker has expired since.
+      hasRow = isWritten && (!wasLoaded || (await this.#hasRow(id)));
+      return hasRow ? session : undefined;
     };
     try {
-      return (await this.#copies.fill(id, writeRow)).isStored;
+      const { isStored } = await this.#copies.fill(id, writeRow);
+      return isStored || hasRow === false;
     } catch (error) {
       if (hasRow) return await this.#dropCopy(id, error);
       // This call has not written anything yet. So a STORE_FULL error belongs to a concurrent load of the same session,
@@ -93,13 +115,25 @@ export class BackedSaves {
     }
   }
 
-  /**
-   * Writes the session to the backing store, and deletes the cluster key that records its logout. An unconditional save
-   * is allowed to recreate a session after a logout.
-   */
-  async #writeRowAndUnmark(id: string, session: HostObject): Promise<void> {
+  /** Writes the row, and returns false if a logout overrides it. A new session removes the marker of its ID. */
+  async #writeRow(id: string, session: HostObject, wasLoaded: boolean): Promise<boolean> {
     await this.#backing.set(id, session);
+    if (wasLoaded) return !(await this.#logouts.endIfMarked(id));
+    if (!(await this.#logouts.hasMarker(id))) return true;
+    if (!(await this.#hasRow(id))) return false;
     await this.#logouts.removeMarker(id);
+    return true;
+  }
+
+  /** Some stores, such as connect-typeorm, silently ignore a save after a logout. The cluster must do the same. */
+  async #hasRow(id: string): Promise<boolean> {
+    try {
+      return (await this.#backing.get(id)) !== undefined;
+    } catch (error) {
+      // The save fails, although it may have written the row.
+      this.#repairs.add(id);
+      throw error;
+    }
   }
 
   #replaceCopy(id: string, session: HostObject, version: number): Promise<boolean> {
@@ -120,11 +154,5 @@ export class BackedSaves {
     }
     this.#report("a session was not copied to the cluster", cause);
     return true;
-  }
-
-  #tooManyConflicts(id: string): GossipError {
-    this.#repairs.add(id);
-    const message = `a session was not saved, because ${MAX_ATTEMPTS} other saves came between: change it in fewer parallel requests`;
-    return new GossipError("REQUEST_FAILED", message);
   }
 }

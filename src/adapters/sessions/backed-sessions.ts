@@ -2,39 +2,39 @@
 // store. This file connects the parts, and orders the writes to each session.
 
 import type { Store } from "../../store/store.js";
-import type { PeerOrPromise } from "../common/starting-peer.js";
 import type { Report } from "../stores/adapter-store.js";
 import type { BackedParts } from "./backed-parts.js";
 import { BackedReads } from "./backed-reads.js";
-import { BackedSaves } from "./backed-saves.js";
-import { Backing } from "./backing-store.js";
-import type { BackingStore, HostObject, ReadFrom } from "./host-types.js";
-import { SessionCopies, type SessionCopy } from "./session-copies.js";
-import { extendedTtlOf, hasExpired, onlyExtends, withTtl } from "./session-lifetimes.js";
+import { BackedSaves, type SaveOptions } from "./backed-saves.js";
+import { BackedTouches } from "./backed-touches.js";
+import { Backing, type BackingOptions } from "./backing-store.js";
+import type { HostObject, ReadFrom } from "./host-types.js";
+import { SessionCopies } from "./session-copies.js";
+import { type Deadline, SessionDeadlines } from "./session-deadlines.js";
+import { hasExpired, onlyExtends } from "./session-lifetimes.js";
 import { SessionLogouts } from "./session-logouts.js";
 import { SessionQueues } from "./session-queues.js";
 import { SessionReconciler } from "./session-reconciler.js";
 import { SessionRepairs } from "./session-repairs.js";
 import { generationOf, type SessionStorage, type StoredSession } from "./session-saves.js";
 
-export interface BackedSessionsOptions {
-  readonly peer: PeerOrPromise;
+export interface BackedSessionsOptions extends BackingOptions {
   readonly store: Store;
-  readonly backing: BackingStore;
   readonly readFrom: ReadFrom;
-  readonly timeoutMs: number;
   readonly report: Report;
 }
 
 /** Reads and writes sessions for an adapter that has the option `backing`. */
 export class BackedSessions implements SessionStorage {
   readonly backing: Backing;
+  readonly deadlines: SessionDeadlines;
   readonly #store: Store;
   readonly #report: Report;
   readonly #copies: SessionCopies;
   readonly #logouts: SessionLogouts;
   readonly #reads: BackedReads;
   readonly #saves: BackedSaves;
+  readonly #touches: BackedTouches;
   readonly #reconciler: SessionReconciler;
   readonly #queues = new SessionQueues();
 
@@ -44,20 +44,25 @@ export class BackedSessions implements SessionStorage {
     const repairs = new SessionRepairs((id) =>
       this.#queues.add(id, "repair", () => this.#reconciler.repair(id)),
     );
-    const backing = new Backing(peer, options.backing, timeoutMs, {
-      onAnswered: () => repairs.start(),
+    const backing = new Backing(options, {
+      onAnswered: (id) => {
+        if (id !== undefined) this.deadlines.extend(id);
+        repairs.start();
+      },
       onUncertainWrite: (id) => repairs.add(id),
     });
     const copies = new SessionCopies(store, readFrom, timeoutMs);
     const logouts = new SessionLogouts(store, backing, report);
     const parts: BackedParts = { backing, copies, logouts, repairs, report };
     this.backing = backing;
+    this.deadlines = new SessionDeadlines(peer, timeoutMs);
     this.#store = store;
     this.#report = report;
     this.#copies = copies;
     this.#logouts = logouts;
-    this.#reads = new BackedReads(parts, (id, session) => void this.forwardTouch(id, session));
+    this.#reads = new BackedReads(parts, (id, session) => this.extendRow(id, session));
     this.#saves = new BackedSaves(parts);
+    this.#touches = new BackedTouches(parts);
     this.#reconciler = new SessionReconciler(parts, this.#reads, this.#saves);
   }
 
@@ -66,38 +71,43 @@ export class BackedSessions implements SessionStorage {
   }
 
   load(id: string): Promise<HostObject> {
-    return this.#reads.load(id);
+    return this.deadlines.run(id, (deadline) => this.#reads.load(id, deadline));
   }
 
-  /**
-   * Saves a session to the backing store and the cluster. If `keepsTouches` is true, the session keeps any extra
-   * lifetime that earlier calls of `touch` added in the cluster.
-   */
-  save(id: string, session: HostObject, keepsTouches: boolean): Promise<void> {
-    const sessionFor = (entry: SessionCopy | undefined): HostObject => {
-      const ttlMs = keepsTouches ? extendedTtlOf(entry, session) : undefined;
-      return ttlMs === undefined ? session : withTtl(session, ttlMs);
-    };
-    return this.#queues.add(id, "save", () => this.#saves.save(id, sessionFor));
+  save(id: string, session: HostObject, options: SaveOptions): Promise<void> {
+    // A save that a logout may drop must not replace the queued save of a new session.
+    const kind = options.wasLoaded ? "update" : "save";
+    return this.#enqueue(id, kind, () => this.#saves.save(id, session, options));
   }
 
-  end(id: string): Promise<void> {
-    return this.#queues.add(id, "end", () => this.#logouts.end(id));
+  /** Logs a session out. After a timeout the logout stays queued, and already takes effect in the cluster. */
+  async end(id: string): Promise<void> {
+    let deadline: Deadline | undefined;
+    try {
+      await this.deadlines.run(id, (given) => {
+        deadline = given;
+        return this.#queues.add(id, "end", () => this.#logouts.end(id));
+      });
+    } finally {
+      if (deadline?.hasPassed) await this.#logouts.endInCluster(id);
+    }
   }
 
-  /**
-   * Extends the session's lifetime in the backing store. A failure is reported, not thrown. The touch is queued with
-   * the session's writes, because some backing stores implement a touch by rewriting the row.
-   */
-  forwardTouch(id: string, session: HostObject): Promise<void> {
-    const touch = async (): Promise<void> => {
-      await this.backing.touch(id, session);
-      if (await this.#logouts.hasMarker(id)) await this.#logouts.end(id);
-    };
-    if (!this.backing.canTouch) return Promise.resolve();
-    return this.#queues.add(id, "touch", touch).catch((error: unknown) => {
-      this.#report("a session was not extended in the backing store", error);
-    });
+  /** Extends a row in the background. It is queued with the writes, because a store's `touch` may rewrite the row. */
+  extendRow(id: string, session: HostObject): void {
+    if (!this.backing.canTouch) return;
+    this.#enqueue(id, "touch", () => this.#touches.extend(id, session)).catch(this.#onNotExtended);
+  }
+
+  /** Sets a row's lifetime. Resolves when the response may be sent, which is usually at once. */
+  async touchRow(id: string, session: HostObject): Promise<void> {
+    const touch = (): Promise<void> => this.#touches.touch(id, session);
+    // With `disableTouch`, only a touch that shortens the session gets here. It is a save, and fails like one.
+    if (this.backing.isTouchDisabled) return await this.#enqueue(id, "touch", touch);
+    if (!this.backing.canTouch) return;
+    const touched = this.#enqueue(id, "touch", touch).catch(this.#onNotExtended);
+    // The user's next request may reach a process that uses only the backing store.
+    if (!this.#copies.areRead) await touched;
   }
 
   async clear(): Promise<void> {
@@ -119,15 +129,31 @@ export class BackedSessions implements SessionStorage {
     const isTouch =
       this.backing.canTouch && onlyExtends(stored.value, session) && !hasExpired(session);
     if (isTouch && this.#copies.areRead) {
-      void this.forwardTouch(id, session);
-      return stored.version === undefined || (await this.#copies.replace(id, session, stored.version));
+      this.extendRow(id, session);
+      return (
+        stored.version === undefined || (await this.#copies.replace(id, session, stored.version))
+      );
     }
     if (await this.#saves.replaceUnlessEnded(id, session, stored.version)) return true;
     // The save conflicted with a concurrent change, but has already written its stale session to the backing store.
     // Normally the save is retried. It is not retried if the concurrent change regenerated the session, so in that case
     // bring the backing store back in sync with the cluster here.
     const copy = (await this.#copies.entry(id))?.value;
-    if (copy && generationOf(copy, id) !== generationOf(stored.value, id)) await this.#reconciler.repair(id);
+    if (copy && generationOf(copy, id) !== generationOf(stored.value, id))
+      await this.#reconciler.repair(id);
     return false;
   }
+
+  /** Queues a write. It is skipped if its caller has timed out, because it could overwrite a later save by then. */
+  #enqueue(id: string, kind: string, write: () => Promise<void>): Promise<void> {
+    return this.deadlines.run(id, (deadline) =>
+      this.#queues.add(id, kind, async () => {
+        if (!deadline.hasPassed) await write();
+      }),
+    );
+  }
+
+  readonly #onNotExtended = (error: unknown): void => {
+    this.#report("a session was not extended in the backing store", error);
+  };
 }

@@ -10,14 +10,24 @@ import type { BackingStore, HostObject } from "./host-types.js";
 import { expiryOf } from "./session-lifetimes.js";
 
 const REQUIRED_METHODS = ["get", "set", "destroy"] as const;
+const CLEAR_ADVICE = `delete the rows in your database, and then call sessions.store.clear(), because the cluster's copies stay valid until then. That also ends the sessions that have no row yet, and all sessions with readFrom: "cluster"`;
 
 /** Callbacks through which a {@link Backing} reports the state of the database. */
 export interface BackingEvents {
-  /** A call has succeeded, so the database is up. */
-  onAnswered(): void;
+  /** A call has succeeded, so the database is up. `id` is the call's session, if it has one. */
+  onAnswered(id: string | undefined): void;
   /** A write failed, or completed after its timeout. It may or may not have changed the session's row. */
   onUncertainWrite(id: string): void;
 }
+
+export interface BackingOptions {
+  readonly peer: PeerOrPromise;
+  readonly backing: BackingStore;
+  readonly timeoutMs: number;
+  readonly isTouchDisabled: boolean;
+}
+
+type CallArguments = readonly [id?: string, session?: HostObject];
 
 /**
  * Checks that the `backing` option is a session store with the methods get, set and destroy.
@@ -37,15 +47,17 @@ export function checkBacking(backing: BackingStore | undefined): void {
  * after the timeout.
  */
 export class Backing {
-  readonly timeoutMs: number;
+  readonly isTouchDisabled: boolean;
+  readonly #timeoutMs: number;
   readonly #peer: PeerOrPromise;
   readonly #store: BackingStore;
   readonly #events: BackingEvents;
 
-  constructor(peer: PeerOrPromise, store: BackingStore, timeoutMs: number, events: BackingEvents) {
-    this.#peer = peer;
-    this.#store = store;
-    this.timeoutMs = timeoutMs;
+  constructor(options: BackingOptions, events: BackingEvents) {
+    this.isTouchDisabled = options.isTouchDisabled;
+    this.#timeoutMs = options.timeoutMs;
+    this.#peer = options.peer;
+    this.#store = options.backing;
     this.#events = events;
   }
 
@@ -71,7 +83,7 @@ export class Backing {
   }
 
   get canTouch(): boolean {
-    return typeof this.#store.touch === "function";
+    return !this.isTouchDisabled && typeof this.#store.touch === "function";
   }
 
   touch(id: string, session: HostObject): Promise<void> {
@@ -85,13 +97,14 @@ export class Backing {
    */
   checkMethod(method: keyof BackingStore): void {
     if (typeof this.#store[method] === "function") return;
-    const message = `the backing store has no method ${method}, and the cluster may have only some of its sessions: query your database instead`;
+    const advice = method === "clear" ? CLEAR_ADVICE : "query your database instead";
+    const message = `the backing store has no method ${method}, and the cluster may have only some of its sessions: ${advice}`;
     throw new GossipError("INVALID_OPTION", message);
   }
 
   async call(
     method: keyof BackingStore,
-    given: readonly unknown[] = [],
+    given: CallArguments = [],
     onLateEnd?: () => void,
   ): Promise<HostObject> {
     this.checkMethod(method);
@@ -102,17 +115,16 @@ export class Backing {
       const result = await this.#invoke(method, given).finally(() => {
         if (signal.aborted) onLateEnd?.();
       });
-      this.#events.onAnswered();
+      this.#events.onAnswered(given[0]);
       return result;
     };
-    return await withTimeout(environment, this.timeoutMs, undefined, invoke).catch((error) => {
+    return await withTimeout(environment, this.#timeoutMs, undefined, invoke).catch((error) => {
       if (timeout?.aborted !== true) throw error;
-      const message = `the backing store did not answer ${method} within ${this.timeoutMs} ms: check your database, or raise timeoutMs`;
-      throw new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
+      throw timedOut(`the backing store did not answer ${method}`, this.#timeoutMs);
     });
   }
 
-  async #write(id: string, method: "set" | "destroy", given: readonly unknown[]): Promise<void> {
+  async #write(id: string, method: "set" | "destroy", given: CallArguments): Promise<void> {
     const onUncertain = (): void => this.#events.onUncertainWrite(id);
     try {
       await this.call(method, given, onUncertain);
@@ -122,7 +134,7 @@ export class Backing {
     }
   }
 
-  #invoke(method: keyof BackingStore, given: readonly unknown[]): Promise<HostObject> {
+  #invoke(method: keyof BackingStore, given: CallArguments): Promise<HostObject> {
     return new Promise((resolve, reject) => {
       const callback = (error: unknown, result: unknown): void =>
         error ? reject(error) : resolve(result);
@@ -134,6 +146,11 @@ export class Backing {
       Promise.resolve(returned).catch(reject);
     });
   }
+}
+
+export function timedOut(what: string, timeoutMs: number): GossipError {
+  const message = `${what} within ${timeoutMs} ms: check your database, or raise timeoutMs`;
+  return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
 }
 
 /**

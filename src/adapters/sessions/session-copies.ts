@@ -1,5 +1,6 @@
 // The copies that the cluster's store keeps of the sessions in a backing store.
 
+import { GossipError } from "../../base/core/errors.js";
 import type { Store } from "../../store/store.js";
 import type { StoreEntry } from "../../store/store-types.js";
 import { toStoreKey } from "../stores/store-keys.js";
@@ -49,6 +50,11 @@ export class SessionCopies {
   async delete(id: string): Promise<void> {
     await this.#store.delete(toStoreKey(id));
   }
+}
+
+export function tooManyConflicts(): GossipError {
+  const message = `a session was not saved, because ${MAX_ATTEMPTS} other saves came between: change it in fewer parallel requests`;
+  return new GossipError("REQUEST_FAILED", message);
 }
 
 /**

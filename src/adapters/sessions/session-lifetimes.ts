@@ -100,6 +100,12 @@ export class SeenExpiries {
     this.#byCookie.set(cookie, typeof expires === "string" ? expires : timeOf(expires));
   }
 
+  /** Whether the cookie expires no earlier than when it was last seen. False if it has not been seen. */
+  isKeptOrExtended(session: unknown): boolean {
+    const seen = this.#byCookie.get(Object(session).cookie);
+    return expiryOf(session) >= timeOf(seen) - TOLERANCE_MS;
+  }
+
   isUnchanged(session: unknown): boolean {
     const { cookie } = Object(session);
     const seen = this.#byCookie.get(cookie);

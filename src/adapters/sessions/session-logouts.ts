@@ -30,13 +30,7 @@ export class SessionLogouts {
 
   async end(id: string): Promise<void> {
     const key = toStoreKey(id);
-    // A full or unreachable cluster must not prevent the logout from reaching the backing store.
-    const marking = this.#store
-      .set(markerKeyOf(id), null, { ttlMs: MARKER_TTL_MS })
-      .catch((error) => {
-        this.#report("a logout is not protected against a concurrent save", error);
-      });
-    let [entry] = await Promise.all([this.#store.entry(key).catch(ignore), marking]);
+    let [entry] = await Promise.all([this.#store.entry(key).catch(ignore), this.#mark(id)]);
     for (let attempt = 1; ; attempt += 1) {
       try {
         await this.#backing.destroy(id);
@@ -50,12 +44,34 @@ export class SessionLogouts {
     }
   }
 
+  /** Ends a session without waiting for the backing store. The marker hides the row meanwhile. */
+  async endInCluster(id: string): Promise<void> {
+    await Promise.all([this.#mark(id), this.#store.delete(toStoreKey(id)).catch(ignore)]);
+  }
+
+  /**
+   * Repeats the session's logout, if there was one, and then returns true. Call it after writing a row. A logout that
+   * begins after this check will itself delete that row.
+   */
+  async endIfMarked(id: string): Promise<boolean> {
+    const hasMarker = await this.hasMarker(id);
+    if (hasMarker) await this.end(id);
+    return hasMarker;
+  }
+
   async hasMarker(id: string): Promise<boolean> {
     return (await this.#store.get(markerKeyOf(id))) !== undefined;
   }
 
   async removeMarker(id: string): Promise<void> {
     await this.#store.delete(markerKeyOf(id));
+  }
+
+  /** Never rejects: a full or unreachable cluster must not prevent the logout from reaching the backing store. */
+  async #mark(id: string): Promise<void> {
+    await this.#store.set(markerKeyOf(id), null, { ttlMs: MARKER_TTL_MS }).catch((error) => {
+      this.#report("a logout is not protected against a concurrent save", error);
+    });
   }
 
   /**

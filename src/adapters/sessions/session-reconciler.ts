@@ -3,7 +3,12 @@
 import type { BackedParts } from "./backed-parts.js";
 import type { BackedReads } from "./backed-reads.js";
 import type { BackedSaves } from "./backed-saves.js";
-import { type SessionCopies, type SessionCopy } from "./session-copies.js";
+import {
+  MAX_ATTEMPTS,
+  type SessionCopies,
+  type SessionCopy,
+  tooManyConflicts,
+} from "./session-copies.js";
 import { onlyExtends, sessionOf } from "./session-lifetimes.js";
 import type { SessionLogouts } from "./session-logouts.js";
 import { generationOf } from "./session-saves.js";
@@ -27,12 +32,13 @@ export class SessionReconciler {
    * may not have been applied.
    */
   async repair(id: string): Promise<void> {
-    if (await this.#logouts.hasMarker(id)) return await this.#logouts.end(id);
+    if (await this.#logouts.endIfMarked(id)) return;
     if (!this.#copies.areRead) return await this.#copies.delete(id);
-    for (;;) {
+    for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
       const entry = await this.#copies.entry(id);
       if (entry === undefined || (await this.#reconcile(id, entry))) return;
     }
+    throw tooManyConflicts();
   }
 
   /**

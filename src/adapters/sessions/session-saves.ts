@@ -18,6 +18,8 @@ export interface StoredSession {
    * instead.
    */
   readonly version: number | undefined;
+  /** When the entry in the cluster's store expires. */
+  readonly expiresAt?: number | undefined;
 }
 
 /**

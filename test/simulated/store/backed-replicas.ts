@@ -1,5 +1,7 @@
 // Simulated application replicas whose `sessionStore` adapters share a slow and unreliable backing database.
 
+// The adapter takes its `Session` class from the module cache.
+import "express-session";
 import { onTestFinished, vi } from "vitest";
 import { sessionStore } from "../../../src/adapters/express-session.js";
 import { Simulator } from "../../../src/simulator/index.js";
@@ -83,7 +85,7 @@ export async function backedReplicas(steps, { seed = 1, ...options } = {}) {
 
   async function open() {
     const common = { timeoutMs: TIMEOUT_MS, onError: (error) => errors.push(error), ...options };
-    const { touchAfterMs: _touchAfterMs, ...storeOptions } = common;
+    const { touchAfterMs: _touchAfterMs, disableTouch: _disableTouch, ...storeOptions } = common;
     for (const [index, readFrom] of steps.entries()) {
       const { peer } = sim.peer(index);
       // Open the store with only two shards, to make the simulation cheaper.
@@ -104,4 +106,19 @@ export async function backedReplicas(steps, { seed = 1, ...options } = {}) {
 
   await open();
   return { sim, database, adapters, errors, run, loseCluster };
+}
+
+/** Starts replicas, and logs the user "ada" in under the session ID "id". */
+export async function withLogin(steps = ["both", "both"], options = {}) {
+  const world = await backedReplicas(steps, options);
+  const [here, there] = world.adapters;
+  await world.run(here.set("id", sessionWith({ user: "ada" })));
+  const userAt = async (index = 1) => (await world.run(world.adapters[index].get("id")))?.user;
+  /** Loads the session as express-session does at the start of a request. */
+  const load = async (adapter = here) =>
+    adapter.createSession(
+      { sessionID: "id", sessionStore: adapter },
+      await world.run(adapter.get("id")),
+    );
+  return { ...world, here, there, userAt, load };
 }

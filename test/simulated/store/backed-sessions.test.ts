@@ -4,23 +4,14 @@ import session from "express-session";
 import { expect, test } from "vitest";
 import { sessionStore } from "../../../src/adapters/express-session.js";
 import { Simulator } from "../../../src/simulator/index.js";
-import { backedReplicas, HOUR_MS, sessionWith, TIMEOUT_MS } from "./backed-replicas.js";
+import { HOUR_MS, sessionWith, TIMEOUT_MS, withLogin } from "./backed-replicas.js";
 import { range } from "./cluster.js";
 
 const DOWN = () => ({ fails: "before" });
 
-async function withLogin(steps = ["both", "both"], options = {}) {
-  const world = await backedReplicas(steps, options);
-  const [here, there] = world.adapters;
-  await world.run(here.set("id", sessionWith({ user: "ada" })));
-  const userAt = async (index = 1) => (await world.run(world.adapters[index].get("id")))?.user;
-  return { ...world, here, there, userAt };
-}
-
 /** Makes the calls that express-session makes for a request that does not change the session. */
-async function visit({ sim, run }, adapter) {
-  const request = { sessionID: "id", sessionStore: adapter };
-  const loaded = adapter.createSession(request, await run(adapter.get("id")));
+async function visit({ sim, run, load }, adapter) {
+  const loaded = await load(adapter);
   await run(adapter.touch("id", loaded.touch(), () => {}));
   await sim.runForAsync(1_000);
 }
@@ -125,6 +116,37 @@ test.each([0, 1])(
   },
 );
 
+test.each([
+  ["before", 0],
+  ["during", 1_000],
+])(
+  "if the backing store's touch saves the session, a deferred touch keeps a change made %s it",
+  async (_when, delayMs) => {
+    const { sim, database, here, there, run, load } = await withLogin();
+    const touched = [];
+    database.touch = (id, data, callback) => {
+      touched.push(data.user);
+      sim.after(500, () => database.set(id, data, callback));
+    };
+    await run(here.touch("id", (await load()).touch(), () => {}));
+    await sim.runForAsync(delayMs);
+    await run(there.set("id", sessionWith({ user: "bob" })));
+    await sim.runForAsync(2_000);
+    expect(touched).toEqual(delayMs === 0 ? ["bob"] : ["ada", "bob"]);
+    expect(database.sessionOf("id").user).toBe("bob");
+  },
+);
+
+test.each([0, 1])(
+  "a deferred touch reaches the backing store before replica %i has left",
+  async (index) => {
+    const { sim, database, adapters, run, load } = await withLogin();
+    await run(adapters[index].touch("id", (await load(adapters[index])).touch(), () => {}));
+    await run(sim.peer(index).peer.leave());
+    expect(database.calls).toContain("touch");
+  },
+);
+
 test("saving a session whose cookie in the backing database has expired gives the session a full lifetime in both the cluster and the database", async () => {
   const { sim, database, here, run } = await withLogin();
   const text = JSON.stringify(sessionWith({ user: "eve" }, -1_000));
@@ -171,7 +193,8 @@ test("`ids()` at a replica without a backing store omits a logged-out session, a
 test("parallel saves of a session in one process are coalesced into one write to the backing database, and the last save wins", async () => {
   const { database, here, run, userAt } = await withLogin();
   await run(Promise.all(range(50).map((user) => here.set("id", sessionWith({ user })))));
-  expect([await userAt(), database.sessionOf("id").user]).toEqual([49, 49]);
+  expect(await userAt()).toBe(49);
+  expect(database.sessionOf("id").user).toBe(49);
   expect(database.calls).toEqual(["set", "set"]);
 });
 
@@ -210,10 +233,56 @@ test.each(["get", "set", "destroy"])(
   },
 );
 
+test.each(["get", "set", "compareAndSet", "destroy"])(
+  "while the backing store hangs, overlapping calls of `%s` for one session each fail within about timeoutMs",
+  async (method) => {
+    const { sim, database, adapters } = await withLogin();
+    database.planOf = () => ({ beforeMs: HOUR_MS });
+    const given = { set: [sessionWith({})], compareAndSet: ["new", sessionWith({})] }[method] ?? [];
+    const reasons = [];
+    for (const index of range(6)) {
+      adapters[index % 2][method]("new", ...given).catch(({ reason }) => reasons.push(reason));
+      await sim.runForAsync(20);
+    }
+    await sim.runForAsync(1.2 * TIMEOUT_MS);
+    expect(reasons).toEqual(Array(6).fill("timed-out"));
+  },
+);
+
+test("a logout that times out behind a hanging write has ended the session", async () => {
+  const { database, here, run, userAt } = await withLogin();
+  database.planOf = (method) => (method === "get" ? {} : { beforeMs: HOUR_MS });
+  await run(here.touch("id", sessionWith({ user: "ada" })));
+  await expect(run(here.destroy("id"))).rejects.toMatchObject({ reason: "timed-out" });
+  expect(await userAt()).toBeUndefined();
+});
+
+test("queued writes to a session may take longer than timeoutMs while the backing store answers", async () => {
+  const { database, here, run, userAt } = await withLogin();
+  database.planOf = () => ({ beforeMs: 0.8 * TIMEOUT_MS });
+  await run(Promise.all([here.set("id", sessionWith({ user: "bob" })), here.destroy("id")]));
+  expect(await userAt()).toBeUndefined();
+});
+
+test("the repair of a session stops after 20 conflicts", async () => {
+  const { sim, database, here, run } = await withLogin(["cluster"]);
+  database.planOf = DOWN;
+  await expect(run(here.set("id", sessionWith({})))).rejects.toThrow("the database is down");
+  let conflicts = 0;
+  database.planOf = (_method, id) => {
+    if (id === "id") here.store.set(id, sessionWith({ conflicts: ++conflicts }));
+    return {};
+  };
+  await run(here.destroy("other"));
+  await sim.runForAsync(500);
+  expect(conflicts).toBe(20);
+});
+
 test("the session store's `all`, `ids`, `length` and `clear` delegate to the backing store, and reject if the backing store lacks the method", async () => {
   const { database, here, run, userAt } = await withLogin();
   for (const method of ["all", "ids", "length", "clear"])
     await expect(run(here[method]())).rejects.toThrow(`the backing store has no method ${method}`);
+  await expect(run(here.clear())).rejects.toThrow("and then call sessions.store.clear()");
   expect((await run(here.store.get("id"))).user).toBe("ada");
   database.length = (callback) => callback(null, 7);
   database.clear = (callback) => callback(null, database.rows.clear());

@@ -1,0 +1,31 @@
+// Tells the save of an existing session, which must not undo a logout, from the save of a new session. express-session
+// calls `set` for both.
+
+import type { HostObject } from "./host-types.js";
+
+/** The `Session` objects of express-session that were loaded or saved, and that their own request has not destroyed. */
+export class LoadedSessions {
+  readonly #sessions = new WeakSet<object>();
+
+  has(id: string, session: HostObject): boolean {
+    return this.#sessions.has(session) && session.id === id;
+  }
+
+  /** Ignores plain data, because no later `destroy` could be attributed to its owner. */
+  add(id: string, session: HostObject): void {
+    const isSessionObject = session?.id === id && typeof session.destroy === "function";
+    if (!isSessionObject || this.#sessions.has(session)) return;
+    this.#sessions.add(session);
+    // The store's `destroy` receives only an ID, so wrap the session's method to learn which request calls it.
+    const { destroy } = session;
+    const value = (...given: unknown[]): unknown => {
+      this.delete(session);
+      return destroy.apply(session, given);
+    };
+    Reflect.defineProperty(session, "destroy", { value, configurable: true, writable: true });
+  }
+
+  delete(session: HostObject): void {
+    this.#sessions.delete(session);
+  }
+}
