@@ -103,3 +103,13 @@ test("the gRPC message reader refuses a compressed message when the client's dec
   // A successful decompression is charged at least 16 KiB, however small the message.
   expect(read(true)).toEqual({ fault: undefined, inflated: [16_384] });
 });
+
+test("a damaged compressed message is charged as a message of the maximum size", () => {
+  const truncated = framed([gzipSync(new Uint8Array(90_000)).subarray(0, -1)]);
+  truncated[0] = 1;
+  const charges = [];
+  const inflation = { isOpen: () => true, onInflated: (bytes) => charges.push(bytes) };
+  const options = { maxBytes: 100_000, encoding: "gzip", inflation, onMessage() {} };
+  expect(new MessageReader(options).push(truncated)?.code).toBe(STATUS.INTERNAL);
+  expect(charges).toEqual([100_000]);
+});

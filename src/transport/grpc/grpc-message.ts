@@ -27,7 +27,7 @@ export const MAX_HELLO_BYTES = 32_768;
 const MAX_SHORT_PIECES = 1_000;
 const SHORT_PIECE_BYTES = 64;
 /**
- * Each successful decompression is charged to the sender's budget as at least this many bytes. That reflects its fixed
+ * Each decompression is charged to the sender's budget as at least this many bytes. That reflects its fixed
  * cost in time and memory.
  */
 const LEAST_INFLATED_BYTES = 16_384;
@@ -195,10 +195,9 @@ export class MessageReader {
     try {
       decompressed = decode(message, { maxOutputLength: maxBytes });
     } catch (error) {
-      const isTooLong = thrownCode(error) === "ERR_BUFFER_TOO_LARGE";
-      // Charge an oversized message the maximum size, since that much was decompressed before it failed.
-      inflation.onInflated(isTooLong ? maxBytes : message.byteLength);
-      return isTooLong
+      // Charge the maximum size, because zlib does not report how much it decompressed before it failed.
+      inflation.onInflated(Math.max(maxBytes, LEAST_INFLATED_BYTES));
+      return thrownCode(error) === "ERR_BUFFER_TOO_LARGE"
         ? {
             code: STATUS.RESOURCE_EXHAUSTED,
             details: `Received message that decompresses to a size larger than max (${maxBytes})`,
