@@ -25,7 +25,7 @@ export interface MembersQuestion {
   /** If set, the call completes when this many members have answered, and not before. */
   readonly count?: number | undefined;
   /** Whether a failure with this reason exempts the member from answering. Other failures are retried. */
-  isExcused?(reason: FailureReason): boolean;
+  isExcused?(reason: FailureReason, from: string): boolean;
   /** Called with each answer. If it throws, the answer does not count and the member is asked again. */
   onAnswer?(value: Uint8Array, from: string): void;
 }
@@ -61,17 +61,24 @@ export class AskMembers implements Feature {
     const prepared = requests.prepare(name, value, {});
     /** The members with a request in flight or a retry pending, each with its generation when it was asked. */
     const asked = new Map<string, number | undefined>();
+    /** The members that await a retry. They share one request, because this peer may be at `limits.maxRequests`. */
+    const failed: string[] = [];
     const cancels: (() => void)[] = [];
     let [answers, retries] = [0, 0];
     const askAgain = (address: string): void => {
       asked.delete(address);
       this.#waits.checkSoon();
     };
+    const retry = (): void => {
+      for (const address of failed.splice(0)) askAgain(address);
+    };
     const onReply = (reply: Reply): void => {
       const { from } = reply;
       if (!isSettled(reply, question)) {
+        failed.push(from);
+        if (failed.length > 1) return;
         retries += 1;
-        cancels.push(environment.setTimer(() => askAgain(from), backoffMs(retries, RETRY_BACKOFF)));
+        cancels.push(environment.setTimer(retry, backoffMs(retries, RETRY_BACKOFF)));
         return;
       }
       if (reply.type === "answered") answers += 1;
@@ -104,7 +111,7 @@ export class AskMembers implements Feature {
 }
 
 function isSettled(reply: Reply, { isExcused, onAnswer }: MembersQuestion): boolean {
-  if (reply.type === "failed") return isExcused?.(reply.reason) === true;
+  if (reply.type === "failed") return isExcused?.(reply.reason, reply.from) === true;
   try {
     onAnswer?.(reply.payload.data, reply.from);
     return true;

@@ -227,6 +227,11 @@ export class Requests implements Feature {
     return this.#core.outgoing.loadOf(address);
   }
 
+  /** Whether a linked member has announced that it is leaving, and accepts no new requests. */
+  isLeaving(address: string): boolean {
+    return this.#core.isLeaving(address);
+  }
+
   /**
    * Validates and encodes a request.
    *

@@ -1,7 +1,7 @@
 // Implements the `seenBy` option of `Peer.update`. The updating peer sends a request to other members, and each member
 // replies as soon as it has received the update.
 
-import { GossipError } from "../../base/core/errors.js";
+import { type FailureReason, GossipError } from "../../base/core/errors.js";
 import { optionText } from "../../base/input/wrong-input.js";
 import { Waits } from "../../base/time/waits.js";
 import type { FeatureContext } from "../../mesh/feature.js";
@@ -15,7 +15,7 @@ export interface SeenOptions extends Pick<RequestOptions, "signal" | "timeoutMs"
   /**
    * Which members must have received the update: `"neighbours"` (the members that this peer is linked to), `"all"`, or
    * a number of members. The call does not wait for a member that fails or leaves in the meantime. It also skips
-   * members to which the request cannot be sent, and members whose release or protocol cannot acknowledge updates.
+   * members whose release or protocol cannot acknowledge updates.
    */
   readonly seenBy: "neighbours" | "all" | number;
 }
@@ -32,14 +32,12 @@ export interface UpdateAcksContext extends FeatureContext {
 const CONCURRENCY = 1_024;
 /** The maximum number of requests from one member that may wait here to confirm that its update has arrived. */
 const MAX_WAITING_PER_MEMBER = 64;
-/**
- * If a request to confirm an update fails for one of these reasons, the request is retried. After a failure for any
- * other reason, such as `member-failed`, `unsupported` or `not-sent`, `peer.update` does not wait for that member.
- */
-const UNCONFIRMED_REASONS: ReadonlySet<string> = new Set([
-  "timed-out",
-  "refused",
-  "handler-failed",
+/** The failures that show that a member is gone, or cannot confirm updates. `peer.update` does not wait for it. */
+const EXCUSED_REASONS: ReadonlySet<FailureReason> = new Set([
+  "member-failed",
+  "member-left",
+  "no-handler",
+  "unsupported",
 ]);
 
 /** Asks other members to confirm this peer's updates, and confirms their updates when they ask. */
@@ -113,7 +111,8 @@ export class UpdateAcks {
       value: Buffer.from(String(versionOf(address))),
       members,
       count: typeof seenBy === "number" ? seenBy : undefined,
-      isExcused: (reason: string) => !UNCONFIRMED_REASONS.has(reason),
+      isExcused: (reason: FailureReason, from: string) =>
+        EXCUSED_REASONS.has(reason) || this.#context.requests.isLeaving(from),
     };
     const leftMs = Math.max(1, endsAtMs - environment.now());
     await askMembers.ask(question, { timeoutMs: leftMs, signal });

@@ -123,6 +123,12 @@ export class RequestsCore implements Service<RequestMessage> {
     return true;
   }
 
+  /** Whether a linked member has announced that it is leaving, and accepts no new requests. */
+  isLeaving(address: string): boolean {
+    const link = this.#context.links.to(address);
+    return link !== undefined && this.#notices.isLeaving(link.linkId);
+  }
+
   update(now: number): void {
     this.outgoing.update(now);
     const drain = this.#drain;
