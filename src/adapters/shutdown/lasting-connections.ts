@@ -1,6 +1,6 @@
-// Recognises long-lived connections that never close by themselves, so that a shutdown does not wait for them.
+// Recognises long-lived connections that may never close by themselves, so that they do not hold up a shutdown.
 
-import type { ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
 const EVENT_STREAM = /^content-type:\s*text\/event-stream\b/im;
@@ -18,9 +18,26 @@ export function isLongLived(socket: Socket): boolean {
   // Only GET streams count. A streamed response to a POST, such as a chat completion, ends by itself, and its client
   // cannot resume it.
   if (response?.req.method !== "GET" || response.writableEnded) return false;
-  const { url = "", headers } = response.req;
-  if (headers.accept === "text/event-stream" || isEventStream(response)) return true;
-  return /[?&]transport=polling(&|$)/.test(url);
+  return asksToStayOpen(response.req) || isEventStream(response);
+}
+
+/**
+ * Whether the response is an event stream that answers an ordinary request, as from `fetch`. Such a stream may end by
+ * itself, like a generated text.
+ */
+export function mayBeFiniteStream(response: ServerResponse): boolean {
+  return isEventStream(response) && !asksToStayOpen(response.req);
+}
+
+/** Whether the response answers a GET request, and has sent nothing although no pipelined response precedes it. */
+export function mayBeLongPoll(response: ServerResponse): boolean {
+  // `headersSent` is already true after `writeHead`, which sends nothing.
+  const hasSent: boolean = Reflect.get(response, "_headerSent") ?? response.headersSent;
+  return response.req.method === "GET" && response.socket !== null && !hasSent;
+}
+
+function asksToStayOpen({ url = "", headers }: IncomingMessage): boolean {
+  return headers.accept === "text/event-stream" || /[?&]transport=polling(&|$)/.test(url);
 }
 
 function isEventStream(response: ServerResponse): boolean {

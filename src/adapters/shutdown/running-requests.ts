@@ -4,7 +4,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pause } from "../../base/platform-timers.js";
-import { isLongLived } from "./lasting-connections.js";
+import { isLongLived, mayBeLongPoll } from "./lasting-connections.js";
 
 const STARTED = "http.server.request.start";
 const FINISHED = "http.server.response.finish";
@@ -51,15 +51,21 @@ export class RunningRequests {
 
   /**
    * Resolves when every request that is running at the time of the call has finished, or has turned out to be a
-   * long-lived stream. It also resolves if `signal` is aborted.
+   * long-lived stream. It also resolves if `signal` is aborted. Requests that may be long polls count only for
+   * `longPollsMs`.
    */
-  async finished(signal: AbortSignal): Promise<void> {
+  async finished(signal: AbortSignal, longPollsMs = Infinity): Promise<void> {
+    let awaitsLongPolls = true;
+    void pause(longPollsMs, signal).then(() => {
+      awaitsLongPolls = false;
+    });
     const awaited = [...this.#responses];
     const isRunning = ([socket, response]: (typeof awaited)[number]): boolean =>
       response !== undefined &&
       !response.writableFinished &&
       !socket.destroyed &&
-      !isLongLived(socket);
+      !isLongLived(socket) &&
+      (awaitsLongPolls || !mayBeLongPoll(response));
     // Poll, because no event signals that a response's headers have made it an event stream.
     while (!signal.aborted && awaited.some(isRunning)) await pause(POLL_PERIOD_MS, signal);
   }

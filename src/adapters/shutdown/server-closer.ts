@@ -3,9 +3,9 @@
 
 import type { ServerResponse } from "node:http";
 import { Server, type Socket } from "node:net";
-import { clearInterval, monotonicMs, setInterval } from "../../base/platform-timers.js";
+import { clearInterval, monotonicMs, pause, setInterval } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
-import { isLongLived, responseOf } from "./lasting-connections.js";
+import { isLongLived, mayBeFiniteStream, responseOf } from "./lasting-connections.js";
 
 const POLL_PERIOD_MS = 50;
 /**
@@ -92,6 +92,19 @@ export class ServerCloser {
       if (requests.length === this.#sockets.size) this.#server.closeAllConnections?.();
       for (const socket of requests) socket.destroy();
     });
+  }
+
+  /** Resolves once the event streams that may end by themselves have been sent in full, or `signal` is aborted. */
+  async streamsFinished(signal: AbortSignal): Promise<void> {
+    const isStreaming = (socket: Socket): boolean => {
+      const response = responseOf(socket);
+      return response ? mayBeFiniteStream(response) : false;
+    };
+    while (!signal.aborted && [...this.#sockets].some(isStreaming)) {
+      await pause(POLL_PERIOD_MS, signal);
+      // The connection of a finished stream must not bring a new request, which nothing would wait for.
+      this.#closeIdle(false);
+    }
   }
 
   #closeIdle(closesSilent: boolean): void {

@@ -28,14 +28,21 @@ const HANDLERS_SHARE = 0.75;
  * has left. The value fits in a termination grace period of 5 s. It is used only if the option `servers` is not set.
  */
 const URGENT_REQUESTS_MS = 2_500;
+/**
+ * How long `onShutdown` waits for requests that may be long polls, which some programs end only in `onShutdown`. The
+ * value fits in Docker's grace period of 10 s. It is used only if neither `servers` nor `timeoutMs` is set.
+ */
+const LONG_POLLS_MS = 6_000;
+/** The wait for event streams of `servers` that may end by themselves. The value fits in a grace period of 5 s. */
+const STREAMS_MS = 3_000;
 const OPTIONS = ["servers", "noticeMs", "timeoutMs", "onShutdown"];
 
 /** Options of `shutDownOnSignal` and {@link shutDown}. */
 export interface ShutdownOptions {
   /**
    * Servers to close after `noticeMs`. Their running requests finish first. WebSockets and event streams stay open for
-   * `onShutdown`. Without this option, `shutDownOnSignal` closes no server, but waits for the HTTP requests that are
-   * running after `noticeMs`.
+   * `onShutdown`, but a stream whose request did not ask only for `text/event-stream` first gets 3 s to end. Without
+   * this option, `shutDownOnSignal` closes no server, but waits for the HTTP requests that are running after `noticeMs`.
    */
   readonly servers?: readonly ClosableServer[] | undefined;
   /** The signals that start the shutdown. Default SIGTERM, and SIGINT unless the program listens for it itself. */
@@ -52,7 +59,7 @@ export interface ShutdownOptions {
    * get 13 s.
    */
   readonly timeoutMs?: number | undefined;
-  /** The application's clean-up, which runs before the peer leaves. */
+  /** The application's clean-up, which runs before the peer leaves. End long polls and event streams here. */
   readonly onShutdown?: (() => void | Promise<void>) | undefined;
 }
 
@@ -127,16 +134,21 @@ export class Shutdown {
     await pause(noticeMs);
     this.#noticeEndMs = monotonicMs();
     const answered = requests && this.#awaitRequests(requests);
+    const answeredExceptPolls =
+      requests && timeoutMs === undefined ? this.#awaitRequests(requests, LONG_POLLS_MS) : answered;
     const drains = this.#closers.map((closer) => closer.drain(isHurried ? 0 : undefined));
-    await this.#withDeadline(Promise.all([this.#starting, ...drains]), DEADLINES_MS.requests);
+    const drained = Promise.all([this.#starting, ...drains]);
+    const streamed = this.#awaitStreams(drained);
+    await this.#withDeadline(drained, DEADLINES_MS.requests);
     for (const closer of this.#closers) closer.cutRequests();
     // Hand over the shards before `onShutdown`, which may close the database that a shard's `close` callback writes to.
     if (this.peer !== undefined) await this.#handOver(this.peer);
     // Wait for the running HTTP requests only after the shards have been handed over. The hand-over goes first because
     // the platform may kill the process soon.
-    await answered;
+    await Promise.all([answeredExceptPolls, streamed]);
     const cleanUp = this.callOut("onShutdown", async () => await onShutdown?.());
     await this.#withDeadline(cleanUp, DEADLINES_MS.onShutdown);
+    await answered;
     const left = this.peer?.leave() ?? Promise.resolve();
     await (timeoutMs === undefined ? this.#withDeadline(left, DEADLINES_MS.leave) : left);
     // Call `stop`, which warns of any shards that were not handed over if the leave timed out. Then wait one event-loop
@@ -156,15 +168,24 @@ export class Shutdown {
     }
   }
 
-  async #awaitRequests(requests: RunningRequests): Promise<void> {
-    const over = new AbortController();
+  async #awaitRequests(requests: RunningRequests, longPollsMs?: number): Promise<void> {
     const { timeoutMs = Infinity } = this.#options;
     // Limit this wait even if `timeoutMs` is infinite, because some programs end their requests only in `onShutdown`.
     const usualMs = timeoutMs === Infinity ? DEADLINES_MS.requests : timeoutMs;
     const isUrgent = this.peer !== undefined && new AdapterHost(this.peer).storesDependOnLeave;
     const waitMs = isUrgent ? Math.min(usualMs, URGENT_REQUESTS_MS) : usualMs;
-    await Promise.race([requests.finished(over.signal), pause(waitMs, over.signal)]);
-    over.abort();
+    await waitAtMost(waitMs, (signal) => requests.finished(signal, longPollsMs));
+  }
+
+  async #awaitStreams(drained: Promise<unknown>): Promise<void> {
+    const { timeoutMs = Infinity } = this.#options;
+    await waitAtMost(Math.min(STREAMS_MS, timeoutMs), async (signal) => {
+      // Until the servers have drained, any running request may still become an event stream.
+      await drained;
+      const host = this.peer && new AdapterHost(this.peer);
+      if (host?.isDev || host?.storesDependOnLeave) return;
+      await Promise.all(this.#closers.map((closer) => closer.streamsFinished(signal)));
+    });
   }
 
   async #handOver(peer: Peer): Promise<void> {
@@ -190,6 +211,16 @@ export class Shutdown {
     const late = pause(Math.max(0, leftMs), over.signal);
     return await Promise.race([ended, late.then(() => false)]).finally(() => over.abort());
   }
+}
+
+/** Waits for `work` for up to `durationMs`, and then aborts its signal. */
+async function waitAtMost(
+  durationMs: number,
+  work: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const over = new AbortController();
+  await Promise.race([work(over.signal), pause(durationMs, over.signal)]);
+  over.abort();
 }
 
 function checkOptions(options: ShutdownOptions): void {

@@ -1,0 +1,97 @@
+// Tests how long a shutdown waits for HTTP responses, with real sockets and fake timers.
+
+import { once } from "node:events";
+import { createServer, request } from "node:http";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { renewTimers } from "../../base/platform-timers.js";
+import { RunningRequests } from "./running-requests.js";
+import { Shutdown } from "./shutdown.js";
+
+/** A peer that only reports the steps of its shutdown. */
+function stubPeer(onStep, { isDev = false, dependOnLeave = false }) {
+  return {
+    runtime: {
+      setup: { options: { isDev } },
+      features: { stores: { dependOnLeave } },
+      announceShutdown() {},
+    },
+    members: () => new Map(),
+    callOut: async (_, call) => call(),
+    cordon() {},
+    handlersSettled: async () => {},
+    handOver: async () => onStep("handOver"),
+    leave: async () => onStep("leave"),
+    stop() {},
+  };
+}
+
+/** Shuts down during one request. Returns the second after the notice in which each step began. */
+async function stepSeconds({ hasServers, method, headers, respond, cleanUp, timeoutMs, ...state }) {
+  const server = createServer();
+  const requests = new RunningRequests();
+  requests.retain(server);
+  onTestFinished(() => {
+    vi.useRealTimers();
+    renewTimers();
+    requests.release(server);
+    server.close().closeAllConnections();
+  });
+  const seconds = {};
+  const onStep = (step) => {
+    seconds[step] = Math.floor(Date.now() / 1_000);
+  };
+  const shutdown = new Shutdown("shutDown", stubPeer(onStep, state), {
+    servers: hasServers ? [server] : [],
+    noticeMs: 0,
+    timeoutMs,
+    onShutdown() {
+      onStep("onShutdown");
+      cleanUp?.(response);
+    },
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  request({ host: "127.0.0.1", port: server.address().port, method, headers })
+    .on("error", () => {})
+    .end();
+  const [, response] = await once(server, "request");
+  vi.useFakeTimers({ now: 0 });
+  renewTimers();
+  respond?.(response);
+  void shutdown.run(hasServers ? undefined : requests);
+  await vi.runAllTimersAsync();
+  return seconds;
+}
+
+test.each([
+  ["a long poll that onShutdown ends", 6, 6, { cleanUp: (response) => response.end() }],
+  ["a GET that has sent nothing", 6, 13, { respond: (response) => response.writeHead(200) }],
+  ["a download", 13, 13, { respond: (response) => response.write("part") }],
+  ["a POST", 13, 13, { method: "POST" }],
+  ["a GET under timeoutMs", 9, 9, { timeoutMs: 9_000 }],
+])(
+  "without servers, %s delays onShutdown by %i s and the leave by %i s",
+  async (_, onShutdown, leave, setup) => {
+    expect(await stepSeconds(setup)).toEqual({ handOver: 0, onShutdown, leave });
+  },
+);
+
+function stream(response) {
+  response.writeHead(200, { "content-type": "text/event-stream" }).flushHeaders();
+}
+
+function streamBriefly(response) {
+  setTimeout(() => stream(response), 200);
+  setTimeout(() => response.end(), 2_000);
+}
+
+test.each([
+  ["that ends by itself", 2, { respond: streamBriefly }],
+  ["that never ends", 3, {}],
+  ["under a shorter timeoutMs", 1, { timeoutMs: 1_000 }],
+  ["of an EventSource", 0, { headers: { accept: "text/event-stream" } }],
+  ["in development", 0, { isDev: true }],
+  ["at a store's last holder", 0, { dependOnLeave: true }],
+])("with servers, an event stream %s delays onShutdown by %i s", async (_, seconds, setup) => {
+  const steps = await stepSeconds({ hasServers: true, respond: stream, ...setup });
+  expect(steps).toEqual({ handOver: 0, onShutdown: seconds, leave: seconds });
+});
