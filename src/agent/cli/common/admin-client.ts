@@ -156,7 +156,8 @@ export async function* download<T>(
   }
 }
 
-function takesLonger(work: Promise<unknown>, durationMs: number): Promise<boolean> {
+/** Resolves with whether `work` is still pending after `durationMs`. Rejects if `work` fails before then. */
+export function takesLonger(work: Promise<unknown>, durationMs: number): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(resolve, durationMs, true);
     work.finally(() => clearTimeout(timer)).then(() => resolve(false), reject);

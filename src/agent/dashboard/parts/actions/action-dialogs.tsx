@@ -11,6 +11,9 @@ import { InfoDialog } from "./info-dialog.js";
 import { AskDialog, PublishDialog } from "./message-dialogs.js";
 import { showNotice } from "./notice.js";
 
+/** The agent answers only after it has handed over its stores, which can take minutes. */
+const LEAVE_TIMEOUT_MS = 600_000;
+
 /** Renders the dialog of the current action, if there is one. */
 export function ActionDialogs() {
   const current = action.value;
@@ -122,7 +125,7 @@ function ForgetDialog({ address, title }: { readonly address: string; readonly t
 
 function LeaveDialog() {
   const leave = async (): Promise<void> => {
-    await admin.leave({}, userCallOptions);
+    await admin.leave({}, { timeoutMs: LEAVE_TIMEOUT_MS });
     showNotice("The agent has left the cluster and ends");
     await askForHealth();
   };
