@@ -1,4 +1,4 @@
-// Tests that `gossip/cron` warns about jobs that no member runs.
+// Tests that `gossip/cron` warns about owners that have no schedule.
 
 import { expect, test, vi } from "vitest";
 import { runCoordinator } from "../../src/adapters/cron.js";

@@ -1,11 +1,11 @@
-// Warns if the member that owns a scheduled job has not called `runCoordinator`, because then no member runs that job.
+// Warns if the member that owns a scheduled job has not called `runCoordinator`, because then the job depends on stand-ins.
 
 import { kept } from "../../base/callbacks.js";
 import { setLatest } from "../../base/core/collections/latest-entries.js";
-import { GossipError } from "../../base/core/errors.js";
 import { warnOnce } from "../../base/logger.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
+import { probe } from "./claims.js";
 
 /**
  * How long a job's owner may take to call `runCoordinator` before this peer logs a warning. `older` applies to an owner
@@ -16,11 +16,7 @@ import type { Peer } from "../../peer/peer.js";
 const GRACE_MS = { older: 3_000, newer: 60_000 };
 const MAX_CONFIRMED = 1_024;
 
-export interface CoordinatorView {
-  ownerOf(job: string): string | undefined;
-  /** Sends a request that a member handles only if it has called `runCoordinator`. */
-  probe(address: string): Promise<unknown>;
-}
+type OwnerOf = (job: string) => string | undefined;
 
 /**
  * Checks that a job's owner has called `runCoordinator`. A check starts when this member skips a job because another
@@ -28,7 +24,7 @@ export interface CoordinatorView {
  */
 export class OwnerChecks {
   readonly #peer: Peer;
-  readonly #coordinator: CoordinatorView;
+  readonly #ownerOf: OwnerOf;
   readonly #createdAtMs: number;
   /**
    * The job owners whose check for a `runCoordinator` call is scheduled or in flight. Maps each owner's address to the
@@ -39,9 +35,9 @@ export class OwnerChecks {
   readonly #confirmed = new Map<string, number>();
   #hasWarned = false;
 
-  constructor(peer: Peer, coordinator: CoordinatorView) {
+  constructor(peer: Peer, ownerOf: OwnerOf) {
     this.#peer = peer;
-    this.#coordinator = coordinator;
+    this.#ownerOf = ownerOf;
     this.#createdAtMs = peer.environment.now();
   }
 
@@ -62,24 +58,19 @@ export class OwnerChecks {
   }
 
   async #check(owner: string, startedAtMs: number): Promise<void> {
-    try {
-      await this.#coordinator.probe(owner);
-      setLatest(this.#confirmed, owner, startedAtMs, MAX_CONFIRMED);
-    } catch (error) {
-      if (!(error instanceof GossipError)) throw error;
-      // Only these two reasons prove that the job's owner has not called `runCoordinator`. After any other failure, the
-      // check is repeated when a job is next due.
-      if (error.reason === "no-handler" || error.reason === "unsupported")
-        this.#onMissing(owner, startedAtMs);
-    }
+    const verdict = await probe(this.#peer, owner);
+    // Without an answer, the check is repeated when a job is next due.
+    if (verdict === "unknown") return;
+    if (verdict === "absent") this.#onMissing(owner, startedAtMs);
+    else setLatest(this.#confirmed, owner, startedAtMs, MAX_CONFIRMED);
   }
 
   #onMissing(owner: string, startedAtMs: number): void {
     const job = this.#pending.get(owner) ?? "";
     // A deploy may have removed or restarted the owner since the check was scheduled.
-    if (this.#coordinator.ownerOf(job) !== owner || this.#startOf(owner) !== startedAtMs) return;
+    if (this.#ownerOf(job) !== owner || this.#startOf(owner) !== startedAtMs) return;
     this.#hasWarned = true;
-    const message = `the scheduled job ${JSON.stringify(job)} does not run, because its owner ${owner} has no runCoordinator: set the option where to the members that have the schedule, such as { where: "role=worker" }`;
+    const message = `the scheduled job ${JSON.stringify(job)} may not run, because its owner ${owner} has no runCoordinator: set the option where to the members that have the schedule, such as { where: "role=worker" }`;
     warnOnce(this.#peer.logger, message, "an owner without a coordinator");
   }
 

@@ -1,0 +1,93 @@
+// The sending side of claims. A member runs a scheduled job only if no witness has granted that run to another member.
+// All members ask the witnesses one after another in ownership order, so one of several competing members wins.
+
+import { GossipError } from "../../base/core/errors.js";
+import { AdapterHost } from "../../peer/adapter-host.js";
+import type { Peer } from "../../peer/peer.js";
+import { CLAIM } from "./witness.js";
+
+const CLAIM_TIMEOUT_MS = 5_000;
+/** How long a stand-in waits for each member that is ahead of it in line. */
+const TURN_MS = 250;
+/**
+ * A stand-in gives up unless all witnesses have answered a probe this long after the due time. node-cron counts the wait
+ * as running, and a job may be due every second.
+ */
+const PROBED_WITHIN_MS = 950;
+/** No run has an empty key, so a claim with this key reserves nothing. */
+const PROBE = new Uint8Array(0);
+
+/** `absent` means that the member has not called `runCoordinator`, and so has neither run nor granted anything. */
+type Verdict = "granted" | "refused" | "absent" | "unknown";
+
+/** Finds out whether a member answers claims. */
+export function probe(peer: Peer, address: string, timeoutMs?: number): Promise<Verdict> {
+  return ask(peer, address, PROBE, timeoutMs);
+}
+
+/** Claims a run for the job's owner, which skips the witnesses that do not answer. */
+export async function claimAsOwner(
+  peer: Peer,
+  key: Uint8Array,
+  witnesses: readonly string[],
+): Promise<boolean> {
+  for (const witness of witnesses) {
+    if ((await ask(peer, witness, key)) === "refused") return false;
+  }
+  return true;
+}
+
+/**
+ * Claims a run in place of the job's owner, if that is still needed after a short wait. A stand-in gives up if a witness
+ * does not answer, because that witness may be running the job.
+ */
+export async function claimAsStandIn(
+  peer: Peer,
+  key: Uint8Array,
+  witnesses: readonly string[],
+  isNeeded: () => boolean,
+): Promise<boolean> {
+  const waitMs = TURN_MS * witnesses.indexOf(peer.address);
+  if (!(await staysOpen(peer, waitMs)) || !isNeeded()) return false;
+  // Probe first, because a claim that is given up halfway would keep a paused or late owner from running the job.
+  const probes = witnesses.map((witness) => probe(peer, witness, PROBED_WITHIN_MS - waitMs));
+  if ((await Promise.all(probes)).includes("unknown")) return false;
+  for (const witness of witnesses) {
+    const verdict = await ask(peer, witness, key);
+    if (verdict === "refused" || verdict === "unknown") return false;
+  }
+  return true;
+}
+
+async function ask(
+  peer: Peer,
+  witness: string,
+  key: Uint8Array,
+  timeoutMs = CLAIM_TIMEOUT_MS,
+): Promise<Verdict> {
+  try {
+    const answer = await peer.request(witness, CLAIM, key, { timeoutMs });
+    return answer === false ? "refused" : "granted";
+  } catch (error) {
+    if (!(error instanceof GossipError)) throw error;
+    if (error.code === "STOPPED") return "refused";
+    return error.reason === "no-handler" || error.reason === "unsupported" ? "absent" : "unknown";
+  }
+}
+
+/** Resolves with true after `durationMs`, or with false as soon as the peer begins to shut down. */
+function staysOpen(peer: Peer, durationMs: number): Promise<boolean> {
+  const host = new AdapterHost(peer);
+  return new Promise((resolve) => {
+    if (host.isClosing) return resolve(false);
+    const cancel = peer.environment.setTimer(() => {
+      host.beforeClosing.delete(onClosing);
+      resolve(true);
+    }, durationMs);
+    const onClosing = (): void => {
+      cancel();
+      resolve(false);
+    };
+    host.beforeClosing.add(onClosing);
+  });
+}

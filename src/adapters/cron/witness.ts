@@ -1,0 +1,72 @@
+// The receiving side of claims: grants each run of a scheduled job to the first member that claims it.
+
+import { setLatest } from "../../base/core/collections/latest-entries.js";
+import type { Peer } from "../../peer/peer.js";
+
+/** The name of the request that claims a run. Its value is the run's key. */
+export const CLAIM = "gossip/cron";
+/** Matches the due time that node-cron appends to the job's name in a key. */
+const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/;
+/** A witness remembers this many runs, and as many jobs. */
+const MAX_CLAIMS = 4_096;
+/** A run is identified by this many bytes at the end of its key. */
+const MAX_KEY_BYTES = 1_024;
+/** The peer's property for its witness. The symbol is global because each bundle may have its own copy of this module. */
+const WITNESS = Symbol.for("gossip.cron.witness");
+
+/** Returns a run's key without its due time. */
+export function jobOf(key: string): string {
+  return key.replace(DUE_TIME, "");
+}
+
+/** The runs that one peer has granted. */
+export class Witness {
+  readonly #peer: Peer;
+  /** For each run, the address of the member that claimed it first. */
+  readonly #runners = new Map<string, string>();
+  /** For each job, the process that was granted its latest run. */
+  readonly #latestRunners = new Map<string, string>();
+
+  /** Returns the peer's only witness. Returns undefined if a bundle with an earlier release handles the peer's claims. */
+  static of(peer: Peer): Witness | undefined {
+    if (!(WITNESS in peer)) Object.defineProperty(peer, WITNESS, { value: new Witness(peer) });
+    const witness: Witness | true = Reflect.get(peer, WITNESS);
+    return witness === true ? undefined : witness;
+  }
+
+  private constructor(peer: Peer) {
+    this.#peer = peer;
+    peer.handle(CLAIM, {}, (key, { from }) => this.grant(key, from));
+  }
+
+  /** Returns whether `address` is the first member to claim the run. */
+  grant(key: Uint8Array, address: string): boolean {
+    const run = runOf(key);
+    if (!this.#runners.has(run)) {
+      setLatest(this.#runners, run, address, MAX_CLAIMS);
+      setLatest(this.#latestRunners, jobOf(run), this.#processAt(address), MAX_CLAIMS);
+    }
+    return this.#runners.get(run) === address;
+  }
+
+  /**
+   * Whether the run is unclaimed, and its owner may lack the schedule. An owner that claimed the job's latest run has the
+   * schedule, and omits a run only on purpose, as with node-cron's `noOverlap`.
+   */
+  needsStandIn(key: Uint8Array, owner: string): boolean {
+    const run = runOf(key);
+    // With this many jobs, all witnesses may already have forgotten the owner's claim.
+    if (this.#latestRunners.size >= MAX_CLAIMS) return false;
+    return (
+      !this.#runners.has(run) && this.#latestRunners.get(jobOf(run)) !== this.#processAt(owner)
+    );
+  }
+
+  #processAt(address: string): string {
+    return `${address} ${this.#peer.detail(address)?.startedAtMs}`;
+  }
+}
+
+function runOf(key: Uint8Array): string {
+  return Buffer.from(key.subarray(-MAX_KEY_BYTES)).toString();
+}

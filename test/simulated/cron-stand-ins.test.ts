@@ -1,0 +1,90 @@
+// Tests which member runs a scheduled job that its owner does not claim.
+
+import { runCoordinator } from "gossip/cron";
+import { expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
+
+const FIRST = "report:2030-01-01T03:00:00.000Z";
+const SECOND = "report:2030-01-01T03:01:00.000Z";
+
+/**
+ * Starts four members, and returns them in the job's ownership order. `due` makes a run fall due at the given places in
+ * that line, and returns what each has decided within a second.
+ */
+function start(options = {}) {
+  const sim = new Simulator({ seed: 1, peers: 4, start: "converged", options });
+  const owners = sim.peer(0).peer.owners("report", { count: 4 });
+  const line = owners.map(({ address }) => sim.peers.find((each) => each.address === address));
+  const due = async (key, places, where) => {
+    const decisions = places.map((place) =>
+      runCoordinator(line[place].peer, { where }).shouldRun(key),
+    );
+    await sim.runForAsync(999);
+    return Promise.all(decisions.map((decision) => Promise.race([decision, "undecided"])));
+  };
+  return { sim, line, due };
+}
+
+test("the next member in line stands in until the owner has scheduled the job", async () => {
+  const { due } = start();
+  expect(await due(FIRST, [1, 2, 3])).toEqual([true, false, false]);
+  expect(await due(SECOND, [0, 1, 2, 3])).toEqual([true, false, false, false]);
+});
+
+test("the third member in line stands in for two members that have a coordinator but no schedule", async () => {
+  const { line, due } = start();
+  for (const { peer } of line) runCoordinator(peer);
+  expect(await due(FIRST, [2, 3])).toEqual([true, false]);
+});
+
+test("no member stands in for a key without a due time, or from outside `where`", async () => {
+  const { line, due } = start();
+  expect(await due("report", [1])).toEqual([false]);
+  expect(await due(FIRST, [1], ({ address }) => address !== line[1].address)).toEqual([false]);
+});
+
+test("an owner that has run the job may omit a run, until it restarts", async () => {
+  const { sim, line, due } = start();
+  await due(FIRST, [0, 1, 2]);
+  expect(await due(SECOND, [1, 2])).toEqual([false, false]);
+  sim.crash(line[0]);
+  sim.restart(line[0], { seeds: [line[1].address] });
+  await sim.runForAsync(3_000);
+  expect(line[1].peer.owner("report").address).toBe(line[0].address);
+  expect(await due(SECOND, [1, 2])).toEqual([true, false]);
+});
+
+test("an owner with a late clock does not repeat a run, even if both stand-ins have begun to shut down", async () => {
+  const { sim, line, due } = start();
+  expect(await due(FIRST, [1, 2, 3])).toContain(true);
+  for (const place of [1, 2]) void line[place].peer.cordon();
+  await sim.runForAsync(500);
+  expect(await due(FIRST, [0])).toEqual([false]);
+});
+
+test("stand-ins give up on a paused owner, which runs the job when it resumes", async () => {
+  const { sim, line, due } = start();
+  runCoordinator(line[0].peer);
+  sim.pause(line[0]);
+  expect(await due(FIRST, [1, 2])).toEqual([false, false]);
+  sim.resume(line[0]);
+  await sim.runForAsync(100);
+  expect(await due(FIRST, [0])).toEqual([true]);
+});
+
+test("no member stands in for an owner whose claims fail at maxRequests", async () => {
+  const { line, due } = start({ limits: { maxRequests: 8 } });
+  const [{ peer }, , , other] = line;
+  other.peer.handle("hang", {}, () => new Promise(() => {}));
+  for (let count = 0; count < 8; count += 1) peer.request(other.address, "hang").catch(() => {});
+  expect(await due(FIRST, [0, 1], ({ address }) => address !== other.address)).toEqual([
+    true,
+    false,
+  ]);
+});
+
+test("a stand-in that stops during its wait does not run the job", async () => {
+  const { sim, line, due } = start();
+  sim.after(100, () => void line[1].peer.stop());
+  expect(await due(FIRST, [1])).toEqual([false]);
+});
