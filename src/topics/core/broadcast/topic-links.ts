@@ -2,7 +2,7 @@
 // neighbour's position in each log in which it is ahead of us or behind us.
 
 import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
-import { HASHES_PER_SECOND } from "../model/topic-timing.js";
+import { HASHES_PER_SECOND, MAX_UNANSWERED } from "../model/topic-timing.js";
 import type { HeldLog, Publisher } from "../state/log-table.js";
 import { PushPacer } from "./push-pacer.js";
 
@@ -48,6 +48,14 @@ export interface LogProgress {
   unanswered: number;
 }
 
+/** Consecutive messages of a log that were sent on a link, and may still be in flight. */
+interface SentRange {
+  readonly first: number;
+  last: number;
+  /** How often the neighbour has requested the messages from `first` on. */
+  readonly requests: number;
+}
+
 export class TopicLink {
   readonly id: number;
   readonly address: string;
@@ -77,6 +85,8 @@ export class TopicLink {
    */
   hasOurHeads = false;
   readonly #branches = new WeakMap<Publisher, Branch>();
+  /** To save memory, only logs that were requested, or sent during congestion, have a range. */
+  readonly #sent = new WeakMap<HeldLog, SentRange>();
   #hashes: RateLimit | undefined;
 
   constructor(id: number, address: string, sinceMs: number, takesBatches: boolean) {
@@ -104,6 +114,27 @@ export class TopicLink {
       this.logs.set(held, progress);
     }
     return progress;
+  }
+
+  /**
+   * Records a request for a log's messages, and returns the first sequence number to send. Resending messages in flight
+   * would lengthen the queue, and so cause further requests. Only a repeated request therefore rewinds.
+   */
+  beginAnswer(held: HeldLog, from: number, now: number): number {
+    const sent = this.#sent.get(held);
+    const requests = sent?.first === from ? sent.requests + 1 : 1;
+    // A congested link's queue may outlast the neighbour's timeout, so wait for the last request that a relay gets.
+    const isRepeated = this.pacer.isCongested(now) ? requests >= MAX_UNANSWERED : requests > 1;
+    const wasSent = sent !== undefined && sent.first <= from && from <= sent.last;
+    const last = wasSent && !isRepeated ? sent.last : from - 1;
+    this.#sent.set(held, { first: from, last, requests });
+    return last + 1;
+  }
+
+  onSent(held: HeldLog, first: number, last: number, now: number): void {
+    const sent = this.#sent.get(held);
+    if (sent !== undefined && first <= sent.last + 1) sent.last = last;
+    else if (this.pacer.isCongested(now)) this.#sent.set(held, { first, last, requests: 0 });
   }
 
   /** Stops tracking the neighbour's position in a message log, unless the neighbour has messages that we lack. */

@@ -200,7 +200,7 @@ export class TopicRepair {
     );
     const silent = asked?.link.logs.get(held);
     // Double the timeout for each request that the publisher has left unanswered. On a slow link the answer is queued
-    // behind earlier messages, and each new request makes the publisher start sending from the beginning again.
+    // behind earlier messages, and a repeated request makes the publisher start sending from the beginning again.
     const doublings = asked?.link.address === held.id.origin ? (silent?.unanswered ?? 0) : 0;
     const timeoutMs = Math.max(
       backoffMs(1 + doublings, { baseMs: ANSWER_TIMEOUT_MS, maxMs: Infinity }),

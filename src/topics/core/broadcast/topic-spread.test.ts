@@ -160,6 +160,26 @@ test("on a new link, a relaying peer only announces a large topic message, and s
   expect(linksWith("topic-messages", asked)).toEqual([2]);
 });
 
+function requestFrom(lone, from) {
+  const effects = lone.hear({ type: "topic-request", wanted: [{ ...runOf(), from }] }, 2);
+  return effects.flatMap(({ message }) => message?.runs ?? []).map(({ first }) => first);
+}
+
+test("requested messages that are in flight are sent again only if the request is repeated", () => {
+  const lone = linked();
+  for (const sequence of [1, 2, 3]) relaySmall(lone, sequence);
+  expect([1, 2, 3, 3].map((from) => requestFrom(lone, from))).toEqual([[1], [], [], [3]]);
+});
+
+test("a congested link sends messages in flight again only at the third request", () => {
+  const lone = linked();
+  // The neighbour leaves the first probe unconfirmed.
+  for (const sequence of [1, 2]) relaySmall(lone, sequence);
+  lone.wait(100);
+  relaySmall(lone, 3);
+  expect([3, 3, 3].map((from) => requestFrom(lone, from))).toEqual([[], [], [3]]);
+});
+
 function headAt(head: number): TopicFrame {
   return { type: "topic-heads", heads: [{ ...runOf(), head }], isUrgent: true, isAsking: false };
 }

@@ -275,6 +275,7 @@ export class TopicSpread {
     const base = Math.max(log.first, progress.givenFrom);
     const run = runOf(held, { first, base, isSpare, isPacked: link.takesBatches }, room, now);
     log.onSent(first, now);
+    link.onSent(held, progress.has + 1, lastIn(run), now);
     progress.has = lastIn(run);
     return run;
   }
@@ -297,7 +298,8 @@ export class TopicSpread {
     }
     const progress = link.progressOf(held, 0);
     progress.givenFrom = wanted.from === 0 ? from : 1;
-    progress.has = from - 1;
+    // A neighbour that asks for all retained messages has none, whatever we sent before.
+    progress.has = (wanted.from === 0 ? from : link.beginAnswer(held, from, now)) - 1;
     progress.askedTo = log.head;
     link.toPush.add(held);
     link.nextPushAtMs = 0;
