@@ -61,7 +61,7 @@ async function bytesIn(folder: string): Promise<number> {
 }
 
 /** What the import of that module costs in that folder. */
-export function importFigures(folder: string, module: string) {
+function importFigures(folder: string, module: string) {
   const rounds = Array.from({ length: REPETITIONS }, () => {
     const bare = importCost(folder, "node:process");
     const loaded = importCost(folder, module);
