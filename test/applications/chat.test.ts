@@ -13,7 +13,7 @@ test("a chat server with 1,500 rooms delivers every message through a rolling re
   let crashed = "";
 
   const countSent = async () => {
-    for (const server of deployment.processes) sent[server.address] = await server.call("sent");
+    for (const server of deployment.serving) sent[server.address] = await server.call("sent");
     return structuredClone(sent);
   };
   const add = async () => {
@@ -46,17 +46,17 @@ test("a chat server with 1,500 rooms delivers every message through a rolling re
   };
 
   for (let count = 0; count < 3; count += 1) await add();
-  for (const old of [...deployment.processes]) {
+  for (const old of [...deployment.serving]) {
     await add();
     await expectAllReceived(old);
     sent[old.address] = await deployment.remove(old);
   }
-  for (const server of deployment.processes) await expectAllReceived(server);
+  for (const server of deployment.serving) await expectAllReceived(server);
 
-  crashed = deployment.processes[0].address;
-  await deployment.kill(deployment.processes[0]);
+  crashed = deployment.serving[0].address;
+  await deployment.kill([deployment.serving[0]]);
   await add();
-  for (const server of deployment.processes) {
+  for (const server of deployment.serving) {
     await expectAllReceived(server);
     // Publishers count the messages that were in flight to the crashed server as undelivered.
     const reasons = Object.keys(await server.call("rejections"));

@@ -1,12 +1,10 @@
-import { expect, onTestFinished, test } from "vitest";
-import { fork } from "../support/child.js";
+import { expect, test } from "vitest";
+import { callAll, ProcessCluster } from "../support/process-cluster.js";
 
 test("three processes that share a rate limit of 600 with a 5% tolerance admit between 600 and 630 of 1,500 requests", async () => {
-  const servers = [0, 1, 2].map(() => fork(new URL("limited-server.ts", import.meta.url)));
-  onTestFinished(() => Promise.all(servers.map((server) => server.stop())));
-  const seeds = [];
-  for (const server of servers) seeds.push(await server.call("start", seeds));
-  const ports = await Promise.all(servers.map((server) => server.call("listen", 3, 600, 0.05)));
+  await using cluster = new ProcessCluster(new URL("limited-server.ts", import.meta.url));
+  for (const server of cluster.fork(3)) await cluster.join(server);
+  const ports = await callAll(cluster.serving, "listen", 3, 600, 0.05);
   const counts = { 200: 0, 429: 0 };
   const flood = async (_, lane) => {
     for (let index = 0; index < 50; index += 1) {

@@ -15,7 +15,7 @@ async function untilItHasWork(worker) {
 
 /** Stops all processes, and returns the IDs of the orders that the workers' `quote` handlers processed. */
 async function stopAll(deployment) {
-  for (const child of [...deployment.processes]) await deployment.remove(child);
+  for (const child of [...deployment.serving]) await deployment.remove(child);
   return deployment.accounts.flat();
 }
 
@@ -44,7 +44,7 @@ test("the crash of an RPC worker fails at most 20 requests of a gateway with 20 
   const { deployment, workers, gateway } = await deploy();
   await gateway.call("open");
   await untilItHasWork(workers[0]);
-  await deployment.kill(workers[0]);
+  await deployment.kill([workers[0]]);
   await untilItHasWork(workers[1]);
   const { sent, answered, failed } = await gateway.call("close");
   expect(answered.length + failed.length).toBe(sent);

@@ -5,6 +5,7 @@ import { startNode } from "../support/child.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
 import { startPeer } from "../support/peers.js";
+import { callAll } from "../support/process-cluster.js";
 import { runnable } from "../support/runnable.js";
 import { Deployment } from "./deployment.js";
 
@@ -25,15 +26,19 @@ test("a replicated map loses no confirmed write during three rolling replacement
 
   for (let count = 0; count < 3; count += 1) await add();
   for (let count = 0; count < 9; count += 1) {
-    await deployment.remove(deployment.processes[0]);
+    await deployment.remove(deployment.serving[0]);
     await add();
   }
-  await eventually(async () => expect(await deployment.callAll("gateways")).toEqual([3, 3, 3]));
+  await eventually(async () =>
+    expect(await callAll(deployment.serving, "gateways")).toEqual([3, 3, 3]),
+  );
 
-  deployment.accounts.push(await deployment.processes[0].call("confirmed"));
-  await deployment.kill(deployment.processes[0]);
-  await eventually(async () => expect(await deployment.callAll("gateways")).toEqual([2, 2]));
-  for (const keys of await deployment.callAll("keys")) expect(missing(keys)).toEqual([]);
+  deployment.accounts.push(await deployment.serving[0].call("confirmed"));
+  await deployment.kill([deployment.serving[0]]);
+  await eventually(async () =>
+    expect(await callAll(deployment.serving, "gateways")).toEqual([2, 2]),
+  );
+  for (const keys of await callAll(deployment.serving, "keys")) expect(missing(keys)).toEqual([]);
 }, 180_000);
 
 test("the file in which a peer saves its replicated maps stays complete and consistent if the process is killed during a save", async () => {

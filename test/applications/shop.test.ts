@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { startNode } from "../support/child.js";
 import { testFolder } from "../support/folder.js";
 import { freePorts } from "../support/hosts.js";
+import { LoadBalancer } from "../support/load-balancer.js";
 
 const CUSTOMERS = 30;
 
@@ -16,8 +17,7 @@ test("the example shop keeps every session and cart item through a crash, a paus
   const folder = testFolder();
   const ports = await freePorts(3);
   const shops = [];
-  /** The shop processes that a load balancer would currently send requests to. */
-  const serving = new Set();
+  const balancer = new LoadBalancer();
   onTestFinished(() => Promise.all(shops.map((shop) => shop.stop())));
 
   async function start(index: number) {
@@ -32,25 +32,22 @@ test("the example shop keeps every session and cart item through a crash, a paus
     const shop = startNode(["examples/shop/shop.js"], { env });
     shops[index] = shop;
     const [port] = (await shop.lines.next((line) => line.startsWith("listening"))).match(/\d+/);
-    serving.add(Object.assign(shop, { port, requests: new Set() }));
+    balancer.serving.push(Object.assign(shop, { port }));
   }
 
   async function signal(index: number, name: NodeJS.Signals) {
     const shop = shops[index];
-    serving.delete(shop);
-    await Promise.allSettled(shop.requests);
+    await balancer.unlist([shop]);
     shop.kill(name);
     if (name !== "SIGSTOP") await shop.ended;
   }
 
-  async function ask(method: string, path: string, cookie = "") {
-    const shop = [...serving][Math.floor(Math.random() * serving.size)];
-    const request = fetch(`http://127.0.0.1:${shop.port}${path}`, {
-      method,
-      headers: { cookie },
-    }).then(async (response) => ({ response, body: await response.json() }));
-    shop.requests.add(request);
-    return await request.finally(() => shop.requests.delete(request));
+  function ask(method: string, path: string, cookie = "") {
+    return balancer.send(async ({ port }) => {
+      const url = `http://127.0.0.1:${port}${path}`;
+      const response = await fetch(url, { method, headers: { cookie } });
+      return { response, body: await response.json() };
+    });
   }
 
   await Promise.all([0, 1, 2].map(start));
@@ -95,7 +92,7 @@ test("the example shop keeps every session and cart item through a crash, a paus
   await signal(2, "SIGSTOP");
   await shopOn();
   shops[2].kill("SIGCONT");
-  serving.add(shops[2]);
+  balancer.serving.push(shops[2]);
   await shopOn();
   for (const index of [0, 1, 2]) await signal(index, "SIGTERM").then(() => start(index));
   isShopping = false;

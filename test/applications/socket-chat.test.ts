@@ -10,7 +10,7 @@ test("the clients of a socket.io chat receive every emitted event during a rolli
   const clients = new Map();
 
   const countSent = async () => {
-    for (const server of deployment.processes) sent[server.address] = await server.call("sent");
+    for (const server of deployment.serving) sent[server.address] = await server.call("sent");
     return { ...sent };
   };
   const add = async () => {
@@ -44,10 +44,10 @@ test("the clients of a socket.io chat receive every emitted event during a rolli
   };
 
   for (let count = 0; count < 3; count += 1) await add();
-  for (const old of [...deployment.processes]) {
+  for (const old of [...deployment.serving]) {
     await add();
     await expectAllHeard(old);
     sent[old.address] = await deployment.remove(old);
   }
-  for (const server of deployment.processes) await expectAllHeard(server);
+  for (const server of deployment.serving) await expectAllHeard(server);
 }, 120_000);

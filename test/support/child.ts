@@ -6,6 +6,8 @@ import { constants, setPriority } from "node:os";
 import { fileURLToPath } from "node:url";
 import { atExit } from "./at-exit.js";
 
+export { serve } from "./serve.mjs";
+
 type Stdio = "pipe" | "ignore" | "inherit" | number;
 
 export interface ChildOptions extends Pick<SpawnOptions, "cwd" | "detached" | "timeout"> {
@@ -180,32 +182,6 @@ export class Child<Message = unknown> implements AsyncDisposable {
       this.stderr += text;
     });
   }
-}
-
-/**
- * Call this in a forked child. It answers each `Child.call()` of the parent with the function of that name in
- * `functions`, and exits the process when the parent disconnects. Calls that arrive before `serve` runs are queued, so
- * the child can start its peers first.
- */
-export function serve(functions: Readonly<Record<string, (...args: never[]) => unknown>>): void {
-  process.on("disconnect", () => process.exit());
-  process.on("message", ({ callId, name, args }: Call) => {
-    if (callId === undefined) return;
-    const run = async () => {
-      const called = functions[name];
-      if (called === undefined) throw new Error(`the child serves no function ${name}`);
-      process.send?.({ replyTo: callId, value: await called(...args) });
-    };
-    run().catch(({ message, stack, code }) => {
-      process.send?.({ replyTo: callId, error: { message, stack, code } });
-    });
-  });
-}
-
-interface Call {
-  readonly callId?: number;
-  readonly name: string;
-  readonly args: never[];
 }
 
 interface Reply {

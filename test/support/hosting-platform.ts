@@ -4,6 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { expect, onTestFinished } from "vitest";
 import { startNode } from "./child.js";
 import { freePorts } from "./hosts.js";
+import { LoadBalancer } from "./load-balancer.js";
 
 /**
  * The minimum wait between two deploys. A store treats replicas that start within ten seconds of the oldest replica as
@@ -16,14 +17,14 @@ export const GRACE_MS = 5_000;
  * A simulated hosting platform. It starts and stops application replicas, and balances requests among them. A new
  * replica gets traffic as soon as it answers an HTTP request.
  */
-export class Platform {
-  serving = [];
+export class Platform extends LoadBalancer {
   readonly all = [];
   /** The module source and extra environment variables with which new replicas are started. */
   release;
   #releasedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(program, env = {}) {
+    super();
     this.release = { program, env };
   }
 
@@ -46,7 +47,7 @@ export class Platform {
     };
     const child = startNode(["--input-type=module", "--eval", this.release.program], { env });
     onTestFinished(() => child.stop());
-    const replica = { child, address, url: `http://127.0.0.1:${port}`, requests: new Set() };
+    const replica = { child, address, url: `http://127.0.0.1:${port}` };
     this.all.push(replica);
     const hasAnsweredOrEnded = () => child.hasEnded || fetch(`${replica.url}/unknown`);
     await expect.poll(hasAnsweredOrEnded, { timeout: 60_000 }).toBeTruthy();
@@ -73,26 +74,19 @@ export class Platform {
     }
   }
 
-  async unlist(replicas) {
-    this.serving = this.serving.filter((replica) => !replicas.includes(replica));
-    await Promise.allSettled(replicas.flatMap(({ requests }) => [...requests]));
-  }
-
   async kill(replicas) {
     await this.unlist(replicas);
     await Promise.all(replicas.map(({ child }) => child.stop()));
   }
 
   /** Sends a request to a random serving replica. Returns the JSON body of the response, and the cookie that it set. */
-  async request(path, cookie = "", method = "GET") {
-    const { url, requests } = this.serving[Math.floor(Math.random() * this.serving.length)];
-    const request = fetch(url + path, { method, headers: { cookie } }).then(async (response) => {
+  request(path, cookie = "", method = "GET") {
+    return this.send(async ({ url }) => {
+      const response = await fetch(url + path, { method, headers: { cookie } });
       const text = await response.text();
       if (!response.ok) throw new Error(`${path} failed with status ${response.status}: ${text}`);
       return { body: JSON.parse(text), cookie: response.headers.get("set-cookie")?.split(";")[0] };
     });
-    requests.add(request);
-    return await request.finally(() => requests.delete(request));
   }
 
   async #terminate(replica) {

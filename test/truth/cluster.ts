@@ -100,3 +100,8 @@ export function gather<Cpu>(stages: Readonly<Record<Stage, StageResult<Cpu>>>): 
     },
   };
 }
+
+/** The wall-clock time, which all real processes share. */
+export function nowMs(): number {
+  return performance.timeOrigin + performance.now();
+}

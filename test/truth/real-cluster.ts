@@ -1,8 +1,7 @@
 // Runs the scenario of cluster.ts (join, update, pause, resume, crash) with real processes on loopback.
 
 import { existsSync, readFileSync } from "node:fs";
-import { setTimeout } from "node:timers/promises";
-import { type Child, fork } from "../support/child.js";
+import type { Child } from "../support/child.js";
 import {
   type CpuTime,
   CRASHED,
@@ -12,6 +11,7 @@ import {
   listEverywhere,
   listName,
   listNowhere,
+  nowMs,
   type OfStages,
   PAUSED,
   PEERS,
@@ -20,58 +20,9 @@ import {
   type Times,
   UPDATED,
 } from "./cluster.js";
-import type { WorkerReport, WorkerRequest } from "./messages.js";
+import type { ListChange } from "./worker.js";
 
-const WORKER_FILE = new URL("worker.ts", import.meta.url);
 const PATIENCE_MS = 60_000;
-
-/** The worker processes. Successive clusters reuse them, so that their code is already JIT-compiled. */
-export class RealProcesses {
-  readonly #children: readonly Child<WorkerReport>[];
-  readonly #onReports = new Set<(report: WorkerReport) => void>();
-
-  private constructor(children: readonly Child<WorkerReport>[]) {
-    this.#children = children;
-    for (const child of children) {
-      child.messages.each((report) => {
-        for (const onReport of this.#onReports) onReport(report);
-      });
-    }
-  }
-
-  static async start(): Promise<RealProcesses> {
-    const count = PEERS / PEERS_PER_PROCESS;
-    const children = Array.from({ length: count }, () => fork<WorkerReport>(WORKER_FILE));
-    for (const child of children) child.raisePriority();
-    await Promise.all(children.map((child) => child.messages.next()));
-    return new RealProcesses(children);
-  }
-
-  listen(onReport: (report: WorkerReport) => void): () => void {
-    this.#onReports.add(onReport);
-    return () => this.#onReports.delete(onReport);
-  }
-
-  send(request: WorkerRequest): void {
-    this.of(request.index).send(request);
-  }
-
-  /** Returns the process in which the peer with this index runs. */
-  of(index: number): Child<WorkerReport> {
-    const child = this.#children[Math.floor(index / PEERS_PER_PROCESS)];
-    if (child === undefined) throw new Error(`no process for peer ${index}`);
-    return child;
-  }
-
-  /** Returns the CPU time of each process so far. All values are zero on systems other than Linux. */
-  cpu(): CpuTime[] {
-    return this.#children.map(({ pid }) => cpuOf(pid));
-  }
-
-  stop(): void {
-    for (const child of this.#children) child.kill("SIGKILL");
-  }
-}
 
 /**
  * The durations measured in one run of the scenario with real processes, and the CPU time of each process in each
@@ -83,36 +34,30 @@ export interface RealRun {
 }
 
 /** Forms a cluster once without measuring it, so that the code is JIT-compiled before the measured runs. */
-export async function warmUp(processes: RealProcesses): Promise<void> {
-  const cluster = new RealCluster(processes);
-  try {
-    await cluster.join();
-  } finally {
-    await cluster.stop();
-  }
+export async function warmUp(workers: readonly Child[]): Promise<void> {
+  await using cluster = new RealCluster(workers);
+  await cluster.join();
 }
 
 /** Runs the scenario once with real processes, and returns the measured durations and CPU times. */
-export async function runReal(processes: RealProcesses): Promise<RealRun> {
-  const cluster = new RealCluster(processes);
-  try {
-    return await cluster.run();
-  } finally {
-    await cluster.stop();
-  }
+export async function runReal(workers: readonly Child[]): Promise<RealRun> {
+  await using cluster = new RealCluster(workers);
+  return await cluster.run();
 }
 
-class RealCluster {
-  readonly #processes: RealProcesses;
+class RealCluster implements AsyncDisposable {
+  readonly #workers: readonly Child[];
   readonly #addresses: string[] = [];
   readonly #lists: Map<string, string>[] = [];
-  readonly #stopListening: () => void;
+  readonly #unsubscribes: (() => void)[];
   #latestMs = 0;
   readonly #onChanges = new Set<() => void>();
 
-  constructor(processes: RealProcesses) {
-    this.#processes = processes;
-    this.#stopListening = processes.listen((report) => this.#onReport(report));
+  constructor(workers: readonly Child<ListChange>[]) {
+    this.#workers = workers;
+    this.#unsubscribes = workers.map(({ messages }) =>
+      messages.each((change) => this.#apply(change)),
+    );
   }
 
   async run(): Promise<RealRun> {
@@ -130,16 +75,16 @@ class RealCluster {
     return gather({ join, update, pause, resume, crash });
   }
 
-  async stop(): Promise<void> {
-    await Promise.all(this.#addresses.map((_, index) => this.#ask({ type: "stop", index })));
-    this.#stopListening();
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#addresses.map((_, index) => this.#workerOf(index).call("stop", index)));
+    for (const unsubscribe of this.#unsubscribes) unsubscribe();
   }
 
   /** Runs one stage of the scenario, and returns its durations and the CPU time of each process. */
   async #measure(run: () => Promise<readonly number[]>): Promise<StageResult<CpuTime>> {
-    const before = this.#processes.cpu();
+    const before = this.#workers.map(cpuOf);
     const times = await run();
-    const cpu = this.#processes.cpu().map(({ spentMs, waitedMs }, index) => ({
+    const cpu = this.#workers.map(cpuOf).map(({ spentMs, waitedMs }, index) => ({
       spentMs: spentMs - (before[index]?.spentMs ?? 0),
       waitedMs: waitedMs - (before[index]?.waitedMs ?? 0),
     }));
@@ -157,7 +102,7 @@ class RealCluster {
 
   async #update(index: number): Promise<number> {
     const name = `peer-${index}-updated`;
-    const startMs = (await this.#ask({ type: "update", index, name })).atMs;
+    const startMs = await this.#workerOf(index).call<number>("update", index, name);
     const address = this.#addresses[index] ?? "";
     return (await this.#until("an update", (lists) => listName(lists, address, name))) - startMs;
   }
@@ -165,13 +110,13 @@ class RealCluster {
   /** Pauses one process, and waits until its peers have been removed from the member lists in all other processes. */
   #pause(): Promise<number[]> {
     const startMs = nowMs();
-    this.#processes.of(PAUSED[0]).kill("SIGSTOP");
+    this.#workerOf(PAUSED[0]).kill("SIGSTOP");
     return this.#eachOfPaused(startMs, (lists, address) => listNowhere(lists, address, PAUSED));
   }
 
   async #resume(): Promise<number[]> {
     const startMs = nowMs();
-    this.#processes.of(PAUSED[0]).kill("SIGCONT");
+    this.#workerOf(PAUSED[0]).kill("SIGCONT");
     const times = await this.#eachOfPaused(startMs, listEverywhere);
     await this.#until("agreement after a pause", listAll);
     return times;
@@ -189,7 +134,7 @@ class RealCluster {
   }
 
   async #crash(index: number): Promise<number> {
-    const startMs = (await this.#ask({ type: "stop", index })).atMs;
+    const startMs = await this.#workerOf(index).call<number>("stop", index);
     const address = this.#addresses[index] ?? "";
     const isDead = (lists: Lists): boolean => listNowhere(lists, address, CRASHED);
     return (await this.#until("a crash", isDead)) - startMs;
@@ -199,25 +144,16 @@ class RealCluster {
     // Create the list before the peer starts, because the worker reports only changes to it.
     const list = new Map<string, string>();
     this.#lists[index] = list;
-    const { address } = await this.#ask({ type: "start", index, seeds });
+    const address = await this.#workerOf(index).call<string>("start", index, seeds);
     this.#addresses[index] = address;
     list.set(address, `peer-${index}`);
   }
 
-  #ask(request: WorkerRequest): Promise<Extract<WorkerReport, { type: "done" }>> {
-    return new Promise((resolve) => {
-      const stopListening = this.#processes.listen((report) => {
-        if (report.type !== "done" || report.index !== request.index) return;
-        stopListening();
-        resolve(report);
-      });
-      this.#processes.send(request);
-    });
+  #workerOf(index: number): Child {
+    return this.#workers[Math.floor(index / PEERS_PER_PROCESS)];
   }
 
-  #onReport(report: WorkerReport): void {
-    if (report.type !== "listed") return;
-    const { index, address, name, atMs } = report;
+  #apply({ index, address, name, atMs }: ListChange): void {
     if (name === undefined) this.#lists[index]?.delete(address);
     else this.#lists[index]?.set(address, name);
     this.#latestMs = Math.max(this.#latestMs, atMs);
@@ -228,41 +164,28 @@ class RealCluster {
    * Waits until `isReached` returns true. Returns the time of the member-list change that made it true, as measured by
    * the worker process that reported the change.
    */
-  async #until(what: string, isReached: (lists: Lists) => boolean): Promise<number> {
-    const giveUp = new AbortController();
-    const tooLong = setTimeout(PATIENCE_MS, undefined, { signal: giveUp.signal }).then(() => {
-      throw new Error(`${what} took more than ${PATIENCE_MS} ms: ${JSON.stringify(this.#sizes())}`);
-    });
-    let onChange = (): void => {};
-    const reached = new Promise<number>((resolve) => {
-      onChange = () => {
-        if (isReached(this.#lists)) resolve(this.#latestMs);
+  #until(what: string, isReached: (lists: Lists) => boolean): Promise<number> {
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        const sizes = this.#lists.map((list) => list.size);
+        reject(new Error(`${what} took more than ${PATIENCE_MS} ms: ${sizes}`));
+      }, PATIENCE_MS);
+      const onChange = (): void => {
+        if (!isReached(this.#lists)) return;
+        clearTimeout(timer);
+        this.#onChanges.delete(onChange);
+        resolve(this.#latestMs);
       };
       this.#onChanges.add(onChange);
       onChange();
     });
-    try {
-      return await Promise.race([reached, tooLong]);
-    } finally {
-      this.#onChanges.delete(onChange);
-      giveUp.abort();
-      tooLong.catch(() => {});
-    }
-  }
-
-  #sizes(): number[] {
-    return this.#lists.map((list) => list.size);
   }
 }
 
 /** Reads a process's CPU time from Linux's scheduler statistics. Returns zeros on other systems. */
-function cpuOf(pid: number | undefined): CpuTime {
+function cpuOf({ pid }: Child): CpuTime {
   const file = `/proc/${pid}/schedstat`;
   if (!existsSync(file)) return { spentMs: 0, waitedMs: 0 };
   const [spentNs, waitedNs] = readFileSync(file, "utf8").split(" ");
   return { spentMs: Number(spentNs) / 1e6, waitedMs: Number(waitedNs) / 1e6 };
-}
-
-function nowMs(): number {
-  return performance.timeOrigin + performance.now();
 }

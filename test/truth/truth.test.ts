@@ -3,8 +3,10 @@
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { median } from "../../src/verification/experiments/statistics.js";
-import type { CpuTime, OfStages, Stage } from "./cluster.js";
-import { RealProcesses, type RealRun, runReal, warmUp } from "./real-cluster.js";
+import type { Child } from "../support/child.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { type CpuTime, type OfStages, PEERS, PEERS_PER_PROCESS, type Stage } from "./cluster.js";
+import { type RealRun, runReal, warmUp } from "./real-cluster.js";
 import { runSimulated, type SimulatedRun } from "./simulated-cluster.js";
 
 const STAGES: readonly Stage[] = ["join", "update", "pause", "resume", "crash"];
@@ -23,12 +25,15 @@ const MAX_DEVIATION = 0.25;
  */
 const MAX_DEVIATION_RESUMED = 1;
 
-let processes: RealProcesses;
+const processes = new ProcessCluster(new URL("worker.ts", import.meta.url));
+/** All runs use the same processes, so that their code is already JIT-compiled. */
+let workers: Child[];
 beforeAll(async () => {
-  processes = await RealProcesses.start();
-  await warmUp(processes);
+  workers = processes.fork(PEERS / PEERS_PER_PROCESS);
+  for (const worker of workers) worker.raisePriority();
+  await warmUp(workers);
 }, 150_000);
-afterAll(() => processes.stop());
+afterAll(() => processes.kill(workers));
 
 test("joining, updating, pausing, resuming and crashing take about as long in the simulator as with real processes", {
   timeout: 180_000,
@@ -37,7 +42,7 @@ test("joining, updating, pausing, resuming and crashing take about as long in th
   const real: RealRun[] = [];
   const simulated: SimulatedRun[] = [];
   for (let repetition = 0; repetition < REPETITIONS; repetition += 1) {
-    const run = await runReal(processes);
+    const run = await runReal(workers);
     real.push(run);
     const slowness = slownessOf(run.cpu, charged);
     for (let count = 0; count < SIMULATED_PER_REPETITION; count += 1) {

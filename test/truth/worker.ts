@@ -2,55 +2,46 @@
 // parent.
 
 import { Peer } from "../../src/index.js";
-import { PEER_OPTIONS } from "./cluster.js";
-import type { WorkerReport, WorkerRequest } from "./messages.js";
+import { serve } from "../support/child.js";
+import { nowMs, PEER_OPTIONS } from "./cluster.js";
+
+/** A change of the member list of peer `index`. `name` is undefined if the member was removed. */
+export interface ListChange {
+  readonly index: number;
+  readonly address: string;
+  readonly name: string | undefined;
+  readonly atMs: number;
+}
 
 const peers = new Map<number, Peer>();
-
-function nowMs(): number {
-  return performance.timeOrigin + performance.now();
-}
-
-function sendReport(report: WorkerReport): void {
-  process.send?.(report);
-}
 
 async function watch(index: number, peer: Peer): Promise<void> {
   for await (const event of peer.events()) {
     if (event.type === "events-dropped") throw new Error("events were dropped");
     const { address, info, status } = event.member;
     const name = status === "live" ? info.name : undefined;
-    sendReport({ type: "listed", index, address, name, atMs: nowMs() });
+    process.send?.({ index, address, name, atMs: nowMs() });
   }
 }
 
-async function carryOut(request: WorkerRequest): Promise<void> {
-  const { index } = request;
-  let peer = peers.get(index);
-  const atMs = nowMs();
-  switch (request.type) {
-    case "start":
-      peer = await Peer.start({
-        ...PEER_OPTIONS,
-        address: "127.0.0.1:0",
-        info: { name: `peer-${index}` },
-        seeds: request.seeds,
-      });
-      peers.set(index, peer);
-      void watch(index, peer);
-      break;
-    case "update":
-      peer?.updateInfo({ name: request.name });
-      break;
-    case "stop":
-      await peer?.stop();
-      break;
-    default:
-      request satisfies never;
-  }
-  sendReport({ type: "done", index, address: peer?.address ?? "", atMs });
-}
-
-process.on("message", (request: WorkerRequest) => void carryOut(request));
-process.on("disconnect", () => process.exit());
-sendReport({ type: "ready" });
+serve({
+  async start(index: number, seeds: string[]) {
+    const info = { name: `peer-${index}` };
+    const peer = await Peer.start({ ...PEER_OPTIONS, address: "127.0.0.1:0", info, seeds });
+    peers.set(index, peer);
+    void watch(index, peer);
+    return peer.address;
+  },
+  /** Returns the time of the update. */
+  update(index: number, name: string) {
+    const atMs = nowMs();
+    peers.get(index)?.updateInfo({ name });
+    return atMs;
+  },
+  /** Stops a peer without announcing it, to simulate a crash. Returns the time of the crash. */
+  async stop(index: number) {
+    const atMs = nowMs();
+    await peers.get(index)?.stop();
+    return atMs;
+  },
+});

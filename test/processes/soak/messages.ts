@@ -1,29 +1,9 @@
-// The IPC messages between the soak test and its worker processes. Times are wall-clock milliseconds.
+// The values that the soak test and its worker processes exchange. Times are wall-clock milliseconds.
 
 /**
  * How a peer departs during churn: it leaves gracefully, crashes, or crashes and restarts at once at the same address.
  */
 export type Departure = "leave" | "stop" | "restart";
-
-/** A request from the soak test to a worker process. */
-export type WorkerRequest =
-  | { readonly type: "start"; readonly id: number; readonly seeds: readonly string[] }
-  | {
-      readonly type: "replace";
-      readonly id: number;
-      readonly departure: Departure;
-      readonly seeds: readonly string[];
-    }
-  | { readonly type: "update"; readonly id: number }
-  /**
-   * Announces that the peer at `address` is about to depart. Until `untilMs`, an event that reports this peer as dead
-   * is not counted as a false failure detection.
-   */
-  | { readonly type: "excuse"; readonly address: string; readonly untilMs: number }
-  | { readonly type: "sample" }
-  /** Requests each peer's member list, with the latest update that the peer has received from each member. */
-  | { readonly type: "list" }
-  | { readonly type: "stop" };
 
 /** A worker process's resource use at one moment. */
 export interface Sample {
@@ -56,23 +36,12 @@ export interface FalseFailure {
   readonly atMs: number;
 }
 
-/** A message from a worker process to the soak test. */
-export type WorkerReport =
-  | { readonly type: "ready" }
-  | { readonly type: "started"; readonly id: number; readonly address: string }
-  | { readonly type: "excused" }
-  | { readonly type: "sample"; readonly sample: Sample }
-  | {
-      readonly type: "list";
-      readonly lists: readonly PeerList[];
-      /** A histogram of update propagation delays. Index i counts delays of up to 2^i milliseconds. */
-      readonly delays: readonly number[];
-      /**
-       * The number of metadata updates that a peer never saw, because a later update from the same member arrived
-       * first.
-       */
-      readonly overtaken: number;
-      readonly eventsDropped: number;
-    }
-  | { readonly type: "false-failure"; readonly failure: FalseFailure }
-  | { readonly type: "stopped" };
+/** What the peers of one worker process have received. */
+export interface WorkerReport {
+  readonly lists: readonly PeerList[];
+  /** A histogram of update propagation delays. Index i counts delays of up to 2^i milliseconds. */
+  readonly delays: readonly number[];
+  /** The number of updates that a peer never saw, because a later update from the same member arrived first. */
+  readonly overtaken: number;
+  readonly eventsDropped: number;
+}

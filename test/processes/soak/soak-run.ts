@@ -1,8 +1,9 @@
 // Runs one soak test, from starting the first peer to the final comparison of the member lists.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Departure, FalseFailure, PeerList, Sample } from "./messages.js";
-import { SoakWorker } from "./workers.js";
+import type { Child } from "../../support/child.js";
+import { callAll } from "../../support/process-cluster.js";
+import type { Departure, FalseFailure, PeerList, Sample, WorkerReport } from "./messages.js";
 
 /** The size, duration and load of a soak test. */
 export interface SoakPlan {
@@ -58,40 +59,22 @@ const DEPARTURES: readonly Departure[] = ["leave", "stop", "restart"];
 /** Drives a cluster of worker processes through churn and updates, and collects the measurements. */
 export class Soak {
   readonly #plan: SoakPlan;
-  readonly #workers: SoakWorker[] = [];
+  readonly #workers: readonly Child[];
   readonly #addresses = new Map<number, string>();
   readonly #falseFailures: FalseFailure[] = [];
   readonly #samples: Sample[][] = [];
   #updates = 0;
   #replaced = 0;
-  #isOver = false;
   readonly #startedAtMs = performance.timeOrigin + performance.now();
 
-  private constructor(plan: SoakPlan) {
+  constructor(plan: SoakPlan, workers: readonly Child<FalseFailure>[]) {
     this.#plan = plan;
-  }
-
-  /** Starts the worker processes, which have no peers yet. */
-  static async start(plan: SoakPlan): Promise<Soak> {
-    const soak = new Soak(plan);
-    for (let index = 0; index < plan.processes; index += 1) {
-      const worker = await SoakWorker.start((code) => {
-        if (soak.#isOver) return;
-        console.error(`a worker process ended with ${code}`);
-        process.exit(1);
-      });
-      worker.onReport((report) => {
-        if (report.type === "false-failure") soak.#onFalseFailure(report.failure);
-      });
-      soak.#workers.push(worker);
-      soak.#samples.push([]);
+    this.#workers = workers;
+    for (const worker of workers) {
+      worker.raisePriority();
+      worker.messages.each((failure) => this.#onFalseFailure(failure));
+      this.#samples.push([]);
     }
-    return soak;
-  }
-
-  kill(): void {
-    this.#isOver = true;
-    for (const worker of this.#workers) worker.kill();
   }
 
   async run(): Promise<SoakResult> {
@@ -99,14 +82,14 @@ export class Soak {
     const endAtMs = performance.now() + this.#plan.minutes * 60_000;
     await Promise.all([this.#update(endAtMs), this.#churn(endAtMs), this.#sample(endAtMs)]);
     const differences = await this.#settle();
-    const reports = await this.#lists();
+    const reports = await callAll<WorkerReport>(this.#workers, "report");
     const delays: number[] = [];
     for (const report of reports) {
       for (const [index, count] of report.delays.entries()) {
         delays[index] = (delays[index] ?? 0) + count;
       }
     }
-    await Promise.all(this.#workers.map((worker) => worker.ask({ type: "stop" }, "stopped")));
+    await callAll(this.#workers, "stop");
     const looks = this.#samples[0]?.length ?? 0;
     return {
       samples: this.#samples,
@@ -126,18 +109,13 @@ export class Soak {
     return this.#workers.flatMap((_, index) => this.#addresses.get(index) ?? []);
   }
 
-  #workerOf(id: number): SoakWorker {
-    const worker = this.#workers[id % this.#workers.length];
-    if (worker === undefined) throw new Error(`no process for peer ${id}`);
-    return worker;
+  #workerOf(id: number): Child {
+    return this.#workers[id % this.#workers.length];
   }
 
   async #join(): Promise<void> {
     for (let id = 0; id < this.#plan.peers; id += 1) {
-      const worker = this.#workerOf(id);
-      const request = { type: "start", id, seeds: this.#seeds } as const;
-      const { address } = await worker.ask(request, "started", (report) => report.id === id);
-      this.#addresses.set(id, address);
+      this.#addresses.set(id, await this.#workerOf(id).call("start", id, this.#seeds));
     }
     const differences = await this.#settle();
     if (differences.length > 0) {
@@ -156,7 +134,8 @@ export class Soak {
       const due = ((performance.now() - startedAtMs) / 1_000) * updatesPerSecond;
       for (; this.#updates < due; this.#updates += 1) {
         const id = this.#updates % peers;
-        this.#workerOf(id).send({ type: "update", id });
+        // If the worker has died, the unhandled rejection ends the soak test.
+        void this.#workerOf(id).call("update", id);
       }
       await sleep(UPDATE_STEP_MS);
     }
@@ -186,28 +165,22 @@ export class Soak {
     const untilMs = performance.timeOrigin + performance.now() + EXCUSED_MS;
     // Notify all workers before the peer departs. Otherwise gossip about the departure could reach a worker before the
     // IPC message does, and be counted as a false failure detection.
-    const excuse = { type: "excuse", address, untilMs } as const;
-    await Promise.all(this.#workers.map((worker) => worker.ask(excuse, "excused")));
-    const request = { type: "replace", id, departure, seeds: this.#seeds } as const;
-    const isMeant = (report: { readonly id: number }): boolean => report.id === id;
-    const started = await this.#workerOf(id).ask(request, "started", isMeant);
-    this.#addresses.set(id, started.address);
+    await callAll(this.#workers, "excuse", address, untilMs);
+    this.#addresses.set(id, await this.#workerOf(id).call("replace", id, departure, this.#seeds));
     this.#replaced += 1;
   }
 
   async #sample(endAtMs: number): Promise<void> {
     await sleep(WARM_UP_MS);
     while (performance.now() < endAtMs) {
-      const [due] = await Promise.all([sleep(SAMPLE_EVERY_MS, true), this.#sampleAll()]);
-      if (!due) return;
+      await Promise.all([sleep(SAMPLE_EVERY_MS), this.#sampleAll()]);
     }
   }
 
   /** Samples the processes one at a time, because each sample's garbage collection pauses its process briefly. */
   async #sampleAll(): Promise<void> {
     for (const [index, worker] of this.#workers.entries()) {
-      const { sample } = await worker.ask({ type: "sample" }, "sample");
-      this.#samples[index]?.push(sample);
+      this.#samples[index]?.push(await worker.call("takeSample"));
     }
   }
 
@@ -218,15 +191,12 @@ export class Soak {
   async #settle(): Promise<string[]> {
     const giveUpAtMs = performance.now() + PATIENCE_MS;
     for (;;) {
-      const lists = (await this.#lists()).flatMap((report) => report.lists);
+      const reports = await callAll<WorkerReport>(this.#workers, "report");
+      const lists = reports.flatMap((report) => report.lists);
       const differences = differencesOf(lists, this.#plan.peers);
       if (differences.length === 0 || performance.now() > giveUpAtMs) return differences;
       await sleep(250);
     }
-  }
-
-  #lists() {
-    return Promise.all(this.#workers.map((worker) => worker.ask({ type: "list" }, "list")));
   }
 
   #onFalseFailure(failure: FalseFailure): void {

@@ -5,6 +5,7 @@
 // second).
 
 import { parseArgs } from "node:util";
+import { ProcessCluster } from "../../support/process-cluster.js";
 import { printReport } from "./soak-report.js";
 import { Soak, type SoakPlan } from "./soak-run.js";
 
@@ -28,7 +29,9 @@ if (!Object.values(plan).every((value) => value > 0) || plan.minutes < 1.5) {
   console.error("all options are numbers above 0, and --minutes at least 1.5: one is to warm up");
   process.exitCode = 2;
 } else {
-  const soak = await Soak.start(plan);
-  const result = await soak.run().finally(() => soak.kill());
+  await using cluster = new ProcessCluster(new URL("worker.ts", import.meta.url), [], {
+    execArgv: ["--expose-gc", "--no-enable-source-maps"],
+  });
+  const result = await new Soak(plan, cluster.fork(plan.processes)).run();
   process.exitCode = printReport(plan, result) ? 0 : 1;
 }

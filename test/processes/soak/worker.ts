@@ -3,7 +3,8 @@
 
 import { readdirSync } from "node:fs";
 import { type Member, Peer, type PeerEvent } from "../../../src/index.js";
-import type { Departure, PeerList, Sample, WorkerReport, WorkerRequest } from "./messages.js";
+import { serve } from "../../support/child.js";
+import type { Departure, PeerList, Sample, WorkerReport } from "./messages.js";
 
 /**
  * A running peer and its update counters. `updates` is the sequence number of the peer's own latest update. `heard`
@@ -30,16 +31,12 @@ function nowMs(): number {
   return performance.timeOrigin + performance.now();
 }
 
-function sendReport(report: WorkerReport): void {
-  process.send?.(report);
-}
-
-async function start(id: number, address: string, seeds: readonly string[]): Promise<void> {
+async function start(id: number, seeds: readonly string[], address = "127.0.0.1:0") {
   const peer = await Peer.start({ address, seeds, info: { name: `peer-${id}` } });
   const watched: Watched = { peer, updates: 0, heard: new Map() };
   peers.set(id, watched);
   void watch(watched);
-  sendReport({ type: "started", id, address: peer.address });
+  return peer.address;
 }
 
 async function watch(watched: Watched): Promise<void> {
@@ -76,7 +73,7 @@ function onEvent(watched: Watched, event: PeerEvent): void {
 function reportIfFalseFailure(by: string, of: string, what: string): void {
   const atMs = nowMs();
   if ((excused.get(of) ?? 0) >= atMs) return;
-  sendReport({ type: "false-failure", failure: { by, of, what, atMs } });
+  process.send?.({ by, of, what, atMs });
 }
 
 function noteUpdate({ heard }: Watched, { address, info }: Member): void {
@@ -102,14 +99,13 @@ function update(id: number): void {
   peer.updateInfo({ name: `peer-${id}`, metadata: { update: `${updates} ${nowMs()}` } });
 }
 
-async function replace(id: number, departure: Departure, seeds: readonly string[]): Promise<void> {
+async function replace(id: number, departure: Departure, seeds: readonly string[]) {
   const held = peers.get(id);
-  if (held === undefined) return;
   peers.delete(id);
   suspicionsBefore += held.peer.stats().suspicions;
   if (departure === "leave") await held.peer.leave();
   else await held.peer.stop();
-  await start(id, departure === "restart" ? held.peer.address : "127.0.0.1:0", seeds);
+  return await start(id, seeds, departure === "restart" ? held.peer.address : undefined);
 }
 
 function takeSample(): Sample {
@@ -138,41 +134,15 @@ function listAll(): PeerList[] {
   });
 }
 
-async function handleRequest(request: WorkerRequest): Promise<void> {
-  switch (request.type) {
-    case "start":
-      await start(request.id, "127.0.0.1:0", request.seeds);
-      break;
-    case "replace":
-      await replace(request.id, request.departure, request.seeds);
-      break;
-    case "update":
-      update(request.id);
-      break;
-    case "excuse":
-      excused.set(request.address, request.untilMs);
-      sendReport({ type: "excused" });
-      break;
-    case "sample":
-      sendReport({ type: "sample", sample: takeSample() });
-      break;
-    case "list":
-      sendReport({ type: "list", lists: listAll(), delays, overtaken, eventsDropped });
-      break;
-    case "stop":
-      await Promise.all(Array.from(peers.values(), ({ peer }) => peer.stop()));
-      sendReport({ type: "stopped" });
-      break;
-    default:
-      request satisfies never;
-  }
-}
-
-process.on("message", (request: WorkerRequest) => {
-  handleRequest(request).catch((error: unknown) => {
-    console.error(error);
-    process.exit(1);
-  });
+serve({
+  start,
+  replace,
+  update,
+  takeSample,
+  /** Until `untilMs`, an event that reports the peer at `address` as dead is no false failure detection. */
+  excuse(address: string, untilMs: number) {
+    excused.set(address, untilMs);
+  },
+  report: (): WorkerReport => ({ lists: listAll(), delays, overtaken, eventsDropped }),
+  stop: () => Promise.all(Array.from(peers.values(), ({ peer }) => peer.stop())),
 });
-process.on("disconnect", () => process.exit());
-sendReport({ type: "ready" });
