@@ -8,7 +8,9 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { type Child, fork, startNode } from "../test/support/child.js";
+import type { Child } from "../test/support/child.js";
+import { callAll, ProcessCluster } from "../test/support/process-cluster.js";
+import { startAgent } from "./support/agent.js";
 import { checkoutOf } from "./support/builds.js";
 import { type Figures, printColumns } from "./support/report.js";
 
@@ -39,9 +41,10 @@ const hold = agentPorts.length === 0;
 // The first two members are replaced in different waves.
 const seeds = (hold ? [FIRST_PORT, FIRST_PORT + 1] : agentPorts).map(addressOf);
 const indices = Array.from({ length: Number(values.members) }, (_, index) => index);
-/** The members that get calls, as a load balancer would know them. */
-const serving = new Map<number, Child>();
-const running = new Map<Promise<void>, Child>();
+const program = new URL("application-processes/member.mjs", import.meta.url);
+const cluster = new ProcessCluster(program, [root]);
+/** The latest process at each port. */
+const members: Child[] = [];
 /** Each key is incremented once, so any value but 1 shows a lost or a repeated write. */
 const written: [store: string, key: string][] = [];
 let tally = { calls: 0, failed: 0, longestMs: 0, reports: 0 };
@@ -50,35 +53,19 @@ function addressOf(port: number): string {
   return `127.0.0.1:${port}`;
 }
 
-async function startAgent(port: number): Promise<Child> {
-  const child = startNode([
-    `${root}/dist/cli/main.js`,
-    "agent",
-    `--listen=${addressOf(port)}`,
-    `--admin=${addressOf(0)}`,
-    `--seed=${seeds}`,
-    `--store=${STORES}`,
-  ]);
-  await child.lines.next((line) => line.includes("admin service on"));
-  return child;
-}
-
 async function start(index: number): Promise<void> {
-  const child = fork(new URL("application-processes/member.mjs", import.meta.url), [root]);
+  const [child] = cluster.fork(1);
+  members[index] = child;
   child.messages.each((report) => {
     tally.reports += 1;
     console.error(`member ${index} reports ${report}`);
   });
   await child.call("start", { address: addressOf(FIRST_PORT + index), seeds }, STORES, hold);
-  serving.set(index, child);
+  cluster.serving.push(child);
 }
 
 function memberFor(turn: number): Child {
-  return [...serving.values()][turn % serving.size] as Child;
-}
-
-function callAll(name: string): Promise<unknown[]> {
-  return Promise.all(Array.from(serving.values(), (child) => child.call(name)));
+  return cluster.serving[turn % cluster.serving.length];
 }
 
 async function write(child: Child): Promise<void> {
@@ -99,9 +86,8 @@ async function write(child: Child): Promise<void> {
 
 /** Signals a member once the calls that were made through it have ended. Calls to its keys go on. */
 async function signal(index: number, name: NodeJS.Signals): Promise<Child> {
-  const child = serving.get(index) as Child;
-  serving.delete(index);
-  for (const [call, caller] of running) if (caller === child) await call;
+  const child = members[index];
+  await cluster.unlist([child]);
   child.kill(name);
   return child;
 }
@@ -118,13 +104,13 @@ async function pause(index: number): Promise<void> {
   const child = await signal(index, "SIGSTOP");
   await sleep(PAUSE_MS);
   child.kill("SIGCONT");
-  serving.set(index, child);
+  cluster.serving.push(child);
 }
 
 /** The user and system time of all members and agents, with those that have ended. See proc_pid_stat(5). */
 function cpuSeconds(): number {
   const fieldsOf = (pid: number): string[] => readFileSync(`/proc/${pid}/stat`, "utf8").split(" ");
-  const ofRunning = [...agents, ...serving.values()].flatMap(({ pid }) =>
+  const ofRunning = [...agents, ...cluster.serving].flatMap(({ pid }) =>
     fieldsOf(pid).slice(13, 15),
   );
   const ofEnded = fieldsOf(process.pid).slice(15, 17);
@@ -134,18 +120,17 @@ function cpuSeconds(): number {
 }
 
 async function underTraffic(incident: () => Promise<unknown>): Promise<Figures> {
-  await callAll("ready");
+  await callAll(cluster.serving, "ready");
   tally = { calls: 0, failed: 0, longestMs: 0, reports: 0 };
   const cpuBefore = cpuSeconds();
+  const writes: Promise<void>[] = [];
   const traffic = setInterval(() => {
-    const child = memberFor(tally.calls);
-    const call: Promise<void> = write(child).finally(() => running.delete(call));
-    running.set(call, child);
+    writes.push(cluster.send(write, memberFor(tally.calls)));
   }, CALL_EVERY_MS);
   await incident();
   await sleep(AFTERMATH_MS);
   clearInterval(traffic);
-  await Promise.all(running.keys());
+  await Promise.all(writes);
   const cpu = cpuSeconds() - cpuBefore;
   const read = await Promise.all(written.map((at, turn) => memberFor(turn).call("get", ...at)));
   return {
@@ -155,7 +140,8 @@ async function underTraffic(incident: () => Promise<unknown>): Promise<Figures> 
     "CPU time, s": cpu,
     "lost or repeated writes": read.filter((value) => value !== 1).length,
     "reported losses and gaps": tally.reports,
-    "singletons afterwards": (await callAll("runsSingleton")).filter(Boolean).length,
+    "singletons afterwards": (await callAll(cluster.serving, "runsSingleton")).filter(Boolean)
+      .length,
   };
 }
 
@@ -166,7 +152,11 @@ const incidents = {
   pause: () => pause(0),
 };
 
-const agents = await Promise.all(agentPorts.map(startAgent));
+const agents = await Promise.all(
+  agentPorts.map((port) =>
+    startAgent(root, addressOf(port), `--seed=${seeds}`, `--store=${STORES}`),
+  ),
+);
 await Promise.all(indices.map(start));
 const columns: Record<string, Figures> = {};
 for (const [name, incident] of Object.entries(incidents)) {

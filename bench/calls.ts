@@ -6,7 +6,7 @@
 //   --list               prints the count of each function
 
 import { parseArgs } from "node:util";
-import { type Child, fork } from "../test/support/child.js";
+import { callAll, ProcessCluster } from "../test/support/process-cluster.js";
 import type { FunctionCount } from "./calls/member.js";
 import { checkoutOf } from "./support/builds.js";
 import { type Figures, printColumns, printTable } from "./support/report.js";
@@ -24,10 +24,6 @@ const { values: flags } = parseArgs({
 });
 const count = Number(flags.count);
 
-async function takeCounts(members: readonly Child[]): Promise<FunctionCount[]> {
-  return (await Promise.all(members.map((each) => each.call<FunctionCount[]>("counts")))).flat();
-}
-
 function printList(title: string, counts: readonly FunctionCount[]): void {
   const sums = new Map<string, number>();
   for (const { file, name, calls } of counts) {
@@ -43,19 +39,17 @@ function printList(title: string, counts: readonly FunctionCount[]): void {
 
 async function measure(contender: string): Promise<Figures> {
   const checkout = await checkoutOf(contender);
-  const members = [0, 1, 2].map(() =>
-    fork(new URL("calls/member.ts", import.meta.url), [checkout]),
-  );
+  await using cluster = new ProcessCluster(new URL("calls/member.ts", import.meta.url), [checkout]);
+  const members = cluster.fork(3);
   const caller = members[2];
-  const seeds: string[] = [];
-  for (const member of members) seeds.push(await member.call("start", seeds, member !== caller));
+  for (const member of members) await cluster.join(member, member !== caller);
   await caller.call("fill", WARM_UP_CALLS + count);
   const figures: Record<string, number> = {};
   for (const kind of flags.only.split(",")) {
     await caller.call("run", kind, count, WARM_UP_CALLS);
-    await takeCounts(members);
+    await callAll(members, "counts");
     await caller.call("run", kind, 0, count);
-    const counts = await takeCounts(members);
+    const counts = (await callAll<FunctionCount[]>(members, "counts")).flat();
     const callsIn = (prefix: string): number =>
       counts.reduce((sum, { file, calls }) => sum + (file.startsWith(prefix) ? calls : 0), 0);
     figures[kind] = callsIn("") / count;
@@ -63,7 +57,6 @@ async function measure(contender: string): Promise<Figures> {
     figures[`${kind}, in its store`] = callsIn("src/store/") / count;
     if (flags.list) printList(`${contender}: ${kind}`, counts);
   }
-  await Promise.all(members.map((member) => member.stop()));
   return figures;
 }
 

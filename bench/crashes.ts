@@ -4,13 +4,14 @@
 // The members listen on loopback, from port 21000 on. The timeline goes to stderr.
 
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { callAll } from "../test/support/process-cluster.js";
 import { Checker } from "./crashes/checker.js";
 import { Cluster, type Member, note } from "./crashes/cluster.js";
+import { newFolder } from "./support/folder.js";
 import { type Figures, printColumns } from "./support/report.js";
 
 interface Round {
@@ -22,6 +23,8 @@ interface Round {
 
 interface Incident {
   readonly rounds: number;
+  /** Extra environment variables of the members. */
+  env?(): NodeJS.ProcessEnv;
   start(cluster: Cluster): Promise<unknown>;
   play(round: Round): Promise<void>;
 }
@@ -33,7 +36,7 @@ const WARM_UP_MS = 12_000;
 const INCIDENTS: Readonly<Record<string, Incident>> = {
   restart: { rounds: 20, start: startWithDisks, play: (round) => restart(round, 0) },
   "lost-disk": { rounds: 6, start: startWithDisks, play: (round) => restart(round, 1) },
-  "old-disk": { rounds: 1, start: startWithFakeClocks, play: returnAfterThreeDays },
+  "old-disk": { rounds: 1, env: fakeClocks, start: startWithDisks, play: returnAfterThreeDays },
   "bad-release": {
     rounds: 6,
     start: (cluster) => cluster.start([undefined, undefined, undefined]),
@@ -41,25 +44,21 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
   },
 };
 
-const folder = mkdtempSync(join(tmpdir(), "gossip-crashes-"));
-process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-const newDataDir = (): string => mkdtempSync(join(folder, "member-"));
-const clockFile = join(folder, "clock");
+const clockFile = join(newFolder(), "clock");
 
 function startWithDisks(cluster: Cluster): Promise<Member[]> {
-  return cluster.start(Array.from({ length: 4 }, newDataDir));
+  return cluster.start(Array.from({ length: 4 }, newFolder));
 }
 
-function startWithFakeClocks(cluster: Cluster): Promise<Member[]> {
+function fakeClocks(): NodeJS.ProcessEnv {
   // The faketime command forks, so a kill would miss the member.
   const library = execFileSync("faketime", ["-m", "-f", "+0", "printenv", "LD_PRELOAD"]);
-  cluster.env = {
+  setClocksAhead(0);
+  return {
     LD_PRELOAD: library.toString().trim(),
     FAKETIME_TIMESTAMP_FILE: clockFile,
     FAKETIME_CACHE_DURATION: "1",
   };
-  setClocksAhead(0);
-  return startWithDisks(cluster);
 }
 
 function setClocksAhead(hours: number): void {
@@ -69,10 +68,10 @@ function setClocksAhead(hours: number): void {
 
 async function restart({ cluster, index }: Round, lostDisks: number): Promise<void> {
   const victims = cluster.sample(index % 2 === 0 ? 4 : 2);
-  const dataDirs = victims.map(({ dataDir }, rank) => (rank < lostDisks ? newDataDir() : dataDir));
+  const dataDirs = victims.map(({ dataDir }, rank) => (rank < lostDisks ? newFolder() : dataDir));
   const successors = await cluster.load(dataDirs);
   await cluster.kill(victims);
-  await cluster.join(successors, RETURN_SPREAD_MS);
+  await cluster.startPeers(successors, RETURN_SPREAD_MS);
 }
 
 async function returnAfterThreeDays({ cluster, checker, index }: Round): Promise<void> {
@@ -81,24 +80,24 @@ async function returnAfterThreeDays({ cluster, checker, index }: Round): Promise
   await checker.pause();
   await checker.deleteHalf();
   await displaceDeletes(caller);
-  note(`bytes with all deletes: ${await cluster.callAll("bytes")}`);
+  note(`bytes with all deletes: ${await callAll(cluster.serving, "bytes")}`);
   // A step of over a day would make the members forget each other.
   for (let hours = 12; hours <= 72; hours += 12) {
     setClocksAhead(72 * index + hours);
     await sleep(6000);
   }
-  note(`bytes three days later: ${await cluster.callAll("bytes")}`);
+  note(`bytes three days later: ${await callAll(cluster.serving, "bytes")}`);
   checker.resume();
   await cluster.start([absent.dataDir]);
   await sleep(10_000);
 }
 
 /** Members keep the latest 4 MiB of deletes for a missing holder. This gives each about 8 MiB. */
-async function displaceDeletes({ child }: Member): Promise<void> {
+async function displaceDeletes(member: Member): Promise<void> {
   for (let batch = 0; batch < 60; batch += 1) {
     const keys = Array.from({ length: 200 }, (_, index) => `${batch}-${index}`.padEnd(1000));
-    await Promise.all(keys.map((key) => child.call("store", "set", key, 0)));
-    await Promise.all(keys.map((key) => child.call("store", "delete", key)));
+    await Promise.all(keys.map((key) => member.call("store", "set", key, 0)));
+    await Promise.all(keys.map((key) => member.call("store", "delete", key)));
   }
 }
 
@@ -110,20 +109,20 @@ async function crashNewReplicas({ cluster, index, rounds }: Round): Promise<void
 }
 
 async function measure(incident: Incident, rounds: number): Promise<Figures> {
-  const cluster = new Cluster();
+  const program = new URL("crashes/member.mjs", import.meta.url);
+  await using cluster = new Cluster(program, [], { env: incident.env?.() });
   const checker = new Checker(cluster);
   await incident.start(cluster);
-  await cluster.callAll("ready");
+  await callAll(cluster.serving, "ready");
   checker.resume();
   await sleep(WARM_UP_MS);
   for (let index = 0; index < rounds; index += 1) {
     await incident.play({ cluster, checker, index, rounds });
-    await cluster.callAll("ready");
+    await callAll(cluster.serving, "ready");
     note(`the store is ready after round ${index + 1}`);
     await sleep(1000 + Math.random() * 3000);
   }
   await checker.finish();
-  await cluster.kill(cluster.members);
   if (checker.figures["keys that are not linearizable"] > 0) process.exitCode = 1;
   return { rounds, ...checker.figures };
 }

@@ -4,14 +4,14 @@
 //   --members 3,6   --seed 1   of the simulated deploys
 //   --megabytes 150            of the real stores
 //   --rounds 3                 of `kill-old` and `kill`
-//   --with a8614dc1            the other revision; by default release 0.4.0
+//   --with a8614dc1            the other revision, or a folder with a build; by default release 0.4.0
 //   --alone                    leaves it out
 
-import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { buildRevision, ROOT } from "../scripts/revision.js";
+import { ROOT } from "../scripts/revision.js";
 import { blueGreenFigures, killFigures, killOldFigures } from "./deploys/real.js";
 import { deployFigures, registryFigures, type Strategy } from "./deploys/simulated.js";
+import { checkoutOf } from "./support/builds.js";
 import { type Figures, medians, type Parts, printParts } from "./support/report.js";
 
 const { values: flags } = parseArgs({
@@ -28,24 +28,24 @@ const { values: flags } = parseArgs({
 const seed = Number(flags.seed);
 const bytes = 1e6 * Number(flags.megabytes);
 const builds = new Map([["this build", ROOT]]);
-if (!flags.alone) builds.set(flags.with, (await buildRevision(flags.with)).source);
+if (!flags.alone) builds.set(flags.with, await checkoutOf(flags.with));
 
 /** The builds take turns, so that a slow moment of the machine hits them alike. */
 async function ofEachBuild(
   title: string,
-  measure: (dist: string) => Promise<Figures>,
+  measure: (root: string) => Promise<Figures>,
   rounds = 1,
 ): Promise<Record<string, Figures>> {
   const columns = Array.from(builds, ([name, root]) => ({ name, root, all: [] as Figures[] }));
   for (let round = 0; round < rounds; round += 1)
-    for (const { root, all } of columns) all.push(await measure(join(root, "dist")));
+    for (const { root, all } of columns) all.push(await measure(root));
   return Object.fromEntries(columns.map(({ name, all }) => [`${title}, ${name}`, medians(all)]));
 }
 
 async function simulated(strategy: Strategy): Promise<Record<string, Figures>> {
   const columns: Record<string, Figures> = {};
   for (const size of flags.members.split(",").map(Number)) {
-    const measure = (dist: string): Promise<Figures> => deployFigures(dist, strategy, size, seed);
+    const measure = (root: string): Promise<Figures> => deployFigures(root, strategy, size, seed);
     Object.assign(columns, await ofEachBuild(`${strategy} of ${size}`, measure));
   }
   return columns;
@@ -55,11 +55,11 @@ const PARTS: Parts = {
   surge: () => simulated("surge"),
   "no-surge": () => simulated("no-surge"),
   "in-place": () => simulated("in-place"),
-  registry: () => ofEachBuild("40 empty stores", (dist) => registryFigures(dist, seed)),
-  "blue-green": () => ofEachBuild("blue/green", (dist) => blueGreenFigures(dist, bytes)),
+  registry: () => ofEachBuild("40 empty stores", (root) => registryFigures(root, seed)),
+  "blue-green": () => ofEachBuild("blue/green", (root) => blueGreenFigures(root, bytes)),
   "kill-old": () =>
-    ofEachBuild("old ones killed", (dist) => killOldFigures(dist, bytes), Number(flags.rounds)),
-  kill: () => ofEachBuild("kill -9", (dist) => killFigures(dist, bytes), Number(flags.rounds)),
+    ofEachBuild("old ones killed", (root) => killOldFigures(root, bytes), Number(flags.rounds)),
+  kill: () => ofEachBuild("kill -9", (root) => killFigures(root, bytes), Number(flags.rounds)),
 };
 
 await printParts(PARTS, flags.only);

@@ -10,7 +10,8 @@
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { median } from "../src/verification/experiments/statistics.js";
-import { type Child, fork } from "../test/support/child.js";
+import type { Child } from "../test/support/child.js";
+import { callAll, ProcessCluster } from "../test/support/process-cluster.js";
 import { startBroker } from "./messages/brokers.js";
 import { checkoutOf } from "./support/builds.js";
 import { printTable } from "./support/report.js";
@@ -59,13 +60,12 @@ async function startTeam(system: string, values: string, count: number): Promise
   const execArgv = isProfiled ? ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`] : [];
   const [name = "", build = "gossip"] = system.split("@");
   const library = pathToFileURL(`${await checkoutOf(build)}/dist/index.js`).href;
-  const start = () =>
-    fork(new URL("messages/host.ts", import.meta.url), [name, values, library], { execArgv });
-  const [first, others] = [start(), Array.from({ length: count - 1 }, start)];
-  const all = [first, ...others];
+  const program = new URL("messages/host.ts", import.meta.url);
+  const all = new ProcessCluster(program, [name, values, library], { execArgv }).fork(count);
+  const [first, ...others] = all;
   const address = await first.call("connect", broker?.address);
-  await Promise.all(others.map((other) => other.call("connect", address)));
-  await Promise.all(all.map((client) => client.call("waitFor", count)));
+  await callAll(others, "connect", address);
+  await callAll(all, "waitFor", count);
   const stop = async (): Promise<void> => {
     // A process writes its profile only if it exits by itself. The call fails once it has.
     await Promise.allSettled(all.map((client) => client.call("exit")));
@@ -85,7 +85,7 @@ async function measureTopics(values: string, count: number): Promise<void> {
   const teams: Team[] = [];
   for (const system of SYSTEMS.filter((each) => each !== "http2")) {
     const team = await startTeam(system, values, count);
-    await Promise.all(team.others.map((subscriber) => subscriber.call("subscribe")));
+    await callAll(team.others, "subscribe");
     await deliver(team);
     teams.push(team);
   }
@@ -97,7 +97,7 @@ async function measureTopics(values: string, count: number): Promise<void> {
 /** The median latency of messages at a steady rate, and the CPU time that all clients spend on one. */
 async function deliverSteadily({ first, others }: Team, count: number, pauseMs: number) {
   const cpuUs = async (): Promise<number> => {
-    const times = await Promise.all([first, ...others].map((each) => each.call<number>("cpuUs")));
+    const times = await callAll<number>([first, ...others], "cpuUs");
     return times.reduce((sum, time) => sum + time);
   };
   const cpuBeforeUs = await cpuUs();

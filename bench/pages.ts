@@ -21,11 +21,12 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { median } from "../src/verification/experiments/statistics.js";
+import { callAll } from "../test/support/process-cluster.js";
 import { askAll, saturate } from "./pages/load.js";
 import { FLOOD, MIXES, type Mix, requestsOf } from "./pages/mixes.js";
 import { Network } from "./pages/network.js";
 import { startTeam, type Team } from "./pages/team.js";
-import { cpuMsOf } from "./peers/process-figures.js";
+import { cpuMsOf } from "./support/process-figures.js";
 import { printTable } from "./support/report.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
 
@@ -110,13 +111,13 @@ function usedMsOf(team: Team): number {
 }
 
 async function queriesOf({ replicas }: Team): Promise<number> {
-  const counts = await Promise.all(replicas.map((replica) => replica.call<number>("queries")));
+  const counts = await callAll<number>(replicas, "queries");
   return counts.reduce((total, count) => total + count, 0);
 }
 
 async function fill({ name, replicas }: Team, mix: Mix): Promise<void> {
   const fillers = name === "memory" ? replicas : replicas.slice(0, 1);
-  await Promise.all(fillers.map((replica) => replica.call("fill", mix)));
+  await callAll(fillers, "fill", mix);
 }
 
 async function rowOf(name: string, next: () => string): Promise<string[]> {
@@ -134,7 +135,7 @@ async function rowOf(name: string, next: () => string): Promise<string[]> {
 async function profile(next: () => string, prefix: string): Promise<void> {
   const replicas = teams.flatMap((team) => team.replicas);
   for (const kind of ["cpu", "lone"]) {
-    await Promise.all(replicas.map((replica) => replica.call("startProfile")));
+    await callAll(replicas, "startProfile");
     await ROWS[kind].measure(next);
     const fileOf = (index: number): string => `${prefix}-${kind}-${index}.cpuprofile`;
     await Promise.all(replicas.map((replica, index) => replica.call("saveProfile", fileOf(index))));

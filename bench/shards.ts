@@ -4,9 +4,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { median, quantile } from "../src/verification/experiments/statistics.js";
-import { type Child, fork } from "../test/support/child.js";
+import type { Child } from "../test/support/child.js";
+import { callAll, ProcessCluster } from "../test/support/process-cluster.js";
 import { printColumns } from "./support/report.js";
 
+const MEMBER = new URL("shards/member.ts", import.meta.url);
 const COUNT = 1_024;
 const STATE_BYTES = 100_000;
 const LARGE = { count: 128, stateBytes: 1_000_000 };
@@ -15,25 +17,21 @@ const { values: flags } = parseArgs({ options: { only: { type: "string" } } });
 
 type Load = Record<"cpuMs" | "lateMs", number>;
 
-const start = (): Child => fork(new URL("shards/member.ts", import.meta.url), []);
-
 async function untilAllAt(member: Child, count = COUNT): Promise<void> {
   while ((await member.call("open")) !== count + 1) await sleep(20);
 }
 
 async function measureRequestsAndMoves(): Promise<void> {
-  await using first = start();
-  await using second = start();
-  await using client = start();
-  const address = await first.call("start", []);
-  for (const member of [second, client]) await member.call("start", [address]);
+  await using cluster = new ProcessCluster(MEMBER);
+  for (const member of cluster.fork(3)) await cluster.join(member);
+  const [first, second, client] = cluster.serving;
 
   await first.call("hold", COUNT, STATE_BYTES);
   await untilAllAt(first);
 
   const ratios: number[] = [];
   for (let round = 0; round < 9; round += 1) {
-    const plain = Number(await client.call("rate", address, COUNT, 500));
+    const plain = Number(await client.call("rate", first.address, COUNT, 500));
     ratios.push(Number(await client.call("rate", null, COUNT, 500)) / plain);
   }
 
@@ -69,10 +67,10 @@ async function measureRequestsAndMoves(): Promise<void> {
 
 /** Moves all shards back and forth. The load is that of the busier process. */
 async function measureTransfer(): Promise<void> {
-  await using first = start();
-  await using second = start();
-  const members = [first, second];
-  await second.call("start", [await first.call("start", [])]);
+  await using cluster = new ProcessCluster(MEMBER);
+  const members = cluster.fork(2);
+  for (const member of members) await cluster.join(member);
+  const [first, second] = members;
   await second.call("cordon");
   for (const member of members) await member.call("hold", LARGE.count, LARGE.stateBytes);
   await untilAllAt(first, LARGE.count);
@@ -80,12 +78,12 @@ async function measureTransfer(): Promise<void> {
   for (let round = 0; round < 5; round += 1) {
     const [from, to] = round % 2 === 0 ? [first, second] : [second, first];
     await sleep(500);
-    await Promise.all(members.map((member) => member.call("loadSinceLast")));
+    await callAll(members, "loadSinceLast");
     const startedAt = Date.now();
     await Promise.all([to.call("uncordon"), from.call("cordon")]);
     await untilAllAt(to, LARGE.count);
     const tookMs = (await to.call<number>("lastOpenAt")) - startedAt;
-    const loads = await Promise.all(members.map((member) => member.call<Load>("loadSinceLast")));
+    const loads = await callAll<Load>(members, "loadSinceLast");
     moves.push({
       rate: (LARGE.count * LARGE.stateBytes) / 1_000 / tookMs,
       cpuMs: Math.max(...loads.map(({ cpuMs }) => cpuMs)),

@@ -4,9 +4,9 @@
 
 import { parseArgs } from "node:util";
 import { median } from "../src/verification/experiments/statistics.js";
-import { type Child, fork } from "../test/support/child.js";
+import { callAll, ProcessCluster } from "../test/support/process-cluster.js";
 import { startBroker } from "./messages/brokers.js";
-import { printTable } from "./support/report.js";
+import { printColumns } from "./support/report.js";
 
 const { values: flags } = parseArgs({
   options: {
@@ -21,39 +21,21 @@ const WRITES = 2_000;
 const ENTRY_BYTES = 110;
 const SEEN = "a write seen by all, median, ms";
 
-const figures = new Map<string, Map<string, number | undefined>>();
+const columns = Object.fromEntries(SYSTEMS.map((system) => [system, {}]));
 
 function record(row: string, system: string, value: number | undefined): void {
-  figures.set(row, (figures.get(row) ?? new Map()).set(system, value));
+  columns[system][row] = value;
 }
 
-function startHost(system: string): Child {
-  const execArgv = ["--expose-gc"];
-  return fork(new URL("state/host.ts", import.meta.url), [system], { execArgv });
-}
-
-async function withHosts(
+async function measureNewcomers(
+  hosts: ProcessCluster,
   system: string,
-  run: (address: string, first: Child, others: [Child, ...Child[]]) => Promise<void>,
-): Promise<void> {
-  const broker = await startBroker(system, { hasStore: true });
-  const start = () => startHost(system);
-  const [first, ...others] = [start(), start(), start(), start(), start()] as const;
-  try {
-    const address = await first.call<string>("connect", broker?.address);
-    await Promise.all(others.map((other) => other.call("connect", address)));
-    await Promise.all(others.map((other) => other.call("watch")));
-    await run(address, first, others);
-  } finally {
-    await Promise.all([first, ...others].map((host) => host.stop()));
-    await broker?.server.stop();
-  }
-}
-
-async function measureNewcomers(system: string, address: string, keys: number): Promise<void> {
+  address: string,
+  keys: number,
+) {
   const runs: Record<"size" | "totalMs" | "loadMs" | "delayMs", number>[] = [];
   while (runs.length < Number(flags.newcomers)) {
-    const newcomer = startHost(system);
+    const [newcomer] = hosts.fork(1);
     runs.push(await newcomer.call("arrive", address));
     await newcomer.call("close");
     await newcomer.stop();
@@ -69,42 +51,37 @@ async function measureNewcomers(system: string, address: string, keys: number): 
   record(`${row}, event-loop delay p99, ms`, system, median(runs.map(({ delayMs }) => delayMs)));
 }
 
-function measureStore(system: string): Promise<void> {
-  return withHosts(system, async (address, writer, readers) => {
-    const startsMs = await writer.call<number[]>("write", WRITES);
-    const arrivals = await Promise.all(readers.map((each) => each.call<number[]>("arrivals")));
-    // A write that was coalesced with a later one counts as seen with that one.
-    const seenMs = (at: number) => arrivals.map((all) => all.slice(at).find(Boolean) ?? Infinity);
-    const durationsMs = startsMs.map((startMs, at) => Math.max(...seenMs(at)) - startMs);
-    record(SEEN, system, median(durationsMs.slice(WRITES / 2)));
-    const before = await readers[0].call<number>("memory");
-    for (const keys of system === "gossip" ? [KEYS, 10 * KEYS] : [KEYS]) {
-      await writer.call("fill", keys);
-      if (system === "gossip") {
-        const bytes = ((await readers[0].call<number>("memory")) - before) / keys - ENTRY_BYTES;
-        record(
-          `bytes for an entry of ${keys.toLocaleString("en")}, beyond key and value`,
-          system,
-          bytes,
-        );
-      }
-      await measureNewcomers(system, address, keys);
+async function measureStore(system: string): Promise<void> {
+  const broker = await startBroker(system, { hasStore: true });
+  await using _server = broker?.server;
+  const program = new URL("state/host.ts", import.meta.url);
+  await using hosts = new ProcessCluster(program, [system], { execArgv: ["--expose-gc"] });
+  const [writer, ...readers] = hosts.fork(5);
+  const address = await writer.call<string>("connect", broker?.address);
+  await callAll(readers, "connect", address);
+  await callAll(readers, "watch");
+  const startsMs = await writer.call<number[]>("write", WRITES);
+  const arrivals = await callAll<number[]>(readers, "arrivals");
+  // A write that was coalesced with a later one counts as seen with that one.
+  const seenMs = (at: number) => arrivals.map((all) => all.slice(at).find(Boolean) ?? Infinity);
+  const durationsMs = startsMs.map((startMs, at) => Math.max(...seenMs(at)) - startMs);
+  record(SEEN, system, median(durationsMs.slice(WRITES / 2)));
+  const before = await readers[0].call<number>("memory");
+  for (const keys of system === "gossip" ? [KEYS, 10 * KEYS] : [KEYS]) {
+    await writer.call("fill", keys);
+    if (system === "gossip") {
+      const bytes = ((await readers[0].call<number>("memory")) - before) / keys - ENTRY_BYTES;
+      record(
+        `bytes for an entry of ${keys.toLocaleString("en")}, beyond key and value`,
+        system,
+        bytes,
+      );
     }
-  });
+    await measureNewcomers(hosts, system, address, keys);
+  }
 }
 
 for (const system of SYSTEMS) await measureStore(system);
-const seenMs = figures.get(SEEN);
-for (const [system, ms = 0] of seenMs ?? [])
-  record("the write, over NATS KV's", system, ms / Number(seenMs?.get("nats")));
-
-printTable(
-  ["", ...SYSTEMS],
-  Array.from(figures, ([row, bySystem]) => [
-    row,
-    ...SYSTEMS.map(
-      (system) =>
-        bySystem.get(system)?.toLocaleString("en", { maximumSignificantDigits: 3 }) ?? "–",
-    ),
-  ]),
-);
+for (const system of SYSTEMS)
+  record("the write, over NATS KV's", system, columns[system][SEEN] / columns["nats"]?.[SEEN]);
+printColumns(columns);

@@ -1,8 +1,14 @@
 // A store with three holders and one caller, beside Redis. Values have 200 bytes. Needs redis-server.
-//   --only rates,cached,builds,journal,memory,stalls,scans,idle
+//   --only rates,cached,builds,journal,memory,stalls,scans,idle   these run by default
+//          flood    three replicas with small heaps, through a deploy and a kill -9; fails if a session is lost
+//          agents   three agents hold the stores of examples/shop; then an import and an export
+//   --batches 10000   of `flood`; each has 500 new rate-limit keys and 200 kB of cache writes
+//   --keys 1000000    of `agents`, with values of 100 bytes
 //   --with a8614dc1   the other revision of `builds` and `idle`, or a folder with a build; by default release 0.4.0
 
 import { parseArgs } from "node:util";
+import { agentFigures } from "./store/agents.js";
+import { floodFigures } from "./store/flood.js";
 import { idleFigures } from "./store/idle.js";
 import { journalFigures } from "./store/journal.js";
 import { memoryFigures } from "./store/memory.js";
@@ -28,9 +34,16 @@ const PARTS: Parts = {
   idle: async () => ({
     [`three idle processes, beside ${flags.with}`]: await idleFigures(flags.with),
   }),
+  flood: async () => ({ "three replicas": await floodFigures(Number(flags.batches)) }),
+  agents: () => agentFigures(Number(flags.keys)),
 };
 
 const { values: flags } = parseArgs({
-  options: { only: { type: "string" }, with: { type: "string", default: "a8614dc1" } },
+  options: {
+    only: { type: "string", default: "rates,cached,builds,journal,memory,stalls,scans,idle" },
+    with: { type: "string", default: "a8614dc1" },
+    batches: { type: "string", default: "10000" },
+    keys: { type: "string", default: "1000000" },
+  },
 });
 await printParts(PARTS, flags.only);

@@ -1,6 +1,7 @@
 // One process of the application, with default options. It is plain JavaScript, so that it starts quickly.
 
 import { once } from "node:events";
+import { serve } from "../../test/support/serve.mjs";
 
 const [root] = process.argv.slice(2);
 const { Peer } = await import(`${root}/dist/index.js`);
@@ -10,7 +11,7 @@ let stores;
 let news;
 let report;
 
-const functions = {
+serve({
   async start(options, names, hold) {
     const peer = await Peer.start(options);
     shutDownOnSignal(peer);
@@ -26,7 +27,7 @@ const functions = {
   increment: (name, key) => stores.get(name).increment(key),
   publish: (text) => news.publish(Buffer.from(text)),
   runsSingleton: () => report.isRunning,
-};
+});
 
 async function read(subscription) {
   for await (const event of subscription) {
@@ -34,12 +35,3 @@ async function read(subscription) {
       process.send(`missed ${event.missed} messages: ${event.reason}`);
   }
 }
-
-process.on("disconnect", () => process.exit());
-process.on("message", async ({ callId, name, args }) => {
-  try {
-    process.send({ replyTo: callId, value: await functions[name](...args) });
-  } catch ({ message, code }) {
-    process.send({ replyTo: callId, error: { message, code } });
-  }
-});

@@ -79,8 +79,8 @@ export class Checker {
   }
 
   async #contend(key: CheckedKey): Promise<void> {
-    const { members } = this.#cluster;
-    await Promise.all(members.map((member) => this.#call(key, pick(NUMBER_CALLS), member)));
+    const { serving } = this.#cluster;
+    await Promise.all(serving.map((member) => this.#call(key, pick(NUMBER_CALLS), member)));
     if (key.history.failedCount > MOST_FAILED)
       this.#sharedKeys.splice(this.#sharedKeys.indexOf(key), 1, ...this.#addKeys(1));
   }
@@ -101,7 +101,7 @@ export class Checker {
     } catch (error) {
       end("failed");
       this.figures["calls with an unknown outcome"] += 1;
-      if (this.#cluster.members.includes(member)) {
+      if (this.#cluster.serving.includes(member)) {
         this.figures["calls failed at a running member"] += 1;
         note(`${call.text} of ${key.name} fails at ${member.address}: ${error}`);
       }
@@ -117,12 +117,12 @@ export class Checker {
 }
 
 /** Passes each call to the store in the member's process. */
-function storeOf({ child }: Member): Store {
+function storeOf(member: Member): Store {
   return new Proxy({} as Store, {
     get:
       (_, method) =>
       (...args: unknown[]) =>
-        child.call("store", method, ...args),
+        member.call("store", method, ...args),
   });
 }
 

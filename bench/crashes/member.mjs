@@ -1,11 +1,12 @@
 // One process of the crash benchmark. It is plain JavaScript, because it starts hundreds of times.
 
 import { Peer } from "gossip";
+import { serve } from "../../test/support/serve.mjs";
 
 let peer;
 let store;
 
-const functions = {
+serve({
   loaded: () => true,
   async start(options) {
     peer = await Peer.start(options);
@@ -17,13 +18,4 @@ const functions = {
   ready: () => store.ready({ timeoutMs: 60_000 }),
   bytes: () => peer.storeStats()[0].own.bytes,
   store: (method, ...args) => store[method](...args),
-};
-
-process.on("disconnect", () => process.exit());
-process.on("message", async ({ callId, name, args }) => {
-  try {
-    process.send({ replyTo: callId, value: await functions[name](...args) });
-  } catch ({ message, code }) {
-    process.send({ replyTo: callId, error: { message, code } });
-  }
 });

@@ -2,15 +2,29 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Child } from "../../test/support/child.js";
+import { callAll, ProcessCluster } from "../../test/support/process-cluster.js";
 import type { Figures } from "../support/report.js";
 import type { TimedCall } from "./replica.js";
-import { callAll, Replicas } from "./replicas.js";
 
+const REPLICA = new URL("replica.ts", import.meta.url);
 const SIZE = 3;
 /** Members that start within ten seconds of the oldest are not on probation. */
 const LEAST_AGE_MS = 12_000;
 const OVERLAP_MS = 3_000;
 const MARGIN_MS = 1_000;
+
+async function addReady(cluster: ProcessCluster): Promise<Child> {
+  const replica = await cluster.add();
+  await replica.call("peerReady");
+  return replica;
+}
+
+async function startFilled(cluster: ProcessCluster, bytes: number): Promise<Child[]> {
+  while (cluster.serving.length < SIZE) await addReady(cluster);
+  await callAll(cluster.serving, "settled", SIZE);
+  await cluster.serving[0].call("fill", bytes);
+  return [...cluster.serving];
+}
 
 async function endCalls(replicas: readonly Child[]): Promise<TimedCall[]> {
   return (await callAll<TimedCall[]>(replicas, "endCalls")).flat();
@@ -26,12 +40,11 @@ function figuresOf(calls: readonly TimedCall[]): Figures {
   };
 }
 
-export async function blueGreenFigures(dist: string, bytes: number): Promise<Figures> {
-  await using replicas = new Replicas(dist);
-  const [blue] = await Promise.all([replicas.startFilled(SIZE, bytes), sleep(LEAST_AGE_MS)]);
+export async function blueGreenFigures(root: string, bytes: number): Promise<Figures> {
+  await using cluster = new ProcessCluster(REPLICA, [root]);
+  const [blue] = await Promise.all([startFilled(cluster, bytes), sleep(LEAST_AGE_MS)]);
   await callAll(blue, "startCalls");
-  const green = blue.map(() => replicas.add());
-  await callAll(green, "open");
+  const green = await Promise.all(blue.map(() => addReady(cluster)));
   await callAll(green, "startCalls");
   await sleep(OVERLAP_MS);
   const blueCalls = await endCalls(blue);
@@ -48,15 +61,17 @@ export async function blueGreenFigures(dist: string, bytes: number): Promise<Fig
   };
 }
 
-export async function killOldFigures(dist: string, bytes: number): Promise<Figures> {
-  await using replicas = new Replicas(dist);
-  const [old] = await Promise.all([replicas.startFilled(SIZE, bytes), sleep(LEAST_AGE_MS)]);
+export async function killOldFigures(root: string, bytes: number): Promise<Figures> {
+  await using cluster = new ProcessCluster(REPLICA, [root]);
+  const [old] = await Promise.all([startFilled(cluster, bytes), sleep(LEAST_AGE_MS)]);
   await callAll(old, "startCalls");
-  const fresh = old.map(() => replicas.add());
-  const waitsMs = await callAll<number>(fresh, "openAndTimeReady");
+  const fresh = cluster.fork(SIZE);
+  const waitsMs = await Promise.all(
+    fresh.map((replica) => cluster.join(replica).then(() => replica.call<number>("storeReadyMs"))),
+  );
   const oldCalls = await endCalls(old);
   await callAll(fresh, "startCalls");
-  await Promise.all(old.map((replica) => replica.stop()));
+  await cluster.kill(old);
   await callAll(fresh, "settled", SIZE);
   await sleep(MARGIN_MS);
   return {
@@ -66,9 +81,9 @@ export async function killOldFigures(dist: string, bytes: number): Promise<Figur
   };
 }
 
-export async function killFigures(dist: string, bytes: number): Promise<Figures> {
-  await using replicas = new Replicas(dist);
-  const [victim, ...others] = await replicas.startFilled(SIZE, bytes);
+export async function killFigures(root: string, bytes: number): Promise<Figures> {
+  await using cluster = new ProcessCluster(REPLICA, [root]);
+  const [victim, ...others] = await startFilled(cluster, bytes);
   await callAll(others, "startCalls");
   await sleep(MARGIN_MS);
   const killedAtMs = performance.now();

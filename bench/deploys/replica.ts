@@ -1,24 +1,23 @@
-// One replica with default options. Its arguments are a build's `dist` and the seeds.
+// One replica with default options. Its argument is a built checkout.
 
-import { join } from "node:path";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Store } from "gossip";
+import type { Peer, Store } from "gossip";
 import { serve } from "../../test/support/child.js";
 import { keyOf, LIFETIME_MS, sessionOf, withEachSession } from "./sessions.js";
 
 const CALL_EVERY_MS = 10;
 const COUNTERS = 1_000;
 
-const [dist, ...seeds] = process.argv.slice(2);
-const { Peer }: typeof import("gossip") = await import(join(dist, "index.js"));
-const http: typeof import("gossip/http") = await import(join(dist, "adapters/http.js"));
-const peer = await Peer.start({ address: "127.0.0.1:0", seeds });
+const [root] = process.argv.slice(2);
+const library: typeof import("gossip") = await import(`${root}/dist/index.js`);
+const http: typeof import("gossip/http") = await import(`${root}/dist/adapters/http.js`);
 const calls: Promise<TimedCall>[] = [];
 const delays = monitorEventLoopDelay({ resolution: 1 });
+let peer: Peer;
 let store: Store;
+let openedAtMs: number;
 let timer: NodeJS.Timeout | undefined;
-http.shutDownOnSignal(peer);
 
 export interface TimedCall {
   readonly ms: number;
@@ -32,16 +31,17 @@ async function timedCall(): Promise<TimedCall> {
 }
 
 serve({
-  async open() {
+  async start(seeds: string[]) {
+    peer = await library.Peer.start({ address: "127.0.0.1:0", seeds });
+    http.shutDownOnSignal(peer);
+    openedAtMs = performance.now();
     store = peer.store("sessions");
-    await peer.ready();
     return peer.address;
   },
-  async openAndTimeReady() {
-    const startMs = performance.now();
-    store = peer.store("sessions");
+  peerReady: () => peer.ready(),
+  async storeReadyMs() {
     await store.ready();
-    return performance.now() - startMs;
+    return performance.now() - openedAtMs;
   },
   async settled(holderCount: number) {
     while (peer.storeStats()[0]?.holders.length !== holderCount) await sleep(20);

@@ -1,8 +1,8 @@
 // Deploys in the simulator, which counts every byte that the members send.
 
-import { join } from "node:path";
 import type { Store } from "gossip";
 import type { SimPeer, Simulator, SimulatorOptions } from "gossip/simulator";
+import { importBuilt } from "../support/builds.js";
 import type { Figures } from "../support/report.js";
 
 /** Large values, so that the members' other traffic hardly counts. */
@@ -17,8 +17,8 @@ const EMPTY_STORES = 40;
 
 export type Strategy = "surge" | "no-surge" | "in-place";
 
-async function simulatorOf(dist: string, options: SimulatorOptions): Promise<Simulator> {
-  const library: typeof import("gossip/simulator") = await import(join(dist, "simulator/index.js"));
+async function simulatorOf(root: string, options: SimulatorOptions): Promise<Simulator> {
+  const library: typeof import("gossip/simulator") = await importBuilt(root, "simulator/index.js");
   return new library.Simulator(options);
 }
 
@@ -101,13 +101,13 @@ class Fleet {
 }
 
 export async function deployFigures(
-  dist: string,
+  root: string,
   strategy: Strategy,
   size: number,
   seed: number,
 ): Promise<Figures> {
   const options = strategy === "in-place" ? { dataDir: "/data" } : {};
-  const sim = await simulatorOf(dist, { seed, peers: 2 * size, start: "stopped", options });
+  const sim = await simulatorOf(root, { seed, peers: 2 * size, start: "stopped", options });
   const timesSent = (): number =>
     sum(sim.peers.map(({ counters }) => counters.bytesSent)) / (KEYS * VALUE_BYTES);
   const fleet = new Fleet(sim);
@@ -131,8 +131,8 @@ export async function deployFigures(
   };
 }
 
-export async function registryFigures(dist: string, seed: number): Promise<Figures> {
-  const sim = await simulatorOf(dist, { seed, peers: 3 });
+export async function registryFigures(root: string, seed: number): Promise<Figures> {
+  const sim = await simulatorOf(root, { seed, peers: 3 });
   let writes = 0;
   for (const { peer, address } of sim.peers) {
     // No public figure counts them. A member applies each of its own writes once.

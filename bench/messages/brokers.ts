@@ -1,16 +1,12 @@
 // Starts nats-server or redis-server on a free port of loopback.
 
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { type Child, start } from "../../test/support/child.js";
+import { newFolder } from "../support/folder.js";
 
 const HOST = "127.0.0.1";
-const FOLDER = mkdtempSync(join(tmpdir(), "gossip-brokers-"));
-process.once("exit", () => rmSync(FOLDER, { recursive: true, force: true }));
 
 /** Undefined for a system that needs no server. */
 export async function startBroker(
@@ -44,10 +40,6 @@ export async function startBroker(
     await setTimeout(20);
   }
   return { server, address: `${HOST}:${port}` };
-}
-
-function newFolder(): string {
-  return mkdtempSync(join(FOLDER, "server-"));
 }
 
 export async function freePort(): Promise<number> {

@@ -1,7 +1,8 @@
 // The processes of one contender.
 
 import { PostgresServer } from "../../test/engines/support/postgres-server.js";
-import { type Child, fork } from "../../test/support/child.js";
+import type { Child } from "../../test/support/child.js";
+import { callAll, ProcessCluster } from "../../test/support/process-cluster.js";
 import { freePort, startBroker } from "../messages/brokers.js";
 import { checkoutOf } from "../support/builds.js";
 import type { Network } from "./network.js";
@@ -27,8 +28,7 @@ export async function startTeam(name: string, network: Network): Promise<Team> {
   const postgres = kind.startsWith("postgres") ? await PostgresServer.start() : undefined;
   await postgres?.createSessionTable();
   const databaseUrl = postgres && (await urlThrough(network, postgres.url));
-  const file = new URL("replica.ts", import.meta.url);
-  const replicas = Array.from({ length: REPLICAS }, () => fork(file));
+  const replicas = new ProcessCluster(new URL("replica.ts", import.meta.url)).fork(REPLICAS);
   const ports: number[] = [];
   let seed = broker && (await network.wayTo(broker.address));
   for (const replica of replicas) {
@@ -39,7 +39,7 @@ export async function startTeam(name: string, network: Network): Promise<Team> {
     ports.push(await replica.call("start", kind, place));
     seed ??= advertiseAddress;
   }
-  await Promise.all(replicas.map((replica) => replica.call("ready")));
+  await callAll(replicas, "ready");
   const children = broker ? [...replicas, broker.server] : replicas;
   return {
     name,

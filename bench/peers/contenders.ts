@@ -4,7 +4,6 @@ import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
-import { type Host, LineHost, type Place } from "./host.js";
 
 const BUILD = fileURLToPath(new URL("../../.cache/bench/peers/", import.meta.url));
 const SOURCE = fileURLToPath(new URL(".", import.meta.url));
@@ -22,26 +21,21 @@ export interface Contender {
   readonly title: string;
   /** What has to be installed, with the command; undefined when all is there. */
   missing(): string | undefined;
-  host(place: Place): Host;
+  /** The program and arguments of a host. */
+  readonly command: readonly string[];
 }
 
 /** Peers of this package with these options. */
 function ours(name: string, title: string, options: Readonly<Record<string, unknown>>): Contender {
   const command = [process.execPath, `${BUILD}gossip-host.js`, JSON.stringify(options)];
-  return {
-    name,
-    title,
-    missing: () => undefined,
-    host: (place) => new LineHost(place, command),
-  };
+  return { name, title, missing: () => undefined, command };
 }
 
-/** Peers of another checkout, in the hosts of this one; {@link buildHosts} comes first. */
-export function oursIn(checkout: string, options: object = {}): Contender {
-  const folder = `${checkout}/.cache/bench/guard`;
+/** The command of a host that runs the peers of any checkout. Call {@link buildHosts} first. */
+export function hostCommandIn(checkout: string, options: object): string[] {
+  const folder = `${checkout}/.cache/bench/hosts`;
   cpSync(BUILD, folder, { recursive: true });
-  const command = [process.execPath, `${folder}/gossip-host.js`, JSON.stringify(options)];
-  return { ...ours("gossip", checkout, {}), host: (place) => new LineHost(place, command) };
+  return [process.execPath, `${folder}/gossip-host.js`, JSON.stringify(options)];
 }
 
 function memberlist(name: string, title: string, argv: readonly string[]): Contender {
@@ -52,7 +46,7 @@ function memberlist(name: string, title: string, argv: readonly string[]): Conte
       hasCommand("go") && existsSync(MEMBERLIST_SOURCE)
         ? undefined
         : "apt-get install golang-go golang-github-hashicorp-memberlist-dev",
-    host: (place) => new LineHost(place, [MEMBERLIST, ...argv]),
+    command: [MEMBERLIST, ...argv],
   };
 }
 

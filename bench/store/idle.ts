@@ -1,7 +1,8 @@
 // The CPU time of idle processes with the adapters. The clusters of both builds run at the same time.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Child, fork } from "../../test/support/child.js";
+import type { Child } from "../../test/support/child.js";
+import { callAll, ProcessCluster } from "../../test/support/process-cluster.js";
 import { checkoutOf } from "../support/builds.js";
 import type { Figures } from "../support/report.js";
 
@@ -9,19 +10,16 @@ const PROCESSES = 3;
 /** V8 collects the garbage of the start for about half a minute. */
 const SECONDS = { settling: 45, measured: 60 };
 
-async function startCluster(folder: string): Promise<Child[]> {
-  const members: Child[] = [];
-  const seeds: string[] = [];
-  while (members.length < PROCESSES) {
-    const member = fork(new URL("idle-member.ts", import.meta.url), [folder, ...seeds]);
-    members.push(member);
-    seeds.push(await member.call("start"));
+async function startMembers(cluster: ProcessCluster): Promise<Child[]> {
+  while (cluster.serving.length < PROCESSES) {
+    const member = await cluster.add();
+    await member.call("useEachAdapter");
   }
-  return members;
+  return cluster.serving;
 }
 
 async function cpuMsOf(members: readonly Child[]): Promise<number> {
-  const times = await Promise.all(members.map((member) => member.call<number>("cpuMs")));
+  const times = await callAll<number>(members, "cpuMs");
   return times.reduce((sum, each) => sum + each);
 }
 
@@ -33,9 +31,10 @@ async function idleCostOf(members: readonly Child[]): Promise<number> {
 }
 
 export async function idleFigures(build: string): Promise<Figures> {
-  const folders = await Promise.all(["gossip", build].map(checkoutOf));
-  const clusters = await Promise.all(folders.map(startCluster));
+  const program = new URL("adapter-member.ts", import.meta.url);
+  await using ours = new ProcessCluster(program, [await checkoutOf("gossip")]);
+  await using theirs = new ProcessCluster(program, [await checkoutOf(build)]);
+  const clusters = await Promise.all([ours, theirs].map(startMembers));
   const [own, other] = await Promise.all(clusters.map(idleCostOf));
-  await Promise.all(clusters.flat().map((member) => member.stop()));
   return { "CPU time of a process, ms a second": own, "over the other build": own / other };
 }

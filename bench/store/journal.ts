@@ -2,26 +2,27 @@
 
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { newFolder } from "../support/folder.js";
 import type { Figures } from "../support/report.js";
-import { newDataDir, startMember } from "./cluster.js";
+import { newCluster } from "./cluster.js";
 
 function segmentsIn(dataDir: string): string[] {
   return readdirSync(dataDir).filter((name) => name.endsWith(".journal"));
 }
 
 export async function journalFigures(keys: number): Promise<Figures> {
-  const dataDir = newDataDir();
+  const dataDir = newFolder();
   const sizeOf = (name: string): number =>
     statSync(join(dataDir, name), { throwIfNoEntry: false })?.size ?? 0;
-  const writer = startMember();
-  await writer.call("start", [], true, { dataDir });
+  await using cluster = newCluster();
+  const writer = await cluster.add(true, { dataDir });
   await writer.call("fill", keys, ["journalSet"]);
-  await writer.stop();
+  await cluster.kill([writer]);
 
-  const member = startMember();
+  const [member] = cluster.fork(1);
   await member.call("residentBytes");
   const startMs = performance.now();
-  await member.call("start", [], true, { dataDir });
+  await cluster.join(member, true, { dataDir });
   const replayMs = performance.now() - startMs;
 
   // The keys are overwritten until a compaction has added a segment, and has removed the others.
@@ -40,13 +41,11 @@ export async function journalFigures(keys: number): Promise<Figures> {
   await member.call("lateMs");
   const compactedFromMs = performance.now();
   await overwriteUntil(1);
-  const figures = {
+  return {
     "start after kill -9, until the store is ready, ms": replayMs,
     "a compaction under writes, ms": performance.now() - compactedFromMs,
     "event loop delay meanwhile at p99, ms": await member.call<number>("lateMs"),
     "largest size of the files, over the counted bytes":
       mostBytes / (await member.call<number>("journaledBytes")),
   };
-  await member.stop();
-  return figures;
 }

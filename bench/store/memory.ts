@@ -3,9 +3,11 @@
 import { median } from "../../src/verification/experiments/statistics.js";
 import type { Child } from "../../test/support/child.js";
 import { startBroker } from "../messages/brokers.js";
+import { checkoutOf } from "../support/builds.js";
 import type { Figures } from "../support/report.js";
-import { olderRelease, startMember } from "./cluster.js";
+import { newCluster } from "./cluster.js";
 
+const RELEASE_0_3_0 = "3c2cf074";
 const KEYS = 500_000;
 /** The first write of each key, and five more. */
 const WRITES = 6;
@@ -19,7 +21,8 @@ async function collectionMs(member: Child): Promise<number> {
 async function redisGrowth(): Promise<number> {
   const broker = await startBroker("redis");
   await using _server = broker?.server;
-  await using client = startMember();
+  await using clients = newCluster();
+  const [client] = clients.fork(1);
   await client.call("connect", broker?.address, broker?.address);
   const before = await client.call<number>("redisBytes");
   await client.call("fill", KEYS, Array(WRITES).fill("mixedRedisSet"));
@@ -27,9 +30,9 @@ async function redisGrowth(): Promise<number> {
 }
 
 export async function memoryFigures(): Promise<Figures> {
-  await using member = startMember();
-  await using older = startMember(await olderRelease());
-  await Promise.all([member, older].map((each) => each.call("start", [], true)));
+  await using ours = newCluster();
+  await using theirs = newCluster(`${await checkoutOf(RELEASE_0_3_0)}/dist/index.js`);
+  const [member, older] = await Promise.all([ours.add(true), theirs.add(true)]);
   const before = await member.call<number>("residentBytes");
   const [redisBytes] = await Promise.all([
     redisGrowth(),

@@ -4,11 +4,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
 import { median } from "../../src/verification/experiments/statistics.js";
 import type { Child } from "../../test/support/child.js";
+import { callAll } from "../../test/support/process-cluster.js";
 import { startBroker } from "../messages/brokers.js";
 import { checkoutOf } from "../support/builds.js";
+import { newFolder } from "../support/folder.js";
 import type { Figures } from "../support/report.js";
 import { inTurns, pairedRatio } from "../support/turns.js";
-import { newDataDir, startCluster, startMember } from "./cluster.js";
+import { startCluster } from "./cluster.js";
 
 const ROUNDS = { warmUp: 3, measured: 7, ms: 600 };
 const SHORT_ROUNDS = { warmUp: 6, measured: 16, ms: 200 };
@@ -52,7 +54,7 @@ async function startRedis(
 export async function rateFigures(): Promise<Figures> {
   await using redis = await startRedis("no");
   await using durableRedis = await startRedis("yes");
-  await using cluster = await startCluster(() => ({ dataDir: newDataDir() }));
+  await using cluster = await startCluster(() => ({ dataDir: newFolder() }));
   const { caller } = cluster;
   await caller.call("connect", redis.address, durableRedis.address);
   await caller.call("fill", KEYS, ["set", "journalSet", "durableRedisSet", "redisSet"]);
@@ -87,7 +89,7 @@ export async function cachedFigures(): Promise<Figures> {
   const { caller } = cluster;
   await caller.call("connect", redis.address, redis.address);
   // Its cached gets never yield to the event loop, which would stall a peer in the same process.
-  await using client = startMember();
+  const [client] = cluster.fork(1);
   await client.call("connectWithCache", redis.address);
   await caller.call("fill", CACHED_KEYS, ["set", "redisSet"]);
   const rate = await rates({
@@ -107,7 +109,7 @@ export async function buildFigures(build: string): Promise<Figures> {
   await using ours = await startCluster();
   await using theirs = await startCluster(undefined, `${await checkoutOf(build)}/dist/index.js`);
   const callers = [ours.caller, theirs.caller];
-  await Promise.all(callers.map((caller) => caller.call("fill", KEYS, ["set"])));
+  await callAll(callers, "fill", KEYS, ["set"]);
   const figures: Record<string, number> = {};
   for (const kind of ["get", "set"]) {
     const rateOf = (caller: Child) => caller.call<number>("rate", kind, 64, KEYS, SHORT_ROUNDS.ms);

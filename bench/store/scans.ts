@@ -1,21 +1,21 @@
 // The longest stall of any holder's event loop, during work that concerns a million keys.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { callAll } from "../../test/support/process-cluster.js";
+import { newFolder } from "../support/folder.js";
 import type { Figures } from "../support/report.js";
-import { newDataDir, startMember } from "./cluster.js";
+import { newCluster } from "./cluster.js";
 
 const KEYS = 1_000_000;
 
 export async function scanFigures(holderCount: number, hasJournal: boolean): Promise<Figures> {
-  const holders = Array.from({ length: holderCount }, () => startMember());
+  await using cluster = newCluster();
+  const holders = cluster.fork(holderCount);
   const [caller] = holders;
-  const seeds: string[] = [];
   for (const holder of holders)
-    seeds.push(
-      await holder.call("start", seeds, true, hasJournal ? { dataDir: newDataDir() } : {}),
-    );
+    await cluster.join(holder, true, hasJournal ? { dataDir: newFolder() } : {});
   const mostOf = async (figure: string): Promise<number> =>
-    Math.max(...(await Promise.all(holders.map((holder) => holder.call<number>(figure)))));
+    Math.max(...(await callAll<number>(holders, figure)));
   const stallOf = async (work: () => Promise<unknown>): Promise<number> => {
     await mostOf("longestStallMs");
     await work();
@@ -32,7 +32,6 @@ export async function scanFigures(holderCount: number, hasJournal: boolean): Pro
   const expiry = await stallOf(async () => {
     while ((await mostOf("journaledKeys")) > 0) await sleep(500);
   });
-  await Promise.all(holders.map((holder) => holder.stop()));
   return {
     "keys(), ms": keys,
     "clear({ prefix }) of a tenth, ms": clearTenth,

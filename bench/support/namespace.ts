@@ -31,18 +31,18 @@ export class Namespace {
     ip("-n", this.name, "link", "set", "lo", "up");
   }
 
-  /** Drops all packets of these processes' present sockets, so that not even the kernel answers for them. */
-  cutOff(pids: readonly number[]): void {
+  /** Drops all packets of a process's present sockets, so that not even the kernel answers for them. */
+  cutOff(pid: number): void {
     const rules = this.#run(["ss", "--tcp", "--udp", "--all", "--numeric", "--processes"])
       .split("\n")
-      .filter((line) => pids.some((pid) => line.includes(`pid=${pid},`)))
+      .filter((line) => line.includes(`pid=${pid},`))
       .flatMap((line) => {
         // A socket that listens has no remote port.
         const [own, remote = "1-65535"] = line.match(/(?<=:)\d+(?= )/g) ?? [];
         return [`th sport ${own} th dport ${remote}`, `th sport ${remote} th dport ${own}`];
       })
       .map((ports) => `meta l4proto { tcp, udp } ${ports} drop;`);
-    if (rules.length === 0) throw new Error(`ss shows no socket of process ${pids.join(", ")}.`);
+    if (rules.length === 0) throw new Error(`ss shows no socket of process ${pid}.`);
     const chain = `type filter hook input priority 0; ${rules.join(" ")}`;
     this.#run(["nft", `table inet bench { chain input { ${chain} }; }`]);
   }

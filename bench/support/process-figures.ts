@@ -26,9 +26,10 @@ function cpuMs(pid: number): number {
   );
 }
 
+/** A process that has just exited has no `VmRSS`. */
 function residentKb(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
-  return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? Number.NaN);
+  return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? 0);
 }
 
 function sum(values: readonly number[]): number {
