@@ -1,6 +1,7 @@
 // Keeps each session in two places: as a row in a backing store such as a database, and as a copy in the cluster's
 // store. This file connects the parts, and orders the writes to each session.
 
+import { thrownCode } from "../../base/core/thrown.js";
 import type { Store } from "../../store/store.js";
 import type { Report } from "../stores/adapter-store.js";
 import type { BackedParts } from "./backed-parts.js";
@@ -154,6 +155,8 @@ export class BackedSessions implements SessionStorage {
   }
 
   readonly #onNotExtended = (error: unknown): void => {
+    // A peer that stops still touches the row. Only the check in the cluster afterwards fails.
+    if (thrownCode(error) === "STOPPED") return;
     this.#report("a session was not extended in the backing store", error);
   };
 }

@@ -137,15 +137,15 @@ test.each([
   },
 );
 
-test.each([0, 1])(
-  "a deferred touch reaches the backing store before replica %i has left",
-  async (index) => {
-    const { sim, database, adapters, run, load } = await withLogin();
-    await run(adapters[index].touch("id", (await load(adapters[index])).touch(), () => {}));
-    await run(sim.peer(index).peer.leave());
-    expect(database.calls).toContain("touch");
-  },
-);
+test("a touch that is queued when its peer leaves reaches the backing store, and reports no error", async () => {
+  const { sim, database, here, errors, run } = await withLogin(["both"]);
+  database.planOf = () => ({ beforeMs: 500 });
+  for (const _page of range(2)) await run(here.touch("id", sessionWith({ user: "ada" })));
+  await run(sim.peer(0).peer.leave());
+  await sim.runForAsync(2_000);
+  expect(database.calls).toEqual(["set", "touch", "get", "touch"]);
+  expect(errors.map(({ code }) => code)).not.toContain("STOPPED");
+});
 
 test("saving a session whose cookie in the backing database has expired gives the session a full lifetime in both the cluster and the database", async () => {
   const { sim, database, here, run } = await withLogin();
