@@ -57,6 +57,7 @@ function commitOf(revision: string): string {
   }
 }
 
-function git(...argv: readonly string[]): Buffer {
+/** Runs git in this checkout, and returns its output. */
+export function git(...argv: readonly string[]): Buffer {
   return execFileSync("git", argv, { cwd: ROOT, maxBuffer: 2 ** 30 });
 }

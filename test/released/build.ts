@@ -75,6 +75,11 @@ export function load(build: BuiltRevision, specifier: string) {
   return import(entriesOf(build).get(specifier)?.url ?? "");
 }
 
+/** Returns the `Simulator` class of a build. */
+export async function simulatorOf(build: BuiltRevision) {
+  return (await load(build, "gossip/simulator")).Simulator;
+}
+
 /**
  * Bundles the program that a test's member processes run, because loading tsx in each process would cost more than
  * running the peer. Returns the bundle's path.

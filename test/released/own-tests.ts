@@ -40,38 +40,27 @@ const SKIPPED_OF_0_5 = [
   "a watchdog's timer ends the process",
 ];
 
+const SKIPPED = { a8614dc: SKIPPED_OF_0_4, "317ca3a": SKIPPED_OF_0_5 };
+
+/** The simulated tests are excluded, because they open their stores through an internal API. */
 const PUBLIC_STORE_TESTS = [
   "test/sockets/adapters/!(lease-records).test.ts",
+  "test/{sockets,processes}/store/*.test.ts",
+  // These are the paths of the same tests up to 0.5.0.
   "test/sockets/store-*.test.ts",
   "test/sockets/admin/stores.test.ts",
   "test/processes/cli/store*.test.ts",
 ];
 
-/**
- * The tests of the store and the adapters to run, for each release from 0.4.0 on. The simulated tests are excluded,
- * because they open their stores through an internal API.
- */
-export const STORE_AND_ADAPTER_TESTS: Readonly<Record<string, Selection>> = {
-  a8614dc: {
+/** Selects the tests of the store and the adapters, for a release from 0.4.0 on. */
+export function storeAndAdapterTestsOf({ name }: BuiltRevision): Selection {
+  const skipped = SKIPPED[name] ?? [REPLACES_AN_INTERNAL];
+  return {
     include: PUBLIC_STORE_TESTS,
     maxWorkers: 3,
-    testNamePattern: `^(?!.*(${SKIPPED_OF_0_4.join("|")}))`,
-  },
-  "317ca3a": {
-    include: PUBLIC_STORE_TESTS,
-    maxWorkers: 3,
-    testNamePattern: `^(?!.*(${SKIPPED_OF_0_5.join("|")}))`,
-  },
-  "82411be": {
-    include: [
-      "test/sockets/adapters/!(lease-records).test.ts",
-      "test/sockets/store/*.test.ts",
-      "test/processes/store/*.test.ts",
-    ],
-    maxWorkers: 3,
-    testNamePattern: `^(?!.*(${REPLACES_AN_INTERNAL}))`,
-  },
-};
+    testNamePattern: `^(?!.*(${skipped.join("|")}))`,
+  };
+}
 
 /**
  * Returns the release's application tests that `npm run test:long` does not already cover. If the release's
@@ -106,7 +95,12 @@ export async function runOwnTests(
   }
   symlinkSync(join(build.source, "node_modules/gossip/dist"), join(cwd, "dist"), "junction");
   const manifest = JSON.parse(readFileSync(join(release.source, "package.json"), "utf8"));
-  const test = { ...selection, testTimeout: 120_000, expect: { poll: { timeout: 20_000 } } };
+  const test = {
+    ...selection,
+    strictTags: false,
+    testTimeout: 120_000,
+    expect: { poll: { timeout: 20_000 } },
+  };
   // Write new config files, because the release's own package.json and tsconfig would resolve `gossip` to the release
   // instead of the build under test.
   const files = {

@@ -1,11 +1,12 @@
-// Runs the README programs and the examples of a release against another build.
+// Runs the README programs and the examples of all releases against a build.
 
-import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
+import { type BuiltRevision, git, ROOT } from "../../scripts/revision.js";
 import { start, startNode } from "../support/child.js";
 import { outputOf, settle, startAgent } from "./build.js";
+import { RELEASES } from "./releases.js";
 
 /** How long to watch a long-running program for errors after it has joined. */
 const WATCH_MS = 1_500;
@@ -26,43 +27,74 @@ const VARYING = [
 ];
 
 /**
- * Runs each of the release's programs with both builds. Throws unless `build` prints every line that the release
- * prints.
+ * The lines that each distinct program printed with the first release that had it. A key names the program in the git
+ * history, as in `070bc21/examples/two-peers.ts`.
  */
-export async function runPrograms(release: BuiltRevision, build: BuiltRevision): Promise<void> {
-  const folder = join(build.source, release.name);
-  cpSync(join(release.source, "examples"), folder, { recursive: true });
-  const readme = readFileSync(join(release.source, "README.md"), "utf8");
-  for (const [index, [, code = ""]] of [...readme.matchAll(/^```ts\n(.*?)^```/gms)].entries()) {
+const OUTPUTS_FILE = new URL("programs.json", import.meta.url);
+
+/** Records the output of the programs that are new or changed in a release. */
+export async function recordPrograms(release: BuiltRevision): Promise<void> {
+  const outputs = recordedOutputs();
+  const added = [...distinctPrograms()].filter(([path]) => path.startsWith(release.name));
+  if (added.length === 0) return;
+  const folder = await compiled(new Map(added), release);
+  for (const [path] of added) outputs[path] = linesOf(await run(folder, path, release));
+  writeFileSync(OUTPUTS_FILE, `${JSON.stringify(outputs, null, 2)}\n`);
+}
+
+/** Throws unless each program of each release compiles with `build`, and prints every line that was recorded. */
+export async function runPrograms(build: BuiltRevision): Promise<void> {
+  const outputs = recordedOutputs();
+  const programs = distinctPrograms();
+  const folder = await compiled(programs, build);
+  const faults: string[] = [];
+  for (const path of programs.keys()) {
+    const output = await run(folder, path, build);
+    const printed = linesOf(output);
+    const missing = outputs[path].filter((line) => !printed.includes(line));
+    if (missing.length > 0)
+      faults.push(`${path} no longer prints:\n${missing.join("\n")}\nIt prints:\n${output}`);
+  }
+  if (faults.length > 0) throw new Error(faults.join("\n"));
+}
+
+function recordedOutputs(): Record<string, string[]> {
+  return JSON.parse(readFileSync(OUTPUTS_FILE, "utf8"));
+}
+
+/** Returns the code of the releases' programs by path. A program that several releases share appears once. */
+function distinctPrograms(): Map<string, string> {
+  const paths = new Map<string, string>();
+  for (const release of RELEASES) {
+    for (const [file, code] of [...examplesOf(release), ...readmeProgramsOf(release)]) {
+      if (!paths.has(code)) paths.set(code, `${release}/${file}`);
+    }
+  }
+  return new Map(Array.from(paths, ([code, path]) => [path, code]));
+}
+
+function examplesOf(release: string): [string, string][] {
+  return String(git("ls-tree", "-r", "--name-only", release, "examples"))
+    .split("\n")
+    .filter((file) => /\.(ts|js|py)$/.test(file))
+    .map((file) => [file, String(git("show", `${release}:${file}`))]);
+}
+
+function readmeProgramsOf(release: string): [string, string][] {
+  const readme = String(git("show", `${release}:README.md`));
+  return Array.from(readme.matchAll(/^```ts\n(.*?)^```/gms), ([, code = ""], index) => {
     // Make each program listen on a free loopback port. Replace every other address with the program's first argument,
     // which is the address of the test's agent.
     const local = code.replaceAll(/(address: )?"[\w.]+:\d+"/g, (_, own) =>
       own === undefined ? "String(process.argv[2])" : `${own}"127.0.0.1:0"`,
     );
-    writeFileSync(join(folder, `readme-${index}.ts`), local);
-  }
-  await compile(folder, release);
-  const atRelease = join(release.source, "programs");
-  cpSync(folder, atRelease, { recursive: true });
-
-  const faults: string[] = [];
-  for (const file of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
-    if (!/\.(js|py)$/.test(file)) continue;
-    const [before, after] = await Promise.all([
-      run(atRelease, file, release),
-      run(folder, file, build),
-    ]);
-    const printed = linesOf(after);
-    const missing = linesOf(before).filter((line) => !printed.includes(line));
-    if (missing.length > 0)
-      faults.push(`${file} no longer prints:\n${missing.join("\n")}\nIt prints:\n${after}`);
-  }
-  if (faults.length > 0) throw new Error(faults.join("\n"));
+    return [`readme-${index}.ts`, local];
+  });
 }
 
 /** Runs one program and returns its output. A program that needs a cluster gets its own agent. */
 async function run(folder: string, file: string, build: BuiltRevision): Promise<string> {
-  const path = join(folder, file);
+  const path = join(folder, file.replace(/\.ts$/, ".js"));
   if (file.endsWith("shop.js")) return await visitShop(path);
   const isPython = file.endsWith(".py");
   if (!isPython && !readFileSync(path, "utf8").includes("process.argv[2]"))
@@ -102,31 +134,29 @@ function linesOf(output: string): string[] {
   return steady.split("\n").map((line) => line.replace(/,$/, ""));
 }
 
-/** Returns the path of the file in types/ that exercises a release's types. Not every release has one. */
-export function typeUsesOf({ name }: BuiltRevision): string {
-  return join(import.meta.dirname, "types", `${name}.ts`);
+/** Returns the samples in types/ that exercise the types of these releases. Not every release has one. */
+export function typeUsesOf(releases: readonly string[]): Map<string, string> {
+  const files = releases.map((name) => join(import.meta.dirname, "types", `${name}.ts`));
+  return new Map(
+    files.filter(existsSync).map((file) => [basename(file), readFileSync(file, "utf8")]),
+  );
 }
 
-/**
- * Type-checks the release's sample code in types/ against both the release and the new build. If the sample did not
- * compile against the release, it would prove nothing about compatibility.
- */
-export async function compileTypeUses(release: BuiltRevision, build: BuiltRevision): Promise<void> {
-  for (const { source } of [release, build]) {
-    const folder = join(source, `types-${release.name}`);
-    cpSync(typeUsesOf(release), join(folder, "uses.ts"));
-    await compile(folder, release);
+/** Writes the files to a new folder in which `gossip` is `build`, compiles them, and returns the folder. */
+export async function compiled(files: Map<string, string>, build: BuiltRevision): Promise<string> {
+  const folder = mkdtempSync(join(build.source, "programs-"));
+  for (const [path, code] of files) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), code);
   }
-}
-
-/** Compiles `folder` with the release's compiler options, and throws on errors. */
-async function compile(folder: string, { source }: BuiltRevision): Promise<void> {
   const config = {
-    extends: join(source, "tsconfig.base.json"),
-    compilerOptions: { types: ["node"], declaration: false, composite: false },
+    extends: join(ROOT, "tsconfig.base.json"),
+    compilerOptions: { types: ["node"], declaration: false },
   };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
+  if (![...files.keys()].some((path) => path.endsWith(".ts"))) return folder;
   const tsc = join(ROOT, "node_modules/typescript/bin/tsc");
   const { code, stdout } = await startNode([tsc, "-p", folder]).ended;
   if (code !== 0) throw new Error(stdout);
+  return folder;
 }

@@ -81,7 +81,7 @@ export async function resumeCursor(writer: BuiltRevision, reader: BuiltRevision)
  * Returns the contents of a config file with every limit of the release, and every setting that has a default, except
  * `advertise`.
  */
-async function allSettings(release: BuiltRevision): Promise<object> {
+export async function allSettings(release: BuiltRevision): Promise<object> {
   const { DEFAULT_LIMITS } = await load(release, "gossip");
   const settings = await checkedSettings(release);
   // A config file may not contain both a setting and its deprecated alias.

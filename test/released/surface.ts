@@ -1,7 +1,7 @@
 // Collects the public names of a build: exports and their members, flags, environment variables, routes, JSON fields
 // and metrics.
 
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
 import type { BuiltRevision } from "../../scripts/revision.js";
@@ -26,40 +26,47 @@ const SUPERSEDED = [
   /^json gossip .*metadata\.zone: text$/,
 ];
 
-/** Returns the build's public names in the format of the files in names/, with one line for each subject. */
-export async function freeze(build: BuiltRevision): Promise<string> {
+/** The names of all releases, with one line for each subject. */
+const NAMES_FILE = new URL("names.txt", import.meta.url);
+
+/** Adds the public names of a release to names.txt. */
+export async function recordNames(release: BuiltRevision): Promise<void> {
+  const names = new Set([...releasedNames(), ...(await namesOf(release))]);
   const lines = new Map<string, string>();
-  for (const name of [...(await namesOf(build))].sort()) {
+  for (const name of [...names].sort()) {
     const [subject = "", word] = name.split(": ");
     lines.set(subject, `${lines.get(subject) ?? `${subject}:`} ${word}`);
   }
-  return `${[...lines.values()].join("\n")}\n`;
+  writeFileSync(NAMES_FILE, `${[...lines.values()].join("\n")}\n`);
 }
 
-/**
- * Returns the public names of a release that the build lacks. `frozen` is the text of the release's file in names/, and
- * `names` holds the build's names.
- */
-export async function missingFrom(build: BuiltRevision, names: Set<string>, frozen: string) {
+/** Throws if the build lacks a public name of any release. */
+export async function keepNames(build: BuiltRevision): Promise<void> {
+  const names = await namesOf(build);
   const missing: Names = [];
-  for (const line of frozen.trim().split("\n")) {
-    const [subject = "", words = ""] = line.split(": ");
-    for (const word of words.split(" ")) {
-      const name = `${subject}: ${word}`;
-      if (names.has(name) || SUPERSEDED.some((pattern) => pattern.test(name))) continue;
-      if (!(await isHidden(build, subject, word))) missing.push(name);
-    }
+  for (const name of releasedNames()) {
+    if (names.has(name) || SUPERSEDED.some((pattern) => pattern.test(name))) continue;
+    if (!(await isHidden(build, name))) missing.push(name);
   }
-  return missing;
+  if (missing.length > 0) throw new Error(`These names are gone:\n${missing.join("\n")}`);
 }
 
-export async function namesOf(build: BuiltRevision): Promise<Set<string>> {
+function releasedNames(): Names {
+  const lines = readFileSync(NAMES_FILE, "utf8").trim().split("\n");
+  return lines.flatMap((line) => {
+    const [subject = "", words = ""] = line.split(": ");
+    return words.split(" ").map((word) => `${subject}: ${word}`);
+  });
+}
+
+async function namesOf(build: BuiltRevision): Promise<Set<string>> {
   const found = await Promise.all([commandNames(build, []), agentNames(build), valueNames(build)]);
   return new Set([...found.flat(), ...typeNames(build), ...protoNames(build)]);
 }
 
 /** Returns true if the CLI accepts a flag or environment variable even though its help does not list it. */
-async function isHidden(build: BuiltRevision, subject: string, word: string): Promise<boolean> {
+async function isHidden(build: BuiltRevision, name: string): Promise<boolean> {
+  const [subject = "", word = ""] = name.split(": ");
   const [kind, , ...command] = subject.split(" ");
   if (kind === "flag") {
     // The CLI reports the first unknown flag and runs nothing. If it reports `--unknown`, it has accepted `word`.
