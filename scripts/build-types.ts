@@ -9,9 +9,8 @@ const entries = Object.values(MANIFEST.exports).flatMap(
   ({ types }) => types?.replace(/dist(.*)d\.ts$/, "src$1ts") ?? [],
 );
 const { config } = ts.readConfigFile("tsconfig.json", ts.sys.readFile);
-const { options } = ts.parseJsonConfigFileContent(config, ts.sys, resolve());
-const program = ts.createProgram(entries, {
-  ...options,
+const options: ts.CompilerOptions = {
+  ...ts.parseJsonConfigFileContent(config, ts.sys, resolve()).options,
   noCheck: true,
   noEmit: false,
   noEmitOnError: false,
@@ -19,7 +18,11 @@ const program = ts.createProgram(entries, {
   emitDeclarationOnly: true,
   rootDir: resolve("src"),
   outDir: resolve("dist"),
-});
+};
+const host = ts.createCompilerHost(options);
+// Comments are copied as text, so parsing their tags would only take time.
+host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone;
+const program = ts.createProgram(entries, options, host);
 
 const files: BuiltFile[] = [];
 const sources = entries.map((path) => resolve(path));
@@ -48,7 +51,7 @@ function declarationsOf(source: string): string {
   if (file === undefined) throw new Error(`${source} is missing.`);
   const { diagnostics } = program.emit(file, (_, contents) => written.push(contents));
   if (written[0] !== undefined) return written[0];
-  throw new Error(ts.formatDiagnostics(diagnostics, ts.createCompilerHost(options)));
+  throw new Error(ts.formatDiagnostics(diagnostics, host));
 }
 
 function hasTypesWhereInstalled(module: string): boolean {
