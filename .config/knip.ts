@@ -27,9 +27,9 @@ export default {
   paths: {
     "gossip/internal/*.js": ["./src/internal/*.ts"],
   },
-  stryker: { config: ".config/stryker.json" },
   ignoreDependencies: ["@bufbuild/protoc-gen-es"],
   ignoreBinaries: [
+    "stryker",
     "pngquant",
     "systemd-analyze",
     "ip",

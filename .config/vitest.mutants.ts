@@ -7,6 +7,7 @@ export default defineConfig({
     include: [process.env["TESTS"] ?? "src/**/core/**/*.test.ts"],
     exclude: ["**/*.slow.test.ts"],
     setupFiles: "./test/support/setup.ts",
+    tags: [{ name: "slow", skip: true }],
     isolate: false,
     // Stryker has its own timeout. This one would count a busy machine as a caught mutant.
     testTimeout: 0,

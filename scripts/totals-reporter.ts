@@ -4,7 +4,7 @@ import { relative } from "node:path";
 import type { Reporter, SerializedError, TestModule, TestSpecification } from "vitest/node";
 
 /** Progress is printed each time that this many files have finished. */
-const FILES_PER_LINE = 25;
+const FILES_PER_LINE = 50;
 
 export default class TotalsReporter implements Reporter {
   #fileCount = 0;
@@ -30,10 +30,10 @@ export default class TotalsReporter implements Reporter {
     unhandledErrors: readonly SerializedError[],
     reason: "passed" | "interrupted" | "failed",
   ): void {
-    const totals = { passed: 0, failed: 0, skipped: 0, pending: 0 };
+    const totals = { passed: 0, failed: 0, skipped: 0, pending: 0, inOtherSet: 0 };
     for (const module of modules) {
       for (const test of module.children.allTests()) {
-        totals[test.result().state] += 1;
+        totals[test.meta().isInOtherSet ? "inOtherSet" : test.result().state] += 1;
       }
       // A file that does not load, or a hook that throws, fails without any test having failed.
       totals.failed += module.errors().length;
@@ -41,6 +41,8 @@ export default class TotalsReporter implements Reporter {
         totals.failed += suite.errors().length;
       }
     }
+    if (totals.inOtherSet > 0)
+      process.stdout.write(`${totals.inOtherSet} of the skipped tests run in another set.\n`);
     for (const module of modules) {
       if (module.ok()) continue;
       const file = relative(process.cwd(), module.moduleId);

@@ -58,7 +58,7 @@ faultTest(
 
 faultTest(
   "a split into halves for 60 s: each half keeps its own members, and the halves merge afterwards",
-  { hosts: 8 },
+  { hosts: 8, tags: "release" },
   async (cluster) => {
     const isOdd = (_: Host, index: number): boolean => index % 2 === 0;
     const odd = cluster.hosts.filter(isOdd);

@@ -28,7 +28,9 @@ test.runIf("require_module" in process.features)(
   },
 );
 
-test("a bundler finds every file that `require` loads from the package, even if the bundler ignores the module-sync export condition", async () => {
+test("a bundler finds every file that `require` loads from the package, even if the bundler ignores the module-sync export condition", {
+  tags: "slow",
+}, async () => {
   const trace = async (conditions: string[]) => {
     const { metafile } = await build({
       stdin: { contents: ENTRIES.map((name) => `require("${name}");`).join(""), resolveDir: ROOT },

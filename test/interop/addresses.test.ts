@@ -3,14 +3,12 @@
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { forEachFailureDetection, namesSeenBy, startPeer } from "../support/peers.js";
+import { testEach } from "../support/test-sets.js";
 import { MixedCluster } from "./mixed-cluster.js";
 import { OriginalPeer } from "./original-peer.js";
 
 forEachFailureDetection(() => {
-  test.each([
-    ["localhost", "127.0.0.1:0"],
-    ["127.0.0.1", "[::]:0"],
-  ])(
+  testEach({ quick: [["localhost", "127.0.0.1:0"]], slow: [["127.0.0.1", "[::]:0"]] })(
     "a legacy peer is listed only once when it is dialled as %s but listens on %s",
     async (host, listen) => {
       const cluster = new MixedCluster();

@@ -24,6 +24,7 @@ test.concurrent.for([
   ["newest", ["socket.io@4", ...NEWEST]],
 ])(
   "the adapters work with the %s hosts (supported versions of grpc-js, socket.io and undici)",
+  { tags: "release" },
   async ([age, specs], { onTestFinished }) => {
     const folder = mkdtempSync(join(tmpdir(), "gossip-hosts-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -38,7 +39,7 @@ test.concurrent.for([
     const hosts = Object.entries(${JSON.stringify(paths)}).map(([name, replacement]) => ({ find: new RegExp("^" + name + "$"), replacement }));
     export default {
       resolve: { alias: [...base.resolve.alias, ...hosts] },
-      test: { env: { UNDICI_PATH: ${JSON.stringify(paths["undici"])} }, include: ["test/sockets/adapters/{grpc,socket.io,undici}*.test.ts"], isolate: false, maxWorkers: 1, testTimeout: 60_000 },
+      test: { env: { UNDICI_PATH: ${JSON.stringify(paths["undici"])} }, include: ["test/sockets/adapters/{grpc,socket.io,undici}*.test.ts"], tags: base.test.tags, isolate: false, maxWorkers: 1, testTimeout: 60_000 },
     };`,
     );
     // Run the newest libraries on Node 22, to cover a version mismatch: Node 22's global fetch uses undici's older

@@ -42,15 +42,18 @@ async function pnpmAdd(cwd: string, ...specs: readonly string[]): Promise<void> 
   expect(ended.code, ended.stdout + ended.stderr).toBe(0);
 }
 
-test.concurrent.each([
-  ["npm", "a git URL", npmInstall, () => [GIT_URL]],
-  ["pnpm", "a git URL", pnpmAdd, () => [GIT_URL]],
-  ["npm", "the tarball", npmInstall, () => tarballs.slice(0, 1)],
-  ["pnpm", "the tarball", pnpmAdd, () => tarballs.slice(0, 1)],
-  ["pnpm", "both tarballs", pnpmAdd, () => tarballs],
-])(
-  "%s installs %s: a cluster forms, and the demo runs, in a new project that uses the installed gossip package",
-  async (_, __, add, specs) => {
+const INSTALLS = [
+  ["npm", "the tarball", npmInstall, () => tarballs.slice(0, 1), []],
+  ["pnpm", "both tarballs", pnpmAdd, () => tarballs, []],
+  ["pnpm", "the tarball", pnpmAdd, () => tarballs.slice(0, 1), ["release"]],
+  ["npm", "a git URL", npmInstall, () => [GIT_URL], ["release"]],
+  ["pnpm", "a git URL", pnpmAdd, () => [GIT_URL], ["release"]],
+];
+
+for (const [manager, source, add, specs, tags] of INSTALLS) {
+  test.concurrent(`${manager} installs ${source}: a cluster forms, and the demo runs, in a new project that uses the installed gossip package`, {
+    tags,
+  }, async () => {
     const project = newProject(mkdtempSync(join(FOLDER, "project-")));
     await add(project, ...specs());
     expect(await node(project, "main.js")).toContain(`"${VERSION}"`);
@@ -65,8 +68,8 @@ test.concurrent.each([
       "--json",
     );
     expect(demo).toContain('"leave"');
-  },
-);
+  });
+}
 
 describe.concurrent("the installed packages", () => {
   const filesIn = (folder: string) =>

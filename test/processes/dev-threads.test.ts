@@ -56,14 +56,18 @@ test("in development mode, a peer in a new worker thread recovers the previous t
   expect(existsSync(join(dataDir, "w1"))).toBe(false);
 });
 
-test("unlike `sharedPeer`, `Peer.start` in a worker thread does not wait for another thread to release the development data directory", async () => {
+test("unlike `sharedPeer`, `Peer.start` in a worker thread does not wait for another thread to release the development data directory", {
+  tags: "slow",
+}, async () => {
   const server = SERVER.replace("{ sharedPeer }", "{ Peer }").replace("sharedPeer(", "Peer.start(");
   const { startThread } = newProject(server);
   await startThread().visit();
   expect(await once(startThread().thread, "message")).toEqual(["started"]);
 });
 
-test("in development mode, a peer in a new worker thread forms a cluster with the peer of an earlier thread that keeps running", async () => {
+test("in development mode, a peer in a new worker thread forms a cluster with the peer of an earlier thread that keeps running", {
+  tags: "slow",
+}, async () => {
   const { startThread } = newProject();
   await startThread().visit();
   expect(await startThread().visit()).toEqual({ count: 2, members: 2 });

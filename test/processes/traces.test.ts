@@ -5,7 +5,9 @@ import { expect, onTestFinished, test } from "vitest";
 import { Peer } from "../../src/index.js";
 import { startNode } from "../support/child.js";
 
-test("examples/traces.ts: one OpenTelemetry trace spans three processes", async () => {
+test("examples/traces.ts: one OpenTelemetry trace spans three processes", {
+  tags: "slow",
+}, async () => {
   await using shop = startNode(["--import", "tsx", "examples/traces.ts"], {
     env: { TSX_TSCONFIG_PATH: "tsconfig.base.json" },
   });

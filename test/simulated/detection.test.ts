@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { firstQuick, testEach } from "../support/test-sets.js";
 import { isListedByAll, isListedByNone, ListWatch, namesListedBy } from "./support/removals.js";
 import { eventsOf } from "./support/sim-events.js";
 
@@ -41,7 +42,7 @@ test.each([2, 5, 16])(
   },
 );
 
-test.each(SEEDS)(
+testEach(firstQuick(SEEDS))(
   "a member that loses most packets is removed within 20 s, and stays removed (seed %i)",
   (seed) => {
     const sim = cluster(seed, 14);
@@ -133,7 +134,7 @@ describe.each([
     else sim.cut([bad], others);
   }
 
-  test.each([1, 2, 3, 4])(
+  testEach({ quick: [1], slow: [2, 3, 4] })(
     "the cluster removes only the peer whose network works in one direction, and that peer rejoins after the repair (seed %i)",
     (seed) => {
       const sim = new Simulator({ seed, peers: 20, start: "converged" });

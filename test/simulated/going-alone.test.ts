@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { RecordingLogger } from "../support/recording-logger.js";
+import { testEach } from "../support/test-sets.js";
 import { settle } from "./support/settle.js";
 
 function twoHosts(more: { minMembers?: number; allow?: () => boolean } = {}) {
@@ -52,10 +53,10 @@ test("time during which a running member refuses a peer's connections does not c
   await settle(sim, peer.ready());
 });
 
-test.each([
-  ["was the last to leave", [1, 0]],
-  ["was the first to leave", [0, 1]],
-])(
+testEach({
+  quick: [["was the last to leave", [1, 0]]],
+  slow: [["was the first to leave", [0, 1]]],
+})(
   "a restarted store holder that %s serves no reads until recoveryMs has passed, even if aloneAfterMs is shorter",
   async (_, order) => {
     const { sim, start } = twoHosts();

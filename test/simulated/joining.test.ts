@@ -2,10 +2,11 @@
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
+import { testEach } from "../support/test-sets.js";
 import { expectFullMemberLists } from "./support/cluster.js";
 import { namesListedBy } from "./support/removals.js";
 
-test.each([3, 10, 50])(
+testEach({ quick: [3, 10], slow: [50] })(
   "%i peers that start together list each other within a third of a ping period",
   (peers) => {
     for (let seed = 1; seed <= 10; seed += 1) {
@@ -16,7 +17,9 @@ test.each([3, 10, 50])(
   },
 );
 
-test("when 400 peers join through one seed, the seed receives fewer than 6 messages per peer", () => {
+test("when 400 peers join through one seed, the seed receives fewer than 6 messages per peer", {
+  tags: "slow",
+}, () => {
   const peers = 400;
   const sim = new Simulator({ seed: 1, peers });
   const isOne = (): boolean => sim.peers.every(({ listSize }) => listSize === peers) && sim.agrees;

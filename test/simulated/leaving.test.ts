@@ -3,6 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { runRandom } from "../../src/verification/random-run.js";
+import { testEach } from "../support/test-sets.js";
 import { eventsOf } from "./support/sim-events.js";
 
 describe("leaving a small cluster", () => {
@@ -31,14 +32,18 @@ describe("leaving a small cluster", () => {
 });
 
 describe("leaving together", () => {
-  test.each([
-    [12, 6],
-    [12, 11],
-    [60, 30],
-    // In the next two cases, most of the members that a leaving peer has links to are leaving too.
-    [20, 17],
-    [30, 28],
-  ])(
+  testEach({
+    quick: [
+      [12, 6],
+      [12, 11],
+    ],
+    slow: [
+      [60, 30],
+      // In the next two cases, most of the members that a leaving peer has links to are leaving too.
+      [20, 17],
+      [30, 28],
+    ],
+  })(
     "in a cluster of %i, %i peers that leave together finish within a second, and all remaining peers report them as left",
     async (peers, leaving) => {
       for (const seed of [1, 2, 3, 4, 5]) {

@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
 import { errorCodeOf } from "../support/peers.js";
+import { testEach } from "../support/test-sets.js";
 import { cluster, expectFullMemberLists } from "./support/cluster.js";
 import { ListWatch } from "./support/removals.js";
 
@@ -11,7 +12,7 @@ const linksOf = (sim: Simulator): number =>
   sim.peers.reduce((links, peer) => links + peer.connectionCount, 0);
 
 describe("links dialled by both sides at the same moment", () => {
-  test.each([2, 5, 9])(
+  testEach({ quick: [2, 5], slow: [9] })(
     "when %i peers all dial each other at the same moment, the duplicate links are closed, leaving one link per pair",
     (peers) => {
       const sim = new Simulator({
@@ -38,7 +39,7 @@ describe("links dialled by both sides at the same moment", () => {
 });
 
 describe("resetting every link of a live peer at once", () => {
-  test.each([2, 5, 20, 100])(
+  testEach({ quick: [2, 5, 20], slow: [100] })(
     "resetting all connections of a live peer at once causes no member to be removed in a cluster of %i",
     (peers) => {
       const sim = new Simulator({ seed: 1, peers, start: "converged" });
@@ -61,7 +62,7 @@ describe("resetting every link of a live peer at once", () => {
 });
 
 describe("a middlebox that silently drops every existing link of a live peer", () => {
-  test.each([2, 5, 20, 100])(
+  testEach({ quick: [2, 5], slow: [20, 100] })(
     "a middlebox that silently drops all existing connections of a live peer causes no member to be removed in a cluster of %i",
     (peers) => {
       for (let seed = 1; seed <= 5; seed += 1) {

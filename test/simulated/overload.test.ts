@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { findingsOf } from "../../src/agent/admin/doctor/findings.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { machineOf } from "../../src/verification/faults/crowded-machines.js";
+import { testEach } from "../support/test-sets.js";
 
 const sum = (sim: Simulator, counter: "dials" | "messagesSent"): number =>
   sim.peers.reduce((total, { counters }) => total + counters[counter], 0);
@@ -14,7 +15,7 @@ function settled(peers: number, options = {}): Simulator {
   return sim;
 }
 
-test.each(["its opener", "the other end"])(
+testEach({ quick: ["its opener"], slow: ["the other end"] })(
   "an idle link between two non-neighbours stays open while %s marks the link as needed, and closes afterwards",
   (who) => {
     const sim = settled(16);
@@ -62,7 +63,9 @@ test("concurrent registry writes share their acknowledgement frames, and a singl
 
 const seesCongestion = ({ peer }): boolean => /congestion/.test(`${peer.health().warnings}`);
 
-test("an overloaded cluster has almost stopped dialling, and has cleared its congestion warnings, one minute after a machine stalled", () => {
+test("an overloaded cluster has almost stopped dialling, and has cleared its congestion warnings, one minute after a machine stalled", {
+  tags: "slow",
+}, () => {
   const sim = settled(60, { cpuOf: machineOf });
   const fullest = sim.peers.filter(({ index }) => machineOf(index) === 0);
   for (const peer of sim.peers) sim.slow(peer, 25);
@@ -143,7 +146,9 @@ test.each([
   },
 );
 
-test("congestion warnings clear after high-latency members resume from a pause, and the cluster still merges after a later network split", () => {
+test("congestion warnings clear after high-latency members resume from a pause, and the cluster still merges after a later network split", {
+  tags: "slow",
+}, () => {
   const zoneOf = (index: number): string => (index % 4 < 2 ? "near" : "far");
   const network = { zoneLatency: { "far near": { oneWayMs: 280, jitterMs: 1 } } };
   const sim = settled(8, { zoneOf, network });
@@ -186,7 +191,9 @@ test("members of the majority do not remove each other because of a minority tha
   expect(removed).toEqual(new Set(deaf.map(({ address }) => address)));
 });
 
-test("members of the majority do not remove each other because of a minority that intermittently cannot receive their packets", () => {
+test("members of the majority do not remove each other because of a minority that intermittently cannot receive their packets", {
+  tags: "slow",
+}, () => {
   const sim = new Simulator({ seed: 3, peers: 24, start: "converged" });
   sim.runFor(5_411);
   const deaf = sim.peers.slice(1, 9);
@@ -218,7 +225,9 @@ test("a member whose host has vanished is removed within 5 s, even while other m
   expect(sim.runUntil(isRemoved, { withinMs: 5_000 })).toBeDefined();
 });
 
-test("members of the majority do not remove each other when a split heals and the minority's stale failure reports arrive, even with high latency", () => {
+test("members of the majority do not remove each other when a split heals and the minority's stale failure reports arrive, even with high latency", {
+  tags: "slow",
+}, () => {
   const sim = settled(34, { network: withDelay(150) });
   const healthy = sim.peers.slice(4);
   sim.partition(sim.peers.slice(0, 3), sim.peers.slice(3));

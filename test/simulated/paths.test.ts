@@ -3,6 +3,7 @@
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
+import { testEach } from "../support/test-sets.js";
 
 const FLOWS_WITHIN_MS = 5_000;
 
@@ -60,11 +61,13 @@ async function talk({ sim, one, other }, steps, atStep) {
 }
 
 describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
-  test.each([
-    [1, 3],
-    [2, 16],
-    [3, 40],
-  ])(
+  testEach({
+    quick: [
+      [1, 3],
+      [2, 16],
+    ],
+    slow: [[3, 40]],
+  })(
     "requests and topic messages between two members arrive within 5 s, exactly once and in order, after their direct connection breaks (seed %i, %i peers)",
     async (seed, peers) => {
       const scene = await pair(seed, peers);

@@ -1,14 +1,15 @@
 // Tests requests to one member and to all members (`ask`) that are relayed through other members.
 
 import type { QuestionReply } from "gossip";
-import { describe, expect, test } from "vitest";
+import { describe, expect } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
+import { firstQuick, testEach } from "../support/test-sets.js";
 import { cluster } from "./support/cluster.js";
 
 const SEEDS = [1, 2, 3, 4, 5];
 const PEERS = 60;
 
-test.each(SEEDS)(
+testEach(firstQuick(SEEDS))(
   "requests between two peers that cannot reach each other are relayed by a third member (seed %i)",
   async (seed) => {
     const sim = cluster(seed, 4);
@@ -67,7 +68,7 @@ async function askAll(sim: Simulator, meanwhile: () => void): Promise<Map<string
 }
 
 describe("a question to all members", () => {
-  test.each([1, 2, 3])(
+  testEach({ quick: [1], slow: [2, 3] })(
     "`peer.ask` to all members is answered exactly once by each member, even if connections are reset (seed %i)",
     async (seed) => {
       const { sim, runs } = await answering(seed, 50);
@@ -82,7 +83,7 @@ describe("a question to all members", () => {
     },
   );
 
-  test.each([1, 2, 3])(
+  testEach({ quick: [1], slow: [2, 3] })(
     "`peer.ask` to all members completes with a member-failed reply for each member that crashes before answering (seed %i)",
     async (seed) => {
       const { sim, runs } = await answering(seed, 50);

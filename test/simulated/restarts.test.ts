@@ -3,12 +3,13 @@
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { testEach } from "../support/test-sets.js";
 import { ListWatch, namesListedBy } from "./support/removals.js";
 
 // This test reproduces a large cluster's problem with only 40 members, by lowering the limits. With these limits,
 // dialling members one by one discovers only a small fraction of the 40, as it would with 10,000 members and the
 // default limits.
-test.each([1, 2, 3])(
+testEach({ quick: [1], slow: [2, 3] })(
   "restarted peers get the full member list within 10 s, even if other members reach them before their seed peer does (random seed %i)",
   (seed) => {
     const limits = { maxMembers: 40, maxCandidates: 8, maxDialsPerSecond: 1 };

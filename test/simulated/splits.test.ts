@@ -3,13 +3,14 @@
 import { expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
+import { firstQuick, testEach } from "../support/test-sets.js";
 import { cluster, expectFullMemberLists } from "./support/cluster.js";
 import { ListWatch } from "./support/removals.js";
 
 const SEEDS = [1, 2, 3, 4, 5];
 const KEYS = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 
-test.each(SEEDS)(
+testEach(firstQuick(SEEDS))(
   "member lists recover within 3 s after each of three 4 s network splits, and no peer removes a member on its own side (seed %i)",
   (seed) => {
     const sim = cluster(seed, 6);
@@ -96,7 +97,7 @@ test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
   },
 );
 
-test.each(SEEDS)(
+testEach(firstQuick(SEEDS))(
   "the only two survivors of a 42-peer cluster find each other within 10 s after a network split between them heals (seed %i)",
   (seed) => {
     const sim = cluster(seed, 42);
@@ -178,10 +179,7 @@ test.each([5, 22, 23, 24, 25])(
   },
 );
 
-test.each([
-  [6, 2, 4_000],
-  [16, 7, 3_200],
-])(
+testEach({ quick: [[6, 2, 4_000]], slow: [[16, 7, 3_200]] })(
   "repeated short network splits in a cluster of %i do not make peers distrust each other's later failure reports",
   (peers, side, splitMs) => {
     const sim = new Simulator({ seed: 1, peers, start: "converged" });

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { firstQuick, testEach } from "../support/test-sets.js";
 import { cluster, expectFullMemberLists } from "./support/cluster.js";
 import { isListedByNone, type ListChange, ListWatch } from "./support/removals.js";
 
@@ -10,7 +11,7 @@ const LONGEST_SUSPICION_MS = 8_000;
 const SHORT = { pingPeriodMs: 200, probeTimeoutMs: 50 };
 const SEEDS = [1, 2, 3, 4, 5];
 
-test.each([1, 2, 3])(
+testEach({ quick: [1], slow: [2, 3] })(
   "a process that is paused for 80 s is removed by each peer exactly once, and rejoins when it resumes (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 20, start: "converged" });
@@ -159,7 +160,7 @@ test.each(SEEDS)(
   },
 );
 
-test.each(SEEDS)(
+testEach(firstQuick(SEEDS))(
   "all five peers of a cluster list each other within 5 s after two of the peers stop stalling repeatedly (seed %i)",
   (seed) => {
     const sim = cluster(seed, 5);

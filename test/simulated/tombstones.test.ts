@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { NativeRules } from "../../src/simulator/checkers/native-rules.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forged, LoneNode } from "../support/lone-node.js";
+import { testEach } from "../support/test-sets.js";
 import { cluster, expectFullMemberLists } from "./support/cluster.js";
 import { isListedByAll, isListedByNone, ListWatch } from "./support/removals.js";
 
@@ -90,7 +91,7 @@ describe("stale records of a dead peer that other members relay", () => {
     expect(sim.agrees).toBe(true);
   });
 
-  test.each(["cut off", "paused"] as const)(
+  testEach({ quick: ["paused"], slow: ["cut off"] })(
     "a dead member is not listed again when stale records arrive from a peer that was %s for longer than the tombstone's lifetime",
     (how) => {
       const options = { deadRetentionMs: 60_000 };

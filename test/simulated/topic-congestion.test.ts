@@ -1,8 +1,9 @@
 // Tests that a steady stream of retained messages shares frames when the network or a subscriber cannot keep up.
 
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import { json } from "../../src/index.js";
 import { median } from "../../src/verification/experiments/statistics.js";
+import { testEach } from "../support/test-sets.js";
 import { cluster } from "./support/cluster.js";
 
 const MESSAGES = 1_000;
@@ -23,10 +24,12 @@ async function medianLatencyMs(sim) {
   return median(latenciesMs);
 }
 
-test.each([
-  ["a link", (sim) => sim.narrow(sim.peer(0), 100), (sim) => sim.narrow(sim.peer(0), undefined)],
-  ["a subscriber", (sim) => sim.slow(sim.peer(1), 10), (sim) => sim.slow(sim.peer(1), 1)],
-])(
+testEach({
+  quick: [["a subscriber", (sim) => sim.slow(sim.peer(1), 10), (sim) => sim.slow(sim.peer(1), 1)]],
+  slow: [
+    ["a link", (sim) => sim.narrow(sim.peer(0), 100), (sim) => sim.narrow(sim.peer(0), undefined)],
+  ],
+})(
   "messages build no backlog while %s is too slow for a frame each, and are sent at once after it recovers",
   async (_, slowDown, recover) => {
     const sim = cluster(1, 3);

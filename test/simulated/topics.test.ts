@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
+import { testEach } from "../support/test-sets.js";
 import { HOUR_MS } from "./support/durations.js";
 
 test("a restarted subscriber receives the new messages of a publisher whose clock was temporarily days behind", async () => {
@@ -134,7 +135,7 @@ test("a subscriber that is paused while a publisher leaves reports no gap for a 
   expect(got).toEqual([]);
 });
 
-test.each([2, 3])(
+testEach({ quick: [2], slow: [3] })(
   "a burst of retained messages among %i peers is delivered completely although their slow links are reset",
   async (peers) => {
     const network = { bytesPerMs: 200 };

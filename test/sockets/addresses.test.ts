@@ -56,6 +56,7 @@ test("with legacy failure detection, a peer whose advertised address is unreacha
 
 test.each(ipv6Hosts)(
   "a peer that listens on all interfaces recognises a seed address as its own if the address has the peer's port and the host %s",
+  { tags: "slow" },
   async (host) => {
     const peer = await startPeer({ address: "[::]:0", advertiseAddress: "127.0.0.1:0" });
     await peer.addSeed(`${host}:${portOf(peer.address)}`);

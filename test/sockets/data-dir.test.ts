@@ -17,6 +17,7 @@ import {
 } from "../support/peers.js";
 import { IS_WINDOWS } from "../support/platform.js";
 import { RecordingLogger } from "../support/recording-logger.js";
+import { testEach } from "../support/test-sets.js";
 
 const MAX_BYTES = 1_048_576;
 
@@ -81,13 +82,15 @@ describe("a snapshot file that is unusable", () => {
     MAX_BYTES,
   );
 
-  test.each([
-    ["torn", good.slice(0, 40)],
-    ["empty", ""],
-    ["foreign", "a shopping list"],
-    ["from another cluster", good.replace('"cluster":""', '"cluster":"x"')],
-    ["newer", good.replace('"version":1', '"version":2')],
-  ])(
+  testEach({
+    quick: [["torn", good.slice(0, 40)]],
+    slow: [
+      ["empty", ""],
+      ["foreign", "a shopping list"],
+      ["from another cluster", good.replace('"cluster":""', '"cluster":"x"')],
+      ["newer", good.replace('"version":1', '"version":2')],
+    ],
+  })(
     "a snapshot.json that is %s is moved aside with a warning, and the peer joins through its seeds",
     async (_, text) => {
       const dataDir = testFolder();

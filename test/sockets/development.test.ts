@@ -5,12 +5,14 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { optionsFromEnv, type PeerOptions } from "gossip";
 import { shutDown } from "gossip/http";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import * as timers from "../../src/base/platform-timers.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
 import { startPeer } from "../support/peers.js";
 
+// A peer in development logs to stderr.
+beforeEach(() => void vi.spyOn(process.stderr, "write").mockReturnValue(true));
 afterEach(() => void vi.restoreAllMocks());
 
 function optionsIn(folder: string, variables = {}): PeerOptions {
@@ -81,7 +83,6 @@ test("with GOSSIP_DEV, a script joins a running server that has the script's lis
 });
 
 test("with GOSSIP_DEV, a restarted server recovers its stores even if another program of the project stopped last", async () => {
-  vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const options = optionsIn(newProject());
   const server = await startPeer(options);
   await server.store("sessions").set("ada", 1);
@@ -94,7 +95,6 @@ test("with GOSSIP_DEV, a restarted server recovers its stores even if another pr
 });
 
 test("with GOSSIP_DEV, a peer deletes its address file when it stops, and uses no former member as a seed after a restart", async () => {
-  vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const options = optionsIn(newProject());
   const [first, second] = [await startPeer(options), await startPeer(options)];
   await eventually(() => expect(first.members().size).toBe(2));

@@ -13,7 +13,9 @@ async function linesOf(run: () => Promise<unknown>): Promise<string[]> {
   }
 }
 
-test("examples/scatter-gather.ts: every member is asked, and the answers are merged", async () => {
+test("examples/scatter-gather.ts: every member is asked, and the answers are merged", {
+  tags: "slow",
+}, async () => {
   const lines = await linesOf(() => import("../../examples/scatter-gather.js"));
   expect(lines).toEqual(["found: Emma, Emma in Love"]);
 });

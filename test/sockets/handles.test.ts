@@ -15,7 +15,7 @@ test(
   async () => {
     await using child = startNode(["--import", "tsx", SCRIPT], {
       cwd: ROOT,
-      env: { TSX_TSCONFIG_PATH: "tsconfig.json" },
+      env: { TSX_TSCONFIG_PATH: "tsconfig.base.json" },
       // A leaked handle could keep the process from exiting.
       timeout: END_BOUND_MS,
     });

@@ -139,7 +139,9 @@ describe("a metrics scrape", () => {
     expect(await sampleOf(registry, "gossip_event_loop_delay_seconds")).toBe(0.25);
   });
 
-  test("peerMetrics() reports how long the application's thread was blocked if the peer's failure detector runs in a worker", async () => {
+  test("peerMetrics() reports how long the application's thread was blocked if the peer's failure detector runs in a worker", {
+    tags: "slow",
+  }, async () => {
     const registry = peerMetrics(await startPeer({ detector: "worker" }), {
       eventLoopDelayMs: () => 0,
     });

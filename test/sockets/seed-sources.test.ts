@@ -77,7 +77,9 @@ test("a seed source that hangs is aborted at its timeout, and when the peer stop
   expect(signals.map(({ aborted }) => aborted)).toEqual([true, true]);
 });
 
-test("a peer whose seed source finds no other peer becomes the first member", async () => {
+test("a peer whose seed source finds no other peer becomes the first member", {
+  tags: "slow",
+}, async () => {
   const named: Peer = await startPeer({
     cluster,
     seeds: [() => [named.address.replace("127.0.0.1", "localhost")]],

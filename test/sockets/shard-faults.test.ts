@@ -22,7 +22,9 @@ async function standBy(peer: Peer, options = {}) {
   return host;
 }
 
-test("a member that was declared failed during a stall closes its shard when it resumes, without running any handler", async () => {
+test("a member that was declared failed during a stall closes its shard when it resumes, without running any handler", {
+  tags: "slow",
+}, async () => {
   needsPosix("SIGSTOP");
   const [successor] = await startCluster(2, { probeTimeoutMs: 500 });
   await using holder = fork(new URL("stalling-holder.js", import.meta.url), [successor.address]);

@@ -131,7 +131,9 @@ test("on a sharedPeer in development mode, a singleton can be registered again w
   await eventually(() => expect(steps).toEqual(["start 1", "end 1", "start 2"]));
 });
 
-test("a sharedPeer in development mode eventually starts a replacement singleton even if the old singleton ignores its abort signal", async () => {
+test("a sharedPeer in development mode eventually starts a replacement singleton even if the old singleton ignores its abort signal", {
+  tags: "slow",
+}, async () => {
   const { peer, logger } = await startShared();
   const first = peer.singleton("job", () => new Promise(() => {}), { timeoutMs: 2_500 });
   await eventually(() => expect(first.isRunning).toBe(true));

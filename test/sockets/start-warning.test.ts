@@ -11,6 +11,7 @@ import { eventually } from "../support/eventually.js";
 import { hasIpv6Loopback } from "../support/hosts.js";
 import { startPeer, type TestPeerOptions } from "../support/peers.js";
 import { RecordingLogger } from "../support/recording-logger.js";
+import { testEach } from "../support/test-sets.js";
 
 const CLOSED_PORT = "127.0.0.1:1";
 const key = (byte: number) => ({ keys: [Buffer.alloc(32, byte).toString("base64")] });
@@ -89,11 +90,13 @@ function resolvingTo(...ips: string[]) {
 }
 
 describe.skipIf(!hasIpv6Loopback())("with IPv6 seeds", () => {
-  test.each([
-    ["an IP address", { seeds: ["[::1]:1"] }],
-    ["a host name", { seeds: ["shop.test:1"], lookup: resolvingTo("::1") }],
-    ["a seed source", { seeds: [async () => ["[::1]:1"]], cluster: "shop" }],
-  ])(
+  testEach({
+    quick: [["an IP address", { seeds: ["[::1]:1"] }]],
+    slow: [
+      ["a host name", { seeds: ["shop.test:1"], lookup: resolvingTo("::1") }],
+      ["a seed source", { seeds: [async () => ["[::1]:1"]], cluster: "shop" }],
+    ],
+  })(
     "the start-up warning recommends listening on [::], not continuing alone, if a peer listens on IPv4 but has only IPv6 seeds (seed: %s)",
     async (_, options) => {
       const warning = await warningWith(options);
@@ -110,6 +113,7 @@ describe.skipIf(!hasIpv6Loopback())("with IPv6 seeds", () => {
     ],
   ])(
     "the warning about an unreachable IPv6 seed suggests aloneAfterMs, without a hint about IPv6, if %s",
+    { tags: "slow" },
     async (_, options) => {
       const warning = await warningWith(options);
       expect(warning).toContain("aloneAfterMs");
@@ -129,11 +133,13 @@ describe.each([
   ["resets each connection", (socket: Socket) => socket.resetAndDestroy()],
   ["closes after the first bytes", (socket: Socket) => socket.once("data", () => socket.destroy())],
 ])("a seed behind a proxy that %s", (_, drop) => {
-  test.each([
-    ["no encryption", async () => ({})],
-    ["keys", async () => key(1)],
-    ["TLS", tls],
-  ])(
+  testEach({
+    quick: [["no encryption", async () => ({})]],
+    slow: [
+      ["keys", async () => key(1)],
+      ["TLS", tls],
+    ],
+  })(
     "a peer with %s warns about sidecar proxies if its seed accepts connections and then drops them",
     async (_, security) => {
       const proxy = createTcpServer((socket) => drop(socket.on("error", () => {})));
@@ -143,7 +149,9 @@ describe.each([
   );
 });
 
-test("the start-up warning says that DNS may list only healthy replicas when a seed's name has no record, or its port is closed", async () => {
+test("the start-up warning says that DNS may list only healthy replicas when a seed's name has no record, or its port is closed", {
+  tags: "slow",
+}, async () => {
   const servers = [await startDnsServer(() => [])];
   for (const options of [
     { seeds: ["shop.test:1"], lookup: resolvingTo() },
@@ -155,7 +163,9 @@ test("the start-up warning says that DNS may list only healthy replicas when a s
     );
 });
 
-test("the start-up warning for a seed with a closed port or a wrong shared key does not mention proxies, DNS health filtering or IPv6", async () => {
+test("the start-up warning for a seed with a closed port or a wrong shared key does not mention proxies, DNS health filtering or IPv6", {
+  tags: "slow",
+}, async () => {
   for (const options of [
     { seeds: [CLOSED_PORT] },
     { seeds: ["localhost:1"] },

@@ -63,7 +63,9 @@ test('with detector: "worker", leave() hands the peer\'s map entries to another 
   expect(stayer.map("flags").keys()).toEqual(["key"]);
 });
 
-test('with detector: "worker", a blocked application later receives the topic message of a member that left during the block', async () => {
+test('with detector: "worker", a blocked application later receives the topic message of a member that left during the block', {
+  tags: "slow",
+}, async () => {
   const publisher = await startPeer();
   await using child = startNode([BLOCKED_PEER, publisher.address]);
   await eventually(() => expect([...publisher.members().values()][1]?.health).toBe("not-serving"));
@@ -111,7 +113,9 @@ test('with detector: "worker", an event\'s timestamp is the time at which it hap
   expect(event.at).toBeLessThanOrEqual(seenAt);
 });
 
-test('with detector: "worker", a lone peer\'s health is "not-serving" while its application thread is blocked, and "serving" afterwards', async () => {
+test('with detector: "worker", a lone peer\'s health is "not-serving" while its application thread is blocked, and "serving" afterwards', {
+  tags: "slow",
+}, async () => {
   const peer = await startPeer({ detector, pingPeriodMs: 1_000 });
   blockUntilNoticed(peer);
   await eventually(() => expect(peer.detail(peer.address)?.health).toBe("serving"));

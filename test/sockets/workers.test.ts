@@ -5,6 +5,7 @@ import { testFolder } from "../support/folder.js";
 import { freePorts } from "../support/hosts.js";
 import { startPeer } from "../support/peers.js";
 import { needsPosix, pretendPlatform } from "../support/platform.js";
+import { testEach } from "../support/test-sets.js";
 
 async function workerOptions() {
   vi.stubEnv("pm_id", "0");
@@ -13,7 +14,7 @@ async function workerOptions() {
   return { address: `127.0.0.1:${port}`, cluster: "shop" };
 }
 
-test.each(["main", "worker"])(
+testEach({ quick: ["main"], slow: ["worker"] })(
   "replicated maps keep their data through a rolling reload of PM2 workers that share a port and a data directory (failure detector thread: %s)",
   async (detector) => {
     const options = { ...(await workerOptions()), detector, dataDir: testFolder() };
@@ -34,7 +35,9 @@ test.each(["main", "worker"])(
   },
 );
 
-test("a PM2 worker on the configured port finds a worker that fell back to another port, even on a system without /proc", async () => {
+test("a PM2 worker on the configured port finds a worker that fell back to another port, even on a system without /proc", {
+  tags: "slow",
+}, async () => {
   needsPosix("sockets in a directory");
   pretendPlatform("darwin");
   const options = await workerOptions();

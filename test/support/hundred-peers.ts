@@ -47,6 +47,8 @@ async function start(options: Partial<PeerOptions> = {}): Promise<Peer> {
     // Use long timeouts, so that no member is declared failed on a busy machine.
     exchangeTimeoutMs: 10_000,
     pingTimeoutMs: 10_000,
+    // Without a logger, a peer that waits for its seeds for ten seconds would write a warning to stderr.
+    logger: { debug() {}, info() {}, warn() {}, error() {} },
     ...options,
   });
   peers += 1;

@@ -19,7 +19,11 @@ async function failureOf(result: RandomRunResult): Promise<string> {
  * Declares tests which check that the randomized simulations with seeds `first` to `last` violate no invariant. Returns
  * a set to which those tests, as they run, add each kind of fault that occurred.
  */
-export function randomRuns(first: number, last: number): ReadonlySet<PlannedKind> {
+export function randomRuns(
+  first: number,
+  last: number,
+  tags: string[] = [],
+): ReadonlySet<PlannedKind> {
   const fired = new Set<PlannedKind>();
   const batches = Array.from({ length: (last - first + 1) / RUNS_PER_TEST }, (_, batch) => ({
     from: first + batch * RUNS_PER_TEST,
@@ -27,7 +31,7 @@ export function randomRuns(first: number, last: number): ReadonlySet<PlannedKind
   }));
   test.each(batches)(
     "the random runs with seeds $from to $to violate no invariant",
-    { timeout: 900_000 },
+    { tags, timeout: 900_000 },
     async ({ from, to }) => {
       const failures: string[] = [];
       for (let seed = from; seed <= to; seed += 1) {

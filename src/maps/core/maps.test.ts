@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { MessagesNet } from "../../../test/support/messages-net.js";
 import { seededRandom } from "../../../test/support/seeded-random.js";
+import { testEach } from "../../../test/support/test-sets.js";
 import { MapAccount } from "../../verification/checkers/map-writes.js";
 import { MapTable } from "./map-table.js";
 
@@ -63,10 +64,13 @@ function randomMapRun(seed) {
   return [...violations, ...account.atRest(views())];
 }
 
-test("all members converge on the same map after splits, crashes and clock skew, and no deleted value reappears", () => {
-  for (let seed = 1; seed <= RUNS; seed += 1)
-    expect(randomMapRun(seed), `seed ${seed}`).toEqual([]);
-}, 600_000);
+testEach({ quick: [30], slow: [RUNS] })(
+  "all members converge on the same map after splits, crashes and clock skew, and no deleted value reappears (%i runs)",
+  (runs) => {
+    for (let seed = 1; seed <= runs; seed += 1)
+      expect(randomMapRun(seed), `seed ${seed}`).toEqual([]);
+  },
+);
 
 test.each([
   ["never overwrites an existing key", (table, entry) => !table.entries.has(entry.key)],

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { MessagesNet } from "../../../test/support/messages-net.js";
 import { seededRandom } from "../../../test/support/seeded-random.js";
+import { testEach } from "../../../test/support/test-sets.js";
 
 const ONE = Uint8Array.of(1);
 const TWO = Uint8Array.of(2);
@@ -196,7 +197,7 @@ it("registry entries that were forged in a member's name are replaced by that me
   expect(net.nodes[1].rejected).toEqual(["sequence-out-of-range"]);
 });
 
-it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+testEach({ quick: [1, 2], slow: [3, 4, 5, 6, 7, 8] })(
   "the registries of all members converge after random writes, link cuts and false failure reports, seed %i",
   (seed) => {
     const random = seededRandom(seed);

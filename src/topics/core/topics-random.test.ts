@@ -1,9 +1,10 @@
 // A randomized test. Whatever happens to links and peers, a subscriber that keeps running gets every message once and
 // in order, or a gap that states exactly how many messages are missing.
 
-import { expect, it } from "vitest";
+import { expect } from "vitest";
 import { heardBy, MessagesNet } from "../../../test/support/messages-net.js";
 import { seededRandom } from "../../../test/support/seeded-random.js";
+import { testEach } from "../../../test/support/test-sets.js";
 import { PUBLISHER_RELINK_MS } from "./model/topic-timing.js";
 
 const RUNS = Number(process.env["TOPIC_RUNS"] ?? 25);
@@ -79,9 +80,12 @@ function run(seed: number): string[] {
   return problems;
 }
 
-it("a subscriber receives each topic message in order, or a gap with the exact number of lost messages, under random link cuts, splits and crashes", () => {
-  for (let seed = FIRST; seed < FIRST + RUNS; seed += 1) {
-    const problems = run(seed);
-    expect(problems.slice(0, 6), `seed ${seed}`).toEqual([]);
-  }
-});
+testEach({ quick: [4], slow: [RUNS] })(
+  "a subscriber receives each topic message in order, or a gap with the exact number of lost messages, under random link cuts, splits and crashes (%i runs)",
+  (runs) => {
+    for (let seed = FIRST; seed < FIRST + runs; seed += 1) {
+      const problems = run(seed);
+      expect(problems.slice(0, 6), `seed ${seed}`).toEqual([]);
+    }
+  },
+);

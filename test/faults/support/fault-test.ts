@@ -1,6 +1,6 @@
 // Declares fault tests. Each test gets its own cluster, and a row in the table that is printed at the end of the run.
 
-import { test } from "vitest";
+import { type TestOptions, test } from "vitest";
 import { type ClusterSetup, FaultCluster } from "./fault-cluster.js";
 
 /** One test's row in the table of faults and observations that is printed after all fault tests. */
@@ -27,10 +27,10 @@ const TEST_TIMEOUT_MS = 480_000;
 /** Declares a fault test, which runs concurrently with the other tests of its file. */
 export function faultTest(
   fault: string,
-  setup: Partial<ClusterSetup>,
+  { tags = [], ...setup }: Partial<ClusterSetup> & Pick<TestOptions, "tags">,
   run: (cluster: FaultCluster) => Promise<void>,
 ): void {
-  test.concurrent(fault, { timeout: TEST_TIMEOUT_MS }, async ({ task }) => {
+  test.concurrent(fault, { tags, timeout: TEST_TIMEOUT_MS }, async ({ task }) => {
     const cluster = await FaultCluster.start({ hosts: HOSTS, ...setup });
     let hasPassed = false;
     try {

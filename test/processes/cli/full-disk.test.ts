@@ -5,6 +5,7 @@ import { closeSync, openSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { needsLinux } from "../../support/platform.js";
+import { testEach } from "../../support/test-sets.js";
 
 const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
 
@@ -18,11 +19,13 @@ test("a failed CLI command keeps its exit code when its error message cannot be 
   expect(status).toBe(2);
 });
 
-test.each([
-  ["its help", ["--help"]],
-  ["a simulation's results", ["simulate", "--seed", "3"]],
-  ["a completion script", ["completion", "bash"]],
-])("the CLI fails with a one-line error when it cannot write %s to a full disk", (_what, argv) => {
+testEach({
+  quick: [["its help", ["--help"]]],
+  slow: [
+    ["a simulation's results", ["simulate", "--seed", "3"]],
+    ["a completion script", ["completion", "bash"]],
+  ],
+})("the CLI fails with a one-line error when it cannot write %s to a full disk", (_what, argv) => {
   needsLinux("/dev/full");
   const full = openSync("/dev/full", "w");
   const { status, stderr } = spawnSync(process.execPath, [MAIN, ...argv], {

@@ -48,7 +48,9 @@ function statusOf({ admin }: TestAgent, path: string): Promise<number | undefine
   });
 }
 
-test("an agent without free file descriptors still responds to admin HTTP requests, and serves the dashboard again when descriptors are freed", async () => {
+test("an agent without free file descriptors still responds to admin HTTP requests, and serves the dashboard again when descriptors are freed", {
+  tags: "slow",
+}, async () => {
   await using agent = await startAgent([], { descriptors: DESCRIPTORS });
   expect(await statusOf(agent, "/v1/health")).toBe(200);
   await exhaustDescriptors(agent);
@@ -74,7 +76,9 @@ test("an agent's health check fails while no file descriptor is free, and passes
   });
 });
 
-test("an agent's config reload fails with a logged error while no file descriptor is free, and succeeds after descriptors are freed", async () => {
+test("an agent's config reload fails with a logged error while no file descriptor is free, and succeeds after descriptors are freed", {
+  tags: "slow",
+}, async () => {
   const config = join(testFolder(), "settings.yaml");
   writeFileSync(config, "name: a\n");
   await using agent = await startAgent(["--config", config], { descriptors: DESCRIPTORS });

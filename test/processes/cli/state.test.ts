@@ -8,6 +8,7 @@ import { gossip } from "../../support/command.js";
 import { startCluster } from "../../support/peers.js";
 
 test("`gossip map` reads and writes an application's map entries, and `gossip presence` lists its presence entries", {
+  tags: "slow",
   timeout: 120_000,
 }, async () => {
   const [agent, application] = await startCluster(2);

@@ -5,10 +5,11 @@ import { fileURLToPath } from "node:url";
 import { stripVTControlCharacters } from "node:util";
 import { describe, expect, test } from "vitest";
 import { EventType, MemberStatus } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
-import { type Child, startNode } from "../../support/child.js";
+import { startNode } from "../../support/child.js";
 import { eventually } from "../../support/eventually.js";
 import { needsPosix } from "../../support/platform.js";
 import { type ScriptedAdmin, serveAdmin } from "../../support/scripted-admin.js";
+import { testEach } from "../../support/test-sets.js";
 
 const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
 const SHOWN_CURSOR = "\u001b[?25h";
@@ -32,11 +33,13 @@ function startTop(admin: ScriptedAdmin) {
 }
 
 describe("gossip top on a terminal", () => {
-  test.each<[string, (child: Child) => void]>([
-    ["q", (child) => child.write("q")],
-    ["Ctrl-C", (child) => child.write("\u0003")],
-    ["SIGTERM", (child) => child.kill("SIGTERM")],
-  ])(
+  testEach({
+    quick: [["q", (child) => child.write("q")]],
+    slow: [
+      ["Ctrl-C", (child) => child.write("\u0003")],
+      ["SIGTERM", (child) => child.kill("SIGTERM")],
+    ],
+  })(
     "`gossip top` redraws member changes until it receives %s, and then restores the terminal",
     async (key, end) => {
       if (key === "SIGTERM") needsPosix("signals");

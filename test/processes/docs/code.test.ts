@@ -56,7 +56,7 @@ function problemsOf(blocks: ReadonlyMap<string, string>): Map<string, string[]> 
   );
 }
 
-test("every `ts` code block in the documents compiles", { timeout: 120_000 }, () => {
+test("every `ts` code block in the documents compiles", { tags: "slow", timeout: 120_000 }, () => {
   expect(BLOCKS.size).toBeGreaterThan(5);
   // Add a deliberately wrong block. Its error proves that type errors are reported, and that the compiler options taken
   // from src/ are strict.
@@ -130,7 +130,8 @@ test.each(DOCUMENTS)("every npm script and benchmark suite mentioned in %s exist
 test.each(["npm ci && npm run demo", "npm ci && npm test"])(
   "CI runs the command `%s` that the README shows",
   (line) => {
-    for (const path of ["README.md", ".ci/run"]) expect(read(path).split("\n")).toContain(line);
+    expect(read("README.md").split("\n")).toContain(line);
+    expect(read(".ci/run").split("\n")).toContain(`step '${line}'`);
   },
 );
 

@@ -2,6 +2,7 @@
 // warnings.
 
 import { expect, test } from "vitest";
+import { testEach } from "../../support/test-sets.js";
 import { fail, startScene } from "./scene.js";
 
 const warningsOf = (scene): string =>
@@ -28,7 +29,7 @@ test.each([
   },
 );
 
-test.each([2_000, 8_000, 40_000])(
+testEach({ quick: [40_000], slow: [2_000, 8_000] })(
   "a singleton function that always throws after %i ms keeps a health warning raised in the cluster until the function stops failing",
   async (runMs) => {
     const scene = await startScene(3);

@@ -2,7 +2,9 @@
 
 import { expect, test, vi } from "vitest";
 
-test("examples/simulated-application.ts prints the expected leader after a start, a split, a heal and the loss of the first peer", async () => {
+test("examples/simulated-application.ts prints the expected leader after a start, a split, a heal and the loss of the first peer", {
+  tags: "slow",
+}, async () => {
   const log = vi.spyOn(console, "log").mockReturnValue(undefined);
   try {
     await import("../../../examples/simulated-application.js");

@@ -20,7 +20,7 @@ function clusterAfter(act: (sim: Simulator) => void): Simulator {
   return sim;
 }
 
-test("1,000 idle subscriptions per peer cause no message traffic", () => {
+test("1,000 idle subscriptions per peer cause no message traffic", { tags: "slow" }, () => {
   const sim = clusterAfter(({ peers }) => {
     for (const { peer } of peers)
       for (let room = 0; room < 1_000; room += 1) peer.topic(`room.${room}`).subscribe();

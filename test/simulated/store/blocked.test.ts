@@ -1,12 +1,13 @@
 // Tests that a store holder whose event loop is blocked is replaced even before it is declared failed.
 
 import { expect, test } from "vitest";
+import { testEach } from "../../support/test-sets.js";
 import { cluster, range, SHARDS } from "./cluster.js";
 
 const heldShards = ({ running }) => running.map(({ peer }) => peer.storeStats()[0].own.heldShards);
 const countAll = (store) => Promise.all(range(60).map((index) => store.increment(`k${index}`)));
 
-test.each([3, 12])(
+testEach({ quick: [3], slow: [12] })(
   "in a cluster of %i, a paused store holder delays store calls by less than 1.5 s, and gets its shards back after it resumes",
   async (peers) => {
     const { sim, store, stores, run, errors } = await cluster(peers);
@@ -77,12 +78,14 @@ test("a leaving store holder keeps its shard copies while the only other possibl
   expect(sim.peer(1).isRunning).toBe(false);
 });
 
-test.each([
-  ["two of five members are paused", 5, 2, {}],
-  ["one of two members is paused", 2, 1, {}],
-  ["fewer than minMembers members would remain responsive", 3, 1, { minMembers: 3 }],
-  ["probeTimeoutMs is raised to 2 s", 3, 1, { probeTimeoutMs: 2_000 }],
-])(
+testEach({
+  quick: [
+    ["one of two members is paused", 2, 1, {}],
+    ["fewer than minMembers members would remain responsive", 3, 1, { minMembers: 3 }],
+    ["probeTimeoutMs is raised to 2 s", 3, 1, { probeTimeoutMs: 2_000 }],
+  ],
+  slow: [["two of five members are paused", 5, 2, {}]],
+})(
   "a store does not take over a paused holder's shards within 1.4 s, before the holder is declared failed, if %s",
   async (_, peers, stillCount, peerOptions) => {
     const { sim, store } = await cluster(peers, { peerOptions });

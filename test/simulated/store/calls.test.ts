@@ -7,6 +7,7 @@ import { sessionStore } from "../../../src/adapters/express-session.js";
 import { expressRateLimitStore } from "../../../src/adapters/rate-limit.js";
 import { SILENT_LOGGER } from "../../../src/base/logger.js";
 import { Simulator } from "../../../src/simulator/index.js";
+import { testEach } from "../../support/test-sets.js";
 import { settle } from "../support/settle.js";
 import { cluster, range, SHARDS } from "./cluster.js";
 
@@ -222,11 +223,13 @@ test("opening a store again without `hold: false` logs one warning that the memb
   expect(warnings).toEqual([expect.stringContaining("so this member becomes a holder")]);
 });
 
-test.each([
-  [2, 1],
-  [5, 1.4],
-  [10, 2.8],
-])("%i holders of a store can together keep about %f times maxBytes", async (peers, times) => {
+testEach({
+  quick: [
+    [2, 1],
+    [5, 1.4],
+  ],
+  slow: [[10, 2.8]],
+})("%i holders of a store can together keep about %f times maxBytes", async (peers, times) => {
   const sim = new Simulator({ seed: 1, peers });
   const [store] = sim.peers.map(({ peer }) => peer.store("s", { maxBytes: 100_000 }));
   await settle(sim, store.ready());
@@ -312,15 +315,21 @@ describe("a store under a load of writes, deletes and increments", () => {
       sim.heal();
     }));
 
-  test("a store under load loses no acknowledged write when five of six members crash, 3 s apart", () =>
-    expectNoLoss(6, async ({ sim }) => {
-      for (const peer of sim.peers.slice(1)) {
-        sim.crash(peer);
-        await sim.runForAsync(3_000);
-      }
-    }));
+  test(
+    "a store under load loses no acknowledged write when five of six members crash, 3 s apart",
+    { tags: "slow" },
+    () =>
+      expectNoLoss(6, async ({ sim }) => {
+        for (const peer of sim.peers.slice(1)) {
+          sim.crash(peer);
+          await sim.runForAsync(3_000);
+        }
+      }),
+  );
 
-  test("a store under load loses no acknowledged write through scaling from 1 to 8 members, a rolling restart, and scaling back", async () => {
+  test("a store under load loses no acknowledged write through scaling from 1 to 8 members, a rolling restart, and scaling back", {
+    tags: "slow",
+  }, async () => {
     const { errors } = await expectNoLoss(8, async ({ sim, open, run }) => {
       const others = sim.peers.slice(1);
       const leaveAll = () => run(Promise.all(others.map(({ peer }) => peer.leave())));
@@ -377,7 +386,9 @@ describe("a store after a split of two members from three heals", () => {
     expect(values).toEqual(keys.map((_, index) => (index < 20 ? "later" : undefined)));
   });
 
-  test("a store key that one side of a split deleted stays deleted, even if the split heals more than ten minutes after the delete", async () => {
+  test("a store key that one side of a split deleted stays deleted, even if the split heals more than ten minutes after the delete", {
+    tags: "slow",
+  }, async () => {
     const values = await split(async (_, large, run, sim) => {
       await run(all((key, index) => index < 20 && large.delete(key)));
       await sim.runForAsync(610_000);

@@ -2,6 +2,7 @@
 
 import { afterEach, expect, test, vi } from "vitest";
 import { MeshCore } from "../../../src/mesh/core/mesh-core.js";
+import { testEach } from "../../support/test-sets.js";
 import { cluster, range, SHARDS } from "./cluster.js";
 
 const KEYS = 16_000;
@@ -33,7 +34,7 @@ function watchEmptied(tables) {
   return counts;
 }
 
-test.each([{}, { dataDir: "disk" }])(
+testEach({ quick: [{}], slow: [{ dataDir: "disk" }] })(
   "the write results that a store keeps to deduplicate retries expire after about a minute, even if shards keep moving (peer options: %o)",
   async (peerOptions) => {
     const { sim, store, run, open } = await cluster(3, { peerOptions });

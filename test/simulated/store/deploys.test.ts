@@ -8,6 +8,7 @@ import { Simulator } from "../../../src/simulator/index.js";
 import { Silence } from "../../../src/store/core/cluster/silence.js";
 import { dialectOf, OWN_DIALECT } from "../../../src/store/core/compat/dialect.js";
 import { limitMemory } from "../../support/limited-memory.js";
+import { testEach } from "../../support/test-sets.js";
 import { settle } from "../support/settle.js";
 import { range, SHARDS } from "./cluster.js";
 
@@ -53,11 +54,13 @@ async function platform(size, keyCount = 128) {
   return { sim, releases, warnings, start, keysLostByKilling };
 }
 
-test.each([
-  [2, "old"],
-  [3, "old"],
-  [3, "new"],
-])(
+testEach({
+  quick: [[2, "old"]],
+  slow: [
+    [3, "old"],
+    [3, "new"],
+  ],
+})(
   "a store loses no key if %i new replicas become ready during a deploy and all %s replicas are then killed",
   async (size, killed) => {
     const { releases, warnings, start, keysLostByKilling } = await platform(size);
@@ -67,7 +70,9 @@ test.each([
   },
 );
 
-test("a store loses no key in two back-to-back deploys, each of which ends by killing the previous replicas", async () => {
+test("a store loses no key in two back-to-back deploys, each of which ends by killing the previous replicas", {
+  tags: "slow",
+}, async () => {
   const { releases, start, keysLostByKilling } = await platform(3);
   await start(releases[1], 12_000);
   await keysLostByKilling(releases[0]);
@@ -111,7 +116,9 @@ test("store.ready() logs a warning if the shard copies exceed the maxBytes of a 
   expect(warnings[0]).toMatch(/the new replicas lack room/);
 });
 
-test("store.ready() logs a warning and resolves after a minute if shards are copied to a deploy's new replicas too slowly", async () => {
+test("store.ready() logs a warning and resolves after a minute if shards are copied to a deploy's new replicas too slowly", {
+  tags: "slow",
+}, async () => {
   const { sim, releases, warnings, start } = await platform(2, 2_800);
   for (const replica of releases[0]) sim.narrow(replica, 200);
   const startMs = sim.nowMs;

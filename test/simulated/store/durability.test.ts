@@ -147,7 +147,9 @@ describe("a store's journal", () => {
     expect(await run(read(0))).toEqual([2]);
   });
 
-  test("a store loses no key if all members lose power while shards are moving to new holders with slow disks", async () => {
+  test("a store loses no key if all members lose power while shards are moving to new holders with slow disks", {
+    tags: "slow",
+  }, async () => {
     const { sim, run, start, read } = await cluster(6, { running: 2 });
     await sim.runForAsync(2_000);
     for (const index of [2, 3, 4, 5]) {

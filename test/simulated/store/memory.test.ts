@@ -57,7 +57,9 @@ describe("near the container's memory limit", () => {
     expect(await fill(all, "b", 20)).toHaveLength(20);
   });
 
-  test("a restarted member near its container's memory limit does not take a store's shard copies until the limit is raised", async () => {
+  test("a restarted member near its container's memory limit does not take a store's shard copies until the limit is raised", {
+    tags: "slow",
+  }, async () => {
     const all = await cluster(2);
     const stored = await fill(all, "a", 400);
     all.sim.crash(all.sim.peer(1));

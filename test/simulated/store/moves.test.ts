@@ -64,7 +64,9 @@ test("a member that leaves while holding shard copies waits beyond leaveTimeoutM
   expect(leaver.isRunning).toBe(false);
 });
 
-test("a member that leaves waits beyond leaveTimeoutMs until the remaining members have backups of both its evicting and its non-evicting store", async () => {
+test("a member that leaves waits beyond leaveTimeoutMs until the remaining members have backups of both its evicting and its non-evicting store", {
+  tags: "slow",
+}, async () => {
   const { sim, store, run } = await cluster(3, { peerOptions: { leaveTimeoutMs: 2_000 } });
   const [leaver, ...stayers] = sim.peers;
   const [cache] = sim.peers.map(({ peer }) =>

@@ -135,7 +135,9 @@ test.each(["refuse", "evict"])(
   },
 );
 
-test("a store's holder that leaves over a slow network does not mark any of the members that receive its shards as unresponsive", async () => {
+test("a store's holder that leaves over a slow network does not mark any of the members that receive its shards as unresponsive", {
+  tags: "slow",
+}, async () => {
   const { sim, store, run, join } = await clusterWithLaterMembers(1, 6);
   await run(fill(store, 300));
   await run(join(1).ready());

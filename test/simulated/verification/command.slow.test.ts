@@ -112,7 +112,9 @@ describe("gossip simulate with a single random run", () => {
 });
 
 describe("gossip simulate: many random runs", () => {
-  test("sum up how often each kind of fault fired: gossip simulate --runs outputs these totals as text, JSON and a plot", async () => {
+  test("sum up how often each kind of fault fired: gossip simulate --runs outputs these totals as text, JSON and a plot", {
+    tags: "release",
+  }, async () => {
     const plot = join(folder, "runs.svg");
     const runs = ["--seed", "3", "--runs", "2"];
     const { code, stdout, stderr } = await simulate(...runs, "--json", "--plot", plot);

@@ -235,6 +235,7 @@ describe("the rows of an experiment's report", () => {
 describe("each experiment", () => {
   test.each(EXPERIMENTS.map((experiment) => [experiment.name, experiment] as const))(
     "%s stops at its budget of CPU time when it is run as a simulator experiment, and each row of its report has a figure or an explanation",
+    { tags: "release" },
     async (_name, experiment) => {
       const context = { seed: 3, scale: "part", onProgress: () => {} } as const;
       const budget = budgetOfClockReads(120);

@@ -9,7 +9,8 @@ import { randomRuns } from "../../support/random-runs.js";
 const LAST_SEED = 40;
 
 describe("random runs", () => {
-  const fired = randomRuns(6, LAST_SEED);
+  const fired = randomRuns(6, 10);
+  randomRuns(11, LAST_SEED, ["release"]);
 
   test("additional random simulations cover every kind of fault that the earlier seeds never trigger, and violate no invariant", async () => {
     const missing = new Set(PLANNED_KINDS.filter((kind) => !fired.has(kind)));

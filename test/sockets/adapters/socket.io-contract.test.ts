@@ -51,7 +51,9 @@ describe.each(["one server in memory", "two servers by gossip"])("socket.io with
     ]);
   });
 
-  test("socket.io clients receive a burst of broadcasts in order, even if the burst exceeds the publish queue and contains a 5 MB message", async () => {
+  test("socket.io clients receive a burst of broadcasts in order, even if the burst exceeds the publish queue and contains a 5 MB message", {
+    tags: "slow",
+  }, async () => {
     const { io, received } = await setUp();
     const numbers = Array.from({ length: 2_000 }, (_, index) => index);
     const [small, large] = ["x".repeat(18_000), Buffer.alloc(5_000_000)];

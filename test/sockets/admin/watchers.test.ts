@@ -23,7 +23,9 @@ import { clientOf, firstOf, rename, startAgent } from "./clients.js";
 const FILLER = randomBytes(45_000).toString("base64");
 const UPDATES = 500;
 
-test("an admin client that pauses reading /v1/members/watch later receives the latest state, not every intermediate state", async () => {
+test("an admin client that pauses reading /v1/members/watch later receives the latest state, not every intermediate state", {
+  tags: "slow",
+}, async () => {
   const { peer, admin } = await startAgent();
   const watcher = await openWithoutReading(admin, "/v1/members/watch");
   await update(peer);
@@ -45,7 +47,9 @@ test("an admin client that pauses reading /v1/events later receives the number o
   expect(dropped + told).toBe(UPDATES);
 });
 
-test("an admin client that pauses reading WatchMembers over gRPC skips intermediate states when it resumes", async () => {
+test("an admin client that pauses reading WatchMembers over gRPC skips intermediate states when it resumes", {
+  tags: "slow",
+}, async () => {
   const { peer, admin } = await startAgent();
   const stream = clientOf(admin).watchMembers({})[Symbol.asyncIterator]();
   await stream.next();
@@ -59,7 +63,9 @@ test("an admin client that pauses reading WatchMembers over gRPC skips intermedi
   await stream.return?.();
 });
 
-test("an admin client that disconnects from a stream frees its slot under maxWatchers, even if it had stopped reading", async () => {
+test("an admin client that disconnects from a stream frees its slot under maxWatchers, even if it had stopped reading", {
+  tags: "slow",
+}, async () => {
   const { peer, admin } = await startAgent({}, { limits: { maxWatchers: 1 } });
   const gone = await openWithoutReading(admin, "/v1/members/watch");
   await update(peer);

@@ -149,7 +149,9 @@ describe("NODE_EXTRA_CA_CERTS", () => {
 });
 
 describe("proxy environment variables", () => {
-  test("proxy environment variables are ignored by links, gRPC calls, HTTP health checks and CLI commands", async () => {
+  test("proxy environment variables are ignored by links, gRPC calls, HTTP health checks and CLI commands", {
+    tags: "slow",
+  }, async () => {
     let connections = 0;
     const proxy = createServer((socket) => {
       connections += 1;

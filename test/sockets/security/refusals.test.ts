@@ -184,7 +184,9 @@ describe("a client of a peer's TLS port", () => {
     expect(peer.members().size).toBe(2);
   });
 
-  test("a peer's TLS port disconnects a client that does not finish its handshake in time", async () => {
+  test("a peer's TLS port disconnects a client that does not finish its handshake in time", {
+    tags: "slow",
+  }, async () => {
     const called = await startTlsPeer(sound);
     const closed = new Promise<void>((resolve) => {
       connectTcp(at(called)).once("close", () => resolve());

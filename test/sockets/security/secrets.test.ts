@@ -12,6 +12,7 @@ import { TestAuthority } from "../../support/certificates.js";
 import { gossip } from "../../support/command.js";
 import { testFolder } from "../../support/folder.js";
 import { errorOf } from "../../support/peers.js";
+import { testEach } from "../../support/test-sets.js";
 
 const tls = await (await TestAuthority.make()).issue();
 const TOKEN = "c0rrect-h0rse-battery-staple";
@@ -86,36 +87,40 @@ describe("the command", () => {
     GOSSIP_CHECK_HTTP: `http://me:${TOKEN}@127.0.0.1:1/`,
   };
 
-  test.each([
-    ["agent --check", [...AGENT, "--check"], secrets, "[hidden]"],
-    ["agent --check --json", [...AGENT, "--check", "--json"], secrets, "[hidden]"],
-    [
-      "agent with a private key as base64",
-      AGENT,
-      withKey(BASE64),
-      "tls.key [hidden] cannot be read",
+  testEach({
+    quick: [
+      ["agent --check", [...AGENT, "--check"], secrets, "[hidden]"],
+      ["agent --check --json", [...AGENT, "--check", "--json"], secrets, "[hidden]"],
     ],
-    [
-      "agent with a token in place of the token file's path",
-      [...AGENT, "--admin-token-file", TOKEN],
-      {},
-      "[hidden]",
+    slow: [
+      [
+        "agent with a private key as base64",
+        AGENT,
+        withKey(BASE64),
+        "tls.key [hidden] cannot be read",
+      ],
+      [
+        "agent with a token in place of the token file's path",
+        [...AGENT, "--admin-token-file", TOKEN],
+        {},
+        "[hidden]",
+      ],
+      [
+        "agent with a token in a mistyped flag",
+        [...AGENT, `--admin-token=${TOKEN}`],
+        {},
+        "'--admin-token'",
+      ],
+      ["agent with a private key as a bare argument", [...AGENT, tls.key], {}, "unknown option"],
+      ["members with a private key as base64", ASK, withKey(BASE64), "--tls-key"],
+      [
+        "members with a private key file as the token file",
+        [...ASK, "--admin-token-file", "key.pem"],
+        {},
+        "no token",
+      ],
     ],
-    [
-      "agent with a token in a mistyped flag",
-      [...AGENT, `--admin-token=${TOKEN}`],
-      {},
-      "'--admin-token'",
-    ],
-    ["agent with a private key as a bare argument", [...AGENT, tls.key], {}, "unknown option"],
-    ["members with a private key as base64", ASK, withKey(BASE64), "--tls-key"],
-    [
-      "members with a private key file as the token file",
-      [...ASK, "--admin-token-file", "key.pem"],
-      {},
-      "no token",
-    ],
-  ])("the CLI prints no private key or token for: gossip %s", async (_, argv, env, expected) => {
+  })("the CLI prints no private key or token for: gossip %s", async (_, argv, env, expected) => {
     const cwd = testFolder();
     writeFileSync(join(cwd, "key.pem"), tls.key);
     const ended = await gossip(argv, { cwd, env });

@@ -20,6 +20,7 @@ import {
 } from "../../support/peers.js";
 import { needsPosix } from "../../support/platform.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
+import { testEach } from "../../support/test-sets.js";
 
 const newKey = () => randomBytes(32).toString("base64");
 const [OLD, NEW] = [newKey(), newKey()];
@@ -148,57 +149,61 @@ test("a dialling peer falls back to its second shared key without counting a ref
   expect(ahead.links().filter((link) => link.roundTripMs !== undefined)).toEqual([]);
 });
 
-test("rotating the shared key under load causes no member failure and loses no message", async () => {
-  const count = process.env["TEST_DETECTOR"] === "worker" ? 4 : 12;
-  const options = { keys: [OLD], pingPeriodMs: 500 };
-  const [offline, ...peers] = await startCluster(count, options);
-  await eventually(() => expectAllSeeAll([offline, ...peers]));
-  await offline.leave();
-  const failures: string[] = [];
-  const topics = peers.flatMap((peer) => [
-    peer.topic("kept"),
-    peer.topic("live", { retain: false }),
-  ]);
-  const subscriptions = topics.map((topic) => topic.subscribe());
-  const received = subscriptions.map(() => ({ messages: 0, others: [] as unknown[] }));
-  subscriptions.forEach(async (subscription, index) => {
-    for await (const event of subscription) {
-      if (event.type === "message") received[index].messages += 1;
-      else received[index].others.push(event);
-    }
-  });
-  const watch = async (peer: Peer) => {
-    peer.handle("echo", {}, (bytes) => bytes);
-    for await (const event of peer.events())
-      if (event.type === "member-failed") failures.push(event.member.address);
-  };
-  for (const peer of peers) void watch(peer);
-  await Promise.all(subscriptions.map((subscription) => subscription.ready()));
-  let rounds = 0;
-  const rotate = async (keys: string[]) => {
-    for (const peer of peers) {
-      rounds += 1;
-      for (const topic of topics) topic.publish(new Uint8Array(100));
-      // Use a long timeout, because removing a shared key makes all peers repeat their handshakes. They share one
-      // thread in this test, so that is slow on a busy machine.
-      const asked = peers.map((other) =>
-        other.request(peer.address, "echo", new Uint8Array(1), { timeoutMs: 60_000 }),
-      );
-      await Promise.all([peer.reloadKeys(keys), ...asked]);
-    }
-  };
-  await rotate([NEW, OLD]);
-  const back = await restartPeer(offline.address, { ...options, seeds: [peers[0].address] });
-  await eventually(() => expectAllSeeAll([back, ...peers]));
-  await back.reloadKeys([NEW, OLD]);
-  await rotate([NEW]);
-  await back.reloadKeys([NEW]);
-  await eventually(() => {
-    expectAllSeeAll([back, ...peers]);
-    expect(received).toEqual(topics.map(() => ({ messages: rounds * peers.length, others: [] })));
-  });
-  expect(failures).toEqual([]);
-});
+const MANY_PEERS = process.env["TEST_DETECTOR"] === "worker" ? [] : [12];
+
+testEach({ quick: [4], slow: MANY_PEERS })(
+  "rotating the shared key under load causes no member failure and loses no message (%i peers)",
+  async (count) => {
+    const options = { keys: [OLD], pingPeriodMs: 500 };
+    const [offline, ...peers] = await startCluster(count, options);
+    await eventually(() => expectAllSeeAll([offline, ...peers]));
+    await offline.leave();
+    const failures: string[] = [];
+    const topics = peers.flatMap((peer) => [
+      peer.topic("kept"),
+      peer.topic("live", { retain: false }),
+    ]);
+    const subscriptions = topics.map((topic) => topic.subscribe());
+    const received = subscriptions.map(() => ({ messages: 0, others: [] as unknown[] }));
+    subscriptions.forEach(async (subscription, index) => {
+      for await (const event of subscription) {
+        if (event.type === "message") received[index].messages += 1;
+        else received[index].others.push(event);
+      }
+    });
+    const watch = async (peer: Peer) => {
+      peer.handle("echo", {}, (bytes) => bytes);
+      for await (const event of peer.events())
+        if (event.type === "member-failed") failures.push(event.member.address);
+    };
+    for (const peer of peers) void watch(peer);
+    await Promise.all(subscriptions.map((subscription) => subscription.ready()));
+    let rounds = 0;
+    const rotate = async (keys: string[]) => {
+      for (const peer of peers) {
+        rounds += 1;
+        for (const topic of topics) topic.publish(new Uint8Array(100));
+        // Use a long timeout, because removing a shared key makes all peers repeat their handshakes. They share one
+        // thread in this test, so that is slow on a busy machine.
+        const asked = peers.map((other) =>
+          other.request(peer.address, "echo", new Uint8Array(1), { timeoutMs: 60_000 }),
+        );
+        await Promise.all([peer.reloadKeys(keys), ...asked]);
+      }
+    };
+    await rotate([NEW, OLD]);
+    const back = await restartPeer(offline.address, { ...options, seeds: [peers[0].address] });
+    await eventually(() => expectAllSeeAll([back, ...peers]));
+    await back.reloadKeys([NEW, OLD]);
+    await rotate([NEW]);
+    await back.reloadKeys([NEW]);
+    await eventually(() => {
+      expectAllSeeAll([back, ...peers]);
+      expect(received).toEqual(topics.map(() => ({ messages: rounds * peers.length, others: [] })));
+    });
+    expect(failures).toEqual([]);
+  },
+);
 
 test("reloadKeys rereads the keys file, and keeps the old keys if the file is invalid or world-readable", async () => {
   needsPosix("file modes");

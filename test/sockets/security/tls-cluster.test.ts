@@ -116,7 +116,9 @@ async function slowConnection(address: string) {
   return { port: (server.address() as net.AddressInfo).port, release: () => release() };
 }
 
-test("a link closes when the other peer's TLS certificate expires, and is restored after that certificate is renewed", async () => {
+test("a link closes when the other peer's TLS certificate expires, and is restored after that certificate is renewed", {
+  tags: "slow",
+}, async () => {
   // OpenSSL uses the real clock, so the certificate must be valid for long enough that the peers can join.
   const short = await authority.issue({ to: 10_000 });
   const [lasting, brief] = await startTlsCluster([sound, short]);

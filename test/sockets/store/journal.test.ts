@@ -117,7 +117,10 @@ test("a store's journal keeps working while the process is out of file descripto
   expect([peer.storeStats()[0].own.journal, errors]).toEqual(["working", []]);
 });
 
-test("a restarted pm2 worker recovers store data from a stopped worker's folder, and a worker that starts later can still use that folder", async () => {
+test("a restarted pm2 worker recovers store data from a stopped worker's folder, and a worker that starts later can still use that folder", {
+  tags: "slow",
+  timeout: 60_000,
+}, async () => {
   vi.stubEnv("pm_id", "0");
   onTestFinished(() => void vi.unstubAllEnvs());
   const dataDir = testFolder();
@@ -136,7 +139,7 @@ test("a restarted pm2 worker recovers store data from a stopped worker's folder,
   const late = await open(dataDir, options, [lone.peer.address]);
   await late.store.ready();
   expect([await late.read(["a"]), filesIn(dataDir, /^w/)]).toEqual([[undefined], ["w1"]]);
-}, 60_000);
+});
 
 test("a store loads all keys from a journal of format version 1", async () => {
   const { dataDir, file } = await crashed();

@@ -3,11 +3,12 @@
 
 import type { ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import type { CallHandler } from "../../../src/transport/transport.js";
 import { eventually } from "../../support/eventually.js";
 import { portOf, unusedAddress } from "../../support/hosts.js";
 import { seededRandom } from "../../support/seeded-random.js";
+import { testEach } from "../../support/test-sets.js";
 import { listenWith, newTransport, STREAM } from "./calling.js";
 import { FRAME, frame } from "./frames.js";
 import { framed } from "./http2-caller.js";
@@ -94,7 +95,7 @@ function answerMischief(chance: Chance): CallHandler {
   };
 }
 
-test.each([1, 2, 3])(
+testEach({ quick: [1], slow: [2, 3] })(
   "transport calls to misbehaving servers complete exactly once, and leak no connection (seed %i)",
   async (seed) => {
     const chance = new Chance(seed);

@@ -6,6 +6,7 @@ import { ExchangePair, ExchangeSide } from "../../../../test/support/exchange-pa
 import { ALICE, linkedMember, loneParts } from "../../../../test/support/lone-parts.js";
 import { addressOf, changed, nativeRecord } from "../../../../test/support/native-records.js";
 import { seededRandom } from "../../../../test/support/seeded-random.js";
+import { testEach } from "../../../../test/support/test-sets.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";
 import type { MemberRecord } from "../table/member-record.js";
 import { checkOf } from "../table/sketch.js";
@@ -50,14 +51,18 @@ function expectEqual({ one, two }: ExchangePair): void {
 }
 
 describe("one exchange makes two lists equal", () => {
-  test.each([
-    [1, 20],
-    [10, 20],
-    [30, 10],
-    [100, 5],
-    [300, 3],
-    [900, 2],
-  ])(
+  testEach({
+    quick: [
+      [30, 10],
+      [100, 5],
+      [300, 3],
+      [900, 2],
+    ],
+    slow: [
+      [1, 20],
+      [10, 20],
+    ],
+  })(
     "one anti-entropy exchange makes two member lists equal when %i of a thousand records differ",
     (count, runs) => {
       for (let run = 0; run < runs; run += 1) {

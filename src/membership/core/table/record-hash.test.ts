@@ -91,7 +91,9 @@ test("a record's metadata counts against the metadata budget with its bytes plus
   expect(hashOf(nativeRecord(ADDRESS)).payloadBytes).toBe(0);
 });
 
-test("hashes of similar member records collide no more often than by chance", () => {
+test("hashes of similar member records collide no more often than by chance", {
+  tags: "slow",
+}, () => {
   const lanes = [new Set<number>(), new Set<number>(), new Set<number>(), new Set<number>()];
   const [names, checks] = [new Set<string>(), new Set<number>()];
   const [addresses, versions] = [400, 250];

@@ -5,6 +5,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../../../test/support/seeded-random.js";
+import { testEach } from "../../../../test/support/test-sets.js";
 import type { Random } from "../../../base/core/random.js";
 import {
   type CodedSymbol,
@@ -128,14 +129,16 @@ test("subtracting an element from a set-reconciliation sketch undoes adding it, 
 // The limits below come from measuring hundreds to thousands of set differences of each size. For the six sizes, 99% of
 // the differences needed at most 1, 10, 32, 70, 171 and 471 coded symbols. A changed record counts as two elements: its
 // old and its new version.
-test.each([
-  [1, 1, 1],
-  [2, 3, 20],
-  [10, 16, 40],
-  [30, 46, 80],
-  [100, 144, 190],
-  [300, 422, 490],
-])(
+testEach({
+  quick: [
+    [1, 1, 1],
+    [2, 3, 20],
+    [10, 16, 40],
+    [30, 46, 80],
+    [100, 144, 190],
+  ],
+  slow: [[300, 422, 490]],
+})(
   "decoding a set difference of %i elements needs a sketch of about %i coded symbols, and rarely more than %i",
   (size, typical, most) => {
     const random = seededRandom(size);
