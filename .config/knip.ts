@@ -27,7 +27,7 @@ export default {
   paths: {
     "gossip/internal/*.js": ["./src/internal/*.ts"],
   },
-  ignoreDependencies: ["@bufbuild/protoc-gen-es"],
+  ignoreDependencies: ["@bufbuild/protoc-gen-es", "@stryker-mutator/vitest-runner"],
   ignoreBinaries: [
     "stryker",
     "pngquant",

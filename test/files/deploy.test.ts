@@ -244,7 +244,9 @@ test("deploy/Containerfile.app starts node without npm or a shell, and not as ro
   expect(lines).toEqual(expect.arrayContaining(["ENV NODE_ENV=production", "USER node"]));
 });
 
-test("deploy/compose.yaml makes the agents, not the example shop, hold the session store, and gives each agent its own volume", async () => {
+test("deploy/compose.yaml makes the agents, not the example shop, hold the session store, and gives each agent its own volume", {
+  tags: "slow",
+}, async () => {
   const { services, configs, volumes } = parse(read("deploy/compose.yaml"), { merge: true });
   const { shop, ...agents } = services;
   const config = join(testFolder(), "gossip.yaml");

@@ -3,6 +3,7 @@
 
 import { expect, test } from "vitest";
 import { forEachFailureDetection } from "../support/peers.js";
+import { firstQuick, testEach } from "../support/test-sets.js";
 import { MixedCluster } from "./mixed-cluster.js";
 
 const mixes = [
@@ -14,7 +15,7 @@ const mixes = [
 ];
 
 forEachFailureDetection(() => {
-  test.each(mixes)(
+  testEach(firstQuick(mixes, 2))(
     "$originals legacy peers and $ours non-legacy peers list each other, and see name changes from both kinds of peer",
     async (mix) => {
       const cluster = await MixedCluster.start(mix);

@@ -43,14 +43,32 @@ async function pnpmAdd(cwd: string, ...specs: readonly string[]): Promise<void> 
 }
 
 const INSTALLS = [
-  ["npm", "the tarball", npmInstall, () => tarballs.slice(0, 1), []],
-  ["pnpm", "both tarballs", pnpmAdd, () => tarballs, []],
-  ["pnpm", "the tarball", pnpmAdd, () => tarballs.slice(0, 1), ["release"]],
-  ["npm", "a git URL", npmInstall, () => [GIT_URL], ["release"]],
-  ["pnpm", "a git URL", pnpmAdd, () => [GIT_URL], ["release"]],
+  {
+    manager: "npm",
+    source: "the tarball",
+    add: npmInstall,
+    specs: () => tarballs.slice(0, 1),
+    tags: [],
+  },
+  { manager: "pnpm", source: "both tarballs", add: pnpmAdd, specs: () => tarballs, tags: [] },
+  {
+    manager: "pnpm",
+    source: "the tarball",
+    add: pnpmAdd,
+    specs: () => tarballs.slice(0, 1),
+    tags: ["release"],
+  },
+  {
+    manager: "npm",
+    source: "a git URL",
+    add: npmInstall,
+    specs: () => [GIT_URL],
+    tags: ["release"],
+  },
+  { manager: "pnpm", source: "a git URL", add: pnpmAdd, specs: () => [GIT_URL], tags: ["release"] },
 ];
 
-for (const [manager, source, add, specs, tags] of INSTALLS) {
+for (const { manager, source, add, specs, tags } of INSTALLS) {
   test.concurrent(`${manager} installs ${source}: a cluster forms, and the demo runs, in a new project that uses the installed gossip package`, {
     tags,
   }, async () => {

@@ -109,7 +109,9 @@ test("peers agree on the member list after the first member's clock, which was t
   sim.expectAgreement({ withinMs: 20_000 });
 });
 
-test("member lists converge even though one peer's clock was years ahead and the other members rejected that peer's tombstones", async () => {
+test("member lists converge even though one peer's clock was years ahead and the other members rejected that peer's tombstones", {
+  tags: "slow",
+}, async () => {
   const run = { seed: 8_004_605, peers: 6, faults: [2, 6, 7, 9, 10], faultsForMs: 20_000 };
   expect((await runRandom(run)).violations).toEqual([]);
 });

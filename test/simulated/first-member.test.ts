@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { testEach } from "../support/test-sets.js";
 import { settle } from "./support/settle.js";
 
 const text = (value: string) => Buffer.from(value);
@@ -33,11 +34,13 @@ function publishAndFlush({ peer }: SimPeer, options = {}) {
 }
 
 describe.each([0, 300, 3_000, 11_000, 60_000])("a seed that restarts after %i ms", (awayMs) => {
-  test.each([
-    [2, "leave"],
-    [5, "leave"],
-    [5, "crash"],
-  ] as const)(
+  testEach({
+    quick: [
+      [2, "leave"],
+      [5, "crash"],
+    ],
+    slow: [[5, "leave"]],
+  })(
     "a seed peer that restarts in a cluster of %i after a %s finds the cluster's existing map entries",
     async (peers, how) => {
       const sim = new Simulator({ seed: awayMs + peers, peers });

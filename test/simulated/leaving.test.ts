@@ -78,7 +78,9 @@ describe("leaving together", () => {
   });
 });
 
-test("a peer that is joining through a leaving seed never reports that seed as failed", async () => {
+test("a peer that is joining through a leaving seed never reports that seed as failed", {
+  tags: "slow",
+}, async () => {
   // Try leave times across the whole duration of a join. A joining peer that already lists the seed peer must be
   // notified of the leave, or it would report the seed peer as failed.
   for (let leavesAtMs = 100; leavesAtMs <= 240; leavesAtMs += 10) {

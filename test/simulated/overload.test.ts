@@ -93,7 +93,9 @@ test("a paused member causes fewer than 40 dials in 50 s in a cluster of 30", ()
   expect(sum(sim, "dials") - before).toBeLessThan(40);
 });
 
-test("members on a very slow machine rejoin within a minute after a 10 s pause, and then stay listed", () => {
+test("members on a very slow machine rejoin within a minute after a 10 s pause, and then stay listed", {
+  tags: "slow",
+}, () => {
   const sim = settled(30, { cpuOf: (index: number) => Math.min(index, 26) });
   const crowded = sim.peers.slice(26);
   for (const peer of crowded) sim.slow(peer, 200);

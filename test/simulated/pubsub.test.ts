@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { pubSubClient } from "gossip/pubsub";
 import { expect, test, vi } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
+import { testEach } from "../support/test-sets.js";
 
 async function cluster(options = {}) {
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged", ...options });
@@ -161,16 +162,20 @@ async function subscribePastPausedMember({
   return { ...rig, gaps, publisher: sim.peer(0) };
 }
 
-test.each([
-  [{}, "job:1", 1],
-  [{}, "other", 0],
-  [{ method: "psubscribe", name: "job:*" }, "job:2", 1],
-  [{ method: "psubscribe", name: "job:*" }, "other", 0],
-  [{ peers: 16 }, "job:1", 1],
-  [{ peers: 40 }, "job:1", 1],
-  [{ pausedMs: 20_000 }, "job:1", 1],
-  [{ pausedMs: 20_000 }, "other", 0],
-])(
+testEach({
+  quick: [
+    [{}, "job:1", 1],
+    [{}, "other", 0],
+    [{ method: "psubscribe", name: "job:*" }, "job:2", 1],
+    [{ method: "psubscribe", name: "job:*" }, "other", 0],
+    [{ pausedMs: 20_000 }, "job:1", 1],
+    [{ pausedMs: 20_000 }, "other", 0],
+  ],
+  slow: [
+    [{ peers: 16 }, "job:1", 1],
+    [{ peers: 40 }, "job:1", 1],
+  ],
+})(
   "when a paused member that missed a pub/sub subscription resumes, the subscriber gets a gap if that member published on a subscribed channel (setup %j, channel %s, %i gaps)",
   async (options, channel, count) => {
     const { sim, a, gaps, got, publisher } = await subscribePastPausedMember(options);

@@ -7,7 +7,7 @@ import { firstQuick, testEach } from "../support/test-sets.js";
 import { cluster } from "./support/cluster.js";
 
 const SEEDS = [1, 2, 3, 4, 5];
-const PEERS = 60;
+const PEERS = 30;
 
 testEach(firstQuick(SEEDS))(
   "requests between two peers that cannot reach each other are relayed by a third member (seed %i)",

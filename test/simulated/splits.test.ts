@@ -80,7 +80,7 @@ test("`peer.ready()` stays pending while the peer is cut off from its cluster, e
   expect(told).toBe("ready");
 });
 
-test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
+testEach(firstQuick(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const))))(
   "member lists recover within 3 s after each of three splits that cut off %i of 6 peers, and no peer removes a member on its own side (seed %i)",
   (side, seed) => {
     const sim = cluster(seed, 6);
@@ -152,7 +152,7 @@ function expectCleanHeal(sim: Simulator, lists: ListWatch, withinMs: number): vo
   }
 }
 
-test.each([2, 3, 7, 12, 14, 15])(
+testEach({ quick: [2], slow: [3, 7, 12, 14, 15] })(
   "no peer removes a member on its own side while a split heals host by host and all peers stall frequently (seed %i)",
   (seed) => {
     const sim = cluster(seed, 8);
@@ -197,7 +197,7 @@ testEach({ quick: [[6, 2, 4_000]], slow: [[16, 7, 3_200]] })(
   },
 );
 
-test.each([9, 24, 40])(
+testEach({ quick: [9], slow: [24, 40] })(
   "a member that is cut off from a cluster of %i keeps its member list for 55 s, and reports isCutOff within 70 s",
   (peers) => {
     const sim = new Simulator({ seed: peers, peers, start: "converged" });

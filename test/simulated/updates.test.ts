@@ -30,7 +30,9 @@ function arrivalsAt(peers: readonly SimPeer[]): Arrivals {
   return { sumMs, count };
 }
 
-test("the propagation delay that peers report for a member's info update is close to the true delay, even with wrong clocks", () => {
+test("the propagation delay that peers report for a member's info update is close to the true delay, even with wrong clocks", {
+  tags: "slow",
+}, () => {
   const sim = new Simulator({
     seed: 1,
     peers: 40,

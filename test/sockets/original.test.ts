@@ -51,7 +51,9 @@ forEachFailureDetection(() => {
     await eventually(() => expectAllSeeAll([peer0]));
   });
 
-  test("ten peers that joined through one seed stay connected after the seed stops", async () => {
+  test("ten peers that joined through one seed stay connected after the seed stops", {
+    tags: "slow",
+  }, async () => {
     const main = await startPeer({ name: "main" });
     const others = await Promise.all(
       Array.from({ length: 10 }, (_, index) => startPeer({ name: `peer${index}` })),

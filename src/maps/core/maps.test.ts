@@ -88,7 +88,7 @@ test.each([
   }
 });
 
-test.each([10, 200, 1_000])(
+testEach({ quick: [10], slow: [200, 1_000] })(
   "two peers reconcile %i differing keys in a map of 10,000 by sending little more than those keys and their values",
   (count) => {
     const net = new MessagesNet(2);

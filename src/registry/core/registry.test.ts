@@ -156,7 +156,9 @@ it("the registry rejects a write with REGISTRY_FULL if it exceeds the size limit
   peer.set("t", "k", value, now);
 });
 
-it("the registry stops accepting entries from a member that sends too many, and still accepts other members' entries", () => {
+it("the registry stops accepting entries from a member that sends too many, and still accepts other members' entries", {
+  tags: "slow",
+}, () => {
   const net = new MessagesNet(3, "mesh");
   const { address: owner, generation } = net.nodes[0];
   for (let page = 0; page < 1_000 && net.nodes[1].rejected.length === 0; page += 1) {

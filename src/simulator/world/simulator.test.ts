@@ -243,7 +243,9 @@ describe("peers that share a CPU", () => {
     return names;
   }
 
-  test("a simulated peer that shares a CPU with an overloaded peer is removed from the cluster too", () => {
+  test("a simulated peer that shares a CPU with an overloaded peer is removed from the cluster too", {
+    tags: "slow",
+  }, () => {
     const alone = overloaded({});
     expect(alwaysSeen(alone)).toEqual(["peer-1", "peer-2", "peer-3"]);
     const shared = overloaded({ cpuOf: (index) => Math.floor(index / 2) });

@@ -5,19 +5,24 @@ import { expect, test } from "vitest";
 import { startNode } from "../../support/child.js";
 import { blocksOf } from "../../support/markdown.js";
 import { runnable } from "../../support/runnable.js";
+import { testEach } from "../../support/test-sets.js";
 
-test.each([
-  ["docs/guides/membership.md", "addSeed(", /^127\.0\.0\.1:\d+ peer0\n127\.0\.0\.1:\d+ peer1\n$/],
-  ["docs/guides/membership.md", "events()", /^1\napi-1 has left\n$/],
-  ["docs/guides/traces.md", "gossip:end", /^store carts get ok [\d.]+ ms\n$/],
-  ["docs/guides/shards.md", "merge:", /^ada bob\nada,bob\n/],
-  ["docs/guides/shards.md", "peer.shards(", /^score: 1\n/],
-  ["docs/guides/singletons.md", "job.isRunning", /^billing at 127\.0\.0\.1:\d+\n$/],
-  ["docs/guides/key-owners.md", "requestOwner(", /^127\.0\.0\.1:\d+ true\n/],
-  ["docs/guides/maps.md", '.map("flags"', /^10\n$/],
-  ["docs/guides/presence.md", '.presence("online"', /^set ann 1\ndelete ann 0\n$/],
-  ["docs/guides/testing.md", "node:test", /\bpass 1\b/],
-])(
+testEach({
+  quick: [
+    ["docs/guides/membership.md", "addSeed(", /^127\.0\.0\.1:\d+ peer0\n127\.0\.0\.1:\d+ peer1\n$/],
+    ["docs/guides/shards.md", "peer.shards(", /^score: 1\n/],
+  ],
+  slow: [
+    ["docs/guides/membership.md", "events()", /^1\napi-1 has left\n$/],
+    ["docs/guides/traces.md", "gossip:end", /^store carts get ok [\d.]+ ms\n$/],
+    ["docs/guides/shards.md", "merge:", /^ada bob\nada,bob\n/],
+    ["docs/guides/singletons.md", "job.isRunning", /^billing at 127\.0\.0\.1:\d+\n$/],
+    ["docs/guides/key-owners.md", "requestOwner(", /^127\.0\.0\.1:\d+ true\n/],
+    ["docs/guides/maps.md", '.map("flags"', /^10\n$/],
+    ["docs/guides/presence.md", '.presence("online"', /^set ann 1\ndelete ann 0\n$/],
+    ["docs/guides/testing.md", "node:test", /\bpass 1\b/],
+  ],
+})(
   "the program in %s that contains %s prints the expected output and exits",
   async (document, mark, printed) => {
     const program = blocksOf(document, "ts").find((text) => text.includes(mark)) ?? "";

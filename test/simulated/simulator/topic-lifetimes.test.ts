@@ -4,6 +4,7 @@
 import type { Subscription } from "gossip";
 import { Simulator } from "gossip/simulator";
 import { expect, test } from "vitest";
+import { testEach } from "../../support/test-sets.js";
 
 const MINUTE_MS = 60_000;
 const DIRECT = { retain: false } as const;
@@ -130,7 +131,7 @@ test("a restarted subscriber gets no gap event for an unretained message that wa
   expect(got).toEqual([2]);
 });
 
-test.each([true, false])(
+testEach({ quick: [false], slow: [true] })(
   "a subscription resumed from an old cursor reports how many messages it missed, or an unknown number if the topic's log was discarded (retain: %s)",
   async (isRetained) => {
     const { sim, publisher, reader } = cluster();
@@ -156,7 +157,7 @@ test.each([true, false])(
   },
 );
 
-test.each([true, false])(
+testEach({ quick: [false], slow: [true] })(
   "discarding an idle topic's log causes no gap and no reused message ID when publishing resumes 14 minutes later (retain: %s)",
   async (retain) => {
     const { sim, publisher, reader } = cluster();

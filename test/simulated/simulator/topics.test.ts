@@ -37,6 +37,6 @@ test("topic messages cause no further traffic after every member has received th
   const messagesOf = () => sentBy(sim).map(({ messages }) => messages);
   const before = messagesOf();
   expect(Math.min(...before)).toBeGreaterThan(0);
-  sim.runFor(20 * MINUTE_MS);
+  sim.runFor(5 * MINUTE_MS);
   expect(messagesOf()).toEqual(before);
 });

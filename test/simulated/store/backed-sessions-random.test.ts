@@ -1,8 +1,9 @@
 // Sends random requests to a few sessions that are backed by a slow and failing database. The replicas' `readFrom`
 // options differ as they would during one step of a rolling migration. BACKED_SEEDS sets the number of random seeds.
 
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import { forkRandom } from "../../../src/simulator/world/random.js";
+import { firstQuick, testEach } from "../../support/test-sets.js";
 import { backedReplicas, sessionWith, TIMEOUT_MS } from "./backed-replicas.js";
 import { range } from "./cluster.js";
 
@@ -148,7 +149,7 @@ async function play(seed) {
   }
 }
 
-test.each(range(SEEDS))(
+testEach(firstQuick(range(SEEDS), 3))(
   "under random requests, the session store serves no stale reads and ends up consistent with its unreliable backing database (seed %i)",
   play,
 );

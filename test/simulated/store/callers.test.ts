@@ -3,6 +3,7 @@
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../../src/simulator/index.js";
+import { testEach } from "../../support/test-sets.js";
 import { settle } from "../support/settle.js";
 import { cluster, range } from "./cluster.js";
 
@@ -32,10 +33,10 @@ test("a paused store caller that holds no shards delays a failover by less than 
   expect([counts.map(({ value }) => value), errors]).toEqual([KEYS.map(() => 3), []]);
 });
 
-test.each([
-  ["its near cache", {}],
-  ["the replaced holder", { nearCacheBytes: 0 }],
-])(
+testEach({
+  quick: [["its near cache", {}]],
+  slow: [["the replaced holder", { nearCacheBytes: 0 }]],
+})(
   "a member that uses a store without holding shards, and has missed a failover, reads no stale value from %s",
   async (_, options) => {
     // The long ping period keeps all members listed, so that the two sides do not become separate clusters.

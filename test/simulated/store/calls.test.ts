@@ -18,6 +18,8 @@ async function keysOf(store, options?) {
 }
 
 describe.each([1, 3])("a store in a cluster of %i", (peers) => {
+  const tags = peers > 1 ? "slow" : [];
+
   test("a store returns each value with its original type, and applies calls to one key in order", async () => {
     const { store, stores, run } = await cluster(peers);
     const values = [{ a: "é😀" }, null, 0, "", Uint8Array.of(0, 255), new Uint8Array(1_048_576)];
@@ -49,7 +51,9 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
     ]);
   });
 
-  test("a store counter's TTL runs from the key's creation, and `touch` extends a TTL but does not revive an expired key", async () => {
+  test("a store counter's TTL runs from the key's creation, and `touch` extends a TTL but does not revive an expired key", {
+    tags,
+  }, async () => {
     const { sim, store, run, sum } = await cluster(peers, { ttlMs: 1_000 });
     const first = await run(store.increment("n"));
     await run(
@@ -98,7 +102,9 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
     expect(await outcomes(save("id"), save("new"))).toEqual(["ENOENT", "saved"]);
   });
 
-  test("a store's `keys` and `clear` filter by prefix, even when 3,000 long keys match", async () => {
+  test("a store's `keys` and `clear` filter by prefix, even when 3,000 long keys match", {
+    tags,
+  }, async () => {
     const { store, run } = await cluster(peers);
     const long = range(1_500).map((index) => `a${"é".repeat(500)}${index}`.padEnd(520, "x"));
     await run(
@@ -298,7 +304,7 @@ describe("a store under a load of writes, deletes and increments", () => {
     (peers) => expectNoLoss(peers, ({ sim }) => sim.killHost(sim.peer(1))),
   );
 
-  test.each([2, 3])(
+  testEach({ quick: [2], slow: [3] })(
     "a store under load loses no acknowledged write when a member pauses for 9 s in a cluster of %i",
     (peers) =>
       expectNoLoss(peers, async ({ sim }) => {
@@ -308,12 +314,16 @@ describe("a store under a load of writes, deletes and increments", () => {
       }),
   );
 
-  test("a store under load loses no acknowledged write when a member is isolated for 12 s", () =>
-    expectNoLoss(3, async ({ sim }) => {
-      sim.partition([sim.peer(1)], [sim.peer(0), sim.peer(2)]);
-      await sim.runForAsync(12_000);
-      sim.heal();
-    }));
+  test(
+    "a store under load loses no acknowledged write when a member is isolated for 12 s",
+    { tags: "slow" },
+    () =>
+      expectNoLoss(3, async ({ sim }) => {
+        sim.partition([sim.peer(1)], [sim.peer(0), sim.peer(2)]);
+        await sim.runForAsync(12_000);
+        sim.heal();
+      }),
+  );
 
   test(
     "a store under load loses no acknowledged write when five of six members crash, 3 s apart",

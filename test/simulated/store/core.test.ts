@@ -209,7 +209,7 @@ describe.each([
     },
   );
 
-  test("each of 18,000 retried store increments is counted exactly once", () => {
+  test("each of 18,000 retried store increments is counted exactly once", { tags: "slow" }, () => {
     const world = store(3);
     for (const _ of range(18_000)) world.caller.call("increment", "k", { value: 1 });
     world.net.runFor(1_000, without("answers"));
@@ -347,7 +347,9 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(caller.run("get", "k")).toBe("1");
   });
 
-  test("a store shard's version vector stays bounded after many holder changes, and loading an old file still resurrects no deleted key", () => {
+  test("a store shard's version vector stays bounded after many holder changes, and loading an old file still resurrects no deleted key", {
+    tags: "slow",
+  }, () => {
     const { net, caller, holder } = store(1);
     caller.run("set", "kept", { value: 1 });
     const file = holder.save();

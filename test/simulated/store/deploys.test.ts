@@ -80,7 +80,9 @@ test("a store loses no key in two back-to-back deploys, each of which ends by ki
   expect(await keysLostByKilling(releases[1])).toEqual([]);
 });
 
-test("a new replica that was started early in a rolling deploy still holds part of the store's data when the deploy has finished", async () => {
+test("a new replica that was started early in a rolling deploy still holds part of the store's data when the deploy has finished", {
+  tags: "slow",
+}, async () => {
   const { sim, releases, start } = await platform(4);
   for (const [index, replica] of releases[1].entries()) {
     await start([replica], 11_000);

@@ -5,6 +5,7 @@
 import { describe, expect, test, vi } from "vitest";
 import { SHUTDOWN_REASON } from "../../../src/routing/core/working-members.js";
 import { Simulator } from "../../../src/simulator/index.js";
+import { testEach } from "../../support/test-sets.js";
 import { settle } from "../support/settle.js";
 
 const KEYS = Array.from({ length: 60 }, (_, index) => `k${index}`);
@@ -56,7 +57,9 @@ async function afterCrashes(peers = 3) {
   return world;
 }
 
-test("store keys do not expire early after a member has run briefly with its clock two hours ahead and has then restarted with a correct clock", async () => {
+test("store keys do not expire early after a member has run briefly with its clock two hours ahead and has then restarted with a correct clock", {
+  tags: "slow",
+}, async () => {
   const { sim, stores, run, start, crashAll, read } = await cluster(3);
   await run(Promise.all(KEYS.map((key) => stores[0].touch(key, 3_600_000))));
   crashAll();
@@ -428,11 +431,13 @@ describe("a data directory", () => {
 });
 
 describe("a wrong clock", () => {
-  test.each([
-    [3, 7_200_000, /^$/],
-    [3, -7_200_000, /^$/],
-    [2, 7_200_000, /different clocks/],
-  ])(
+  testEach({
+    quick: [[2, 7_200_000, /different clocks/]],
+    slow: [
+      [3, 7_200_000, /^$/],
+      [3, -7_200_000, /^$/],
+    ],
+  })(
     "store keys expire on time if one of %i restarted members has a clock that is off by %i ms",
     async (count, errorMs, reports) => {
       const { sim, run, start, read, crashAll, errors } = await cluster(count, { ttlMs: 600_000 });

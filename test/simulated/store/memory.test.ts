@@ -30,7 +30,9 @@ async function missing({ run, store }, keys) {
 }
 
 describe("near the container's memory limit", () => {
-  test("near the container's memory limit, a cache store evicts keys so that a non-evicting store can replicate all its keys and survive a crash", async () => {
+  test("near the container's memory limit, a cache store evicts keys so that a non-evicting store can replicate all its keys and survive a crash", {
+    tags: "slow",
+  }, async () => {
     const all = await cluster(3);
     const containers = all.sim.peers.map(({ peer }) => limitMemory(peer, 36 * MIB));
     const [cache] = all.sim.peers.map(({ peer }) =>

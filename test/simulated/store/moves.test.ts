@@ -5,7 +5,9 @@ import { Simulator } from "../../../src/simulator/index.js";
 import { settle } from "../support/settle.js";
 import { cluster, range, SHARDS } from "./cluster.js";
 
-test("store calls do not time out while shards are copied to a new member over a slow network for more than 20 seconds", async () => {
+test("store calls do not time out while shards are copied to a new member over a slow network for more than 20 seconds", {
+  tags: "slow",
+}, async () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   const store = sim.peer(0).peer.store("s", { timeoutMs: 5_000 });
   await settle(

@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { limitMemory } from "../../support/limited-memory.js";
+import { testEach } from "../../support/test-sets.js";
 import { cluster, range, SHARDS } from "./cluster.js";
 
 const MIB = 2 ** 20;
@@ -104,7 +105,9 @@ test("when all old store holders are cordoned, a holder hands over no shard unti
   expect(held.filter(isCopied)).toEqual(held);
 });
 
-test("a store's original holder stays below maxBytes as the data grows, because it moves copies to recently joined members", async () => {
+test("a store's original holder stays below maxBytes as the data grows, because it moves copies to recently joined members", {
+  tags: "slow",
+}, async () => {
   const { sim, store, run, join } = await clusterWithLaterMembers(1, 7, { maxBytes: 4 * MIB });
   await run(fill(store, 1_000, 3_000));
   await run(Promise.all(range(7).map((index) => join(1 + index).ready())));
@@ -116,7 +119,7 @@ test("a store's original holder stays below maxBytes as the data grows, because 
   }
 });
 
-test.each(["refuse", "evict"])(
+testEach({ quick: ["refuse"], slow: ["evict"] })(
   "a member that runs short of memory moves its store copies to other members, and gets copies back a minute after it recovers (whenFull: %s)",
   async (whenFull) => {
     const { sim, store, run, sum } = await cluster(3, { whenFull });

@@ -11,7 +11,9 @@ describe("random runs", () => {
 });
 
 describe("the replay command of a random run", () => {
-  test("a randomized simulation's replay command names its seed, peer count and faults, and these reproduce the run exactly", async () => {
+  test("a randomized simulation's replay command names its seed, peer count and faults, and these reproduce the run exactly", {
+    tags: "slow",
+  }, async () => {
     for (const seed of [3, 4, 5]) {
       const result = await runRandom({ seed });
       const { peers, faults } = result;

@@ -9,6 +9,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { startNode } from "../../support/child.js";
 import { startCluster, startPeer } from "../../support/peers.js";
 import { needsPosix } from "../../support/platform.js";
+import { testEach } from "../../support/test-sets.js";
 
 const PACKAGE = fileURLToPath(new URL("../../..", import.meta.url));
 
@@ -83,35 +84,39 @@ test("with shutDownOnSignal, a second SIGTERM ends the process even if the shutd
   expect(await child.ended).toMatchObject({ code: null, signal: "SIGTERM" });
 });
 
-test.each([
-  ["finishes the shutdown if the signal is re-sent once, synchronously", "repeat()", "down\n"],
-  [
-    "finishes the shutdown if the signal is re-sent after an asynchronous clean-up",
-    "pause(1).then(repeat)",
-    "down\n",
+testEach({
+  quick: [
+    ["finishes the shutdown if the signal is re-sent once, synchronously", "repeat()", "down\n"],
+    [
+      "ends the process early if that listener is still registered",
+      'process.on("SIGTERM", listener); repeat()',
+      "",
+    ],
   ],
-  [
-    "finishes the shutdown if the signal is re-sent from a 1 ms timer",
-    "setTimeout(repeat, 1)",
-    "down\n",
+  slow: [
+    [
+      "finishes the shutdown if the signal is re-sent after an asynchronous clean-up",
+      "pause(1).then(repeat)",
+      "down\n",
+    ],
+    [
+      "finishes the shutdown if the signal is re-sent from a 1 ms timer",
+      "setTimeout(repeat, 1)",
+      "down\n",
+    ],
+    [
+      "ends the process early if the signal is re-sent from a 2 s watchdog timer",
+      "setTimeout(repeat, 2_000)",
+      "",
+    ],
+    ["ends the process early if the signal is re-sent twice", "repeat(); repeat()", ""],
+    [
+      "ends the process early if the signal is re-sent through an external kill command",
+      'execSync("kill " + process.pid)',
+      "",
+    ],
   ],
-  [
-    "ends the process early if the signal is re-sent from a 2 s watchdog timer",
-    "setTimeout(repeat, 2_000)",
-    "",
-  ],
-  [
-    "ends the process early if that listener is still registered",
-    'process.on("SIGTERM", listener); repeat()',
-    "",
-  ],
-  ["ends the process early if the signal is re-sent twice", "repeat(); repeat()", ""],
-  [
-    "ends the process early if the signal is re-sent through an external kill command",
-    'execSync("kill " + process.pid)',
-    "",
-  ],
-])(
+})(
   "when a framework's own SIGTERM listener re-sends the signal, shutDownOnSignal %s",
   async (_, listener, stdout) => {
     needsPosix("signals");
@@ -317,7 +322,9 @@ test("without the servers option, shutDownOnSignal lets a running HTTP request f
   await expect(stream.text()).rejects.toThrow();
 });
 
-test("shutDownOnSignal without the servers option transfers a store's only copy to another member, even if an HTTP request never ends", async () => {
+test("shutDownOnSignal without the servers option transfers a store's only copy to another member, even if an HTTP request never ends", {
+  tags: "slow",
+}, async () => {
   needsPosix("signals");
   const heir = await startPeer();
   const argv = ["--input-type=module", "--eval", HIDDEN_SERVER, heir.address];
@@ -348,11 +355,13 @@ test("repeated shutDownOnSignal calls share one listener per signal, and the onS
   expect(calls).not.toContain("0");
 });
 
-test.each([
-  ["the shared peer in development mode", "true", "await", "2\n"],
-  ["a promise of the shared peer in development mode", "true", "", "2\n"],
-  ["the shared peer in production mode", "false", "await", "2\n1\n0\n"],
-])(
+testEach({
+  quick: [["the shared peer in development mode", "true", "await", "2\n"]],
+  slow: [
+    ["a promise of the shared peer in development mode", "true", "", "2\n"],
+    ["the shared peer in production mode", "false", "await", "2\n1\n0\n"],
+  ],
+})(
   "for a sharedPeer(), a second shutDownOnSignal call replaces the first only in development mode (called with %s)",
   async (_, dev, wait, stdout) => {
     needsPosix("signals");

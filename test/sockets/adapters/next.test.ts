@@ -9,6 +9,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { ROOT } from "../../files/packages.js";
 import { startNode } from "../../support/child.js";
 import { startPeer } from "../../support/peers.js";
+import { testEach } from "../../support/test-sets.js";
 
 const INTERNALS = "node_modules/next/dist/server/lib/incremental-cache";
 const TAGS = `${INTERNALS}/tags-manifest.external.js`;
@@ -92,26 +93,30 @@ test.each([
   },
 );
 
-test.each([
-  [
-    "shuts its peer down first if the listener calls process.exit(0)",
-    "const cleanup = () => process.exit(0)",
-    "down\n",
-    /^$/,
+testEach({
+  quick: [
+    [
+      "shuts its peer down first if the listener calls process.exit(0)",
+      "const cleanup = () => process.exit(0)",
+      "down\n",
+      /^$/,
+    ],
   ],
-  [
-    "shuts its peer down first if the listener calls process.exit(143)",
-    "const cleanup = (signal) => process.exit(143)",
-    "down\n",
-    /^$/,
+  slow: [
+    [
+      "shuts its peer down first if the listener calls process.exit(143)",
+      "const cleanup = (signal) => process.exit(143)",
+      "down\n",
+      /^$/,
+    ],
+    [
+      "prints a warning if it does not recognise the listener",
+      "const other = () => process.exit(), cleanup = other",
+      "",
+      /listener of Next.js 16.99.0/,
+    ],
   ],
-  [
-    "prints a warning if it does not recognise the listener",
-    "const other = () => process.exit(), cleanup = other",
-    "",
-    /listener of Next.js 16.99.0/,
-  ],
-])(
+})(
   "when Next.js's own signal listener ends the process on SIGTERM, nextPeer %s",
   async (_, listener, stdout, stderr) => {
     const program = `

@@ -78,7 +78,9 @@ describe.each(["one server in memory", "two servers by gossip"])("socket.io with
     ]);
   });
 
-  test("thousands of concurrent socket.io broadcasts receive all their acknowledgements", async () => {
+  test("thousands of concurrent socket.io broadcasts receive all their acknowledgements", {
+    tags: "slow",
+  }, async () => {
     const { io, near, far } = await setUp();
     for (const { client } of [near, far]) client.on("double", (number, ack) => ack(2 * number));
     const numbers = Array.from({ length: 3_000 }, (_, index) => index);

@@ -136,7 +136,9 @@ test("peers still connect over TLS after the process changes tls.DEFAULT_MAX_VER
 });
 
 describe("NODE_EXTRA_CA_CERTS", () => {
-  test("NODE_EXTRA_CA_CERTS is ignored by an agent or CLI command that is given its own CA", async () => {
+  test("NODE_EXTRA_CA_CERTS is ignored by an agent or CLI command that is given its own CA", {
+    tags: "slow",
+  }, async () => {
     const env = { NODE_EXTRA_CA_CERTS: tlsFiles(rogue).ca };
     const { address, received } = await startRogue();
     const files = tlsFiles(own);
@@ -185,7 +187,9 @@ describe("proxy environment variables", () => {
   });
 });
 
-test("SSLKEYLOGFILE does not cause the TLS keys of links to be logged", async () => {
+test("SSLKEYLOGFILE does not cause the TLS keys of links to be logged", {
+  tags: "slow",
+}, async () => {
   const file = join(testFolder(), "keys");
   const env = { SSLKEYLOGFILE: file };
   const { flags } = tlsFiles(own);

@@ -8,6 +8,7 @@ import { EventType } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { eventually } from "../../support/eventually.js";
 import { freePorts } from "../../support/hosts.js";
 import { startCluster, startPeer } from "../../support/peers.js";
+import { testEach } from "../../support/test-sets.js";
 import { clientOf, firstOf, serve } from "../admin/clients.js";
 
 const KEY = { store: "carts", key: "ada" };
@@ -131,11 +132,13 @@ test("the admin method MeasureStoreUsage reports the same bytes as the holder co
   expect((await usageOf(client, { prefix: "user:" })).keys).toBe(2);
 });
 
-test.each([
-  ["skips keys that are deleted during the scan", "clear"],
-  ["counts every key once if a holder stops during the scan", "stop one"],
-  ["fails with STATE_LOST if the store loses keys during the scan", "stop two"],
-])(
+testEach({
+  quick: [["skips keys that are deleted during the scan", "clear"]],
+  slow: [
+    ["counts every key once if a holder stops during the scan", "stop one"],
+    ["fails with STATE_LOST if the store loses keys during the scan", "stop two"],
+  ],
+})(
   "the admin service's scan of a store's memory usage reports its progress, and %s",
   async (_, fault) => {
     const { agent, holders, store } = await startHolders(3, { onError: () => {} });
