@@ -5,9 +5,10 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { build } from "esbuild";
 import { expect, test } from "vitest";
+import { testEach } from "../support/test-sets.js";
 import { ENTRIES, GOSSIP, ROOT } from "./packages.js";
 
-test.each(["await import", "require"])(
+testEach({ quick: ["require"], slow: ["await import"] })(
   "every entry point of the package can be loaded with `%s`",
   (load) => {
     const program = `for (const name of ${JSON.stringify(ENTRIES)}) if (Object.keys(${load}(name)).length > 0) console.log(name)`;

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { runRandom } from "../../src/verification/random-run.js";
+import { testEach } from "../support/test-sets.js";
 import { HOUR_MS } from "./support/durations.js";
 import { ListWatch } from "./support/removals.js";
 
@@ -40,13 +41,17 @@ describe("a clock that was set back before a restart", () => {
     }
   }
 
-  test.each([
-    ["a minute", 60_000],
-    ["an hour", HOUR_MS],
-    ["almost a day", 23 * HOUR_MS],
-    ["three days", 3 * DAY_MS],
-    ["years", 1_000 * DAY_MS],
-  ])(
+  testEach({
+    quick: [
+      ["a minute", 60_000],
+      ["almost a day", 23 * HOUR_MS],
+    ],
+    slow: [
+      ["an hour", HOUR_MS],
+      ["three days", 3 * DAY_MS],
+      ["years", 1_000 * DAY_MS],
+    ],
+  })(
     "a peer that restarts with its clock set back by %s continues from its previous generation plus one, and is listed under its new name",
     (_, byMs) => {
       restartSetBackBy(byMs);

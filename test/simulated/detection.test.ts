@@ -18,7 +18,7 @@ function cluster(seed: number, peers: number): Simulator {
   return sim;
 }
 
-test.each(SEEDS.flatMap((seed) => [3, 5, 16].map((peers) => [peers, seed] as const)))(
+testEach(firstQuick(SEEDS.flatMap((seed) => [3, 5, 16].map((peers) => [peers, seed] as const))))(
   "in a cluster of %i, all peers remove a vanished host within 3.5 s (seed %i)",
   (peers, seed) => {
     const sim = cluster(seed, peers);

@@ -22,7 +22,9 @@ async function cluster(options = {}) {
   return { sim, a, b, c, got, after };
 }
 
-test("the pub/sub client delivers a 32 MiB message in order with messages on other channels, and rejects a larger message", async () => {
+test("the pub/sub client delivers a 32 MiB message in order with messages on other channels, and rejects a larger message", {
+  tags: "slow",
+}, async () => {
   const { sim, a, b, got, after } = await cluster();
   const long = "c".repeat(300_000);
   expect(await after(50, b.subscribe(long, ""))).toBe(2);

@@ -4,6 +4,7 @@
 import { Simulator } from "gossip/simulator";
 import { expect, test } from "vitest";
 import { CAPABILITIES } from "../../src/base/core/capabilities.js";
+import { testEach } from "../support/test-sets.js";
 
 const framesOf = (sim) =>
   sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
@@ -66,10 +67,7 @@ test("a registry write is confirmed within 400 ms even if a connection reset dro
   expect(isConfirmed).toBe(true);
 });
 
-test.each([
-  [12, false],
-  [64, true],
-])(
+testEach({ quick: [[12, false]], slow: [[64, true]] })(
   "a member that writes to the registry links directly to all 19 others only if maxInboundConnections allows it (limit: %i, direct links: %s)",
   async (limit, isDirect) => {
     const options = { limits: { maxInboundConnections: limit } };

@@ -7,7 +7,8 @@ import { firstQuick, testEach } from "../support/test-sets.js";
 import { cluster } from "./support/cluster.js";
 
 const SEEDS = [1, 2, 3, 4, 5];
-const PEERS = 30;
+/** Seeds, each with a cluster size. Among 16 peers, some pairs already have no link. */
+const CLUSTERS = { quick: [[1, 16]], slow: [1, 2, 3].map((seed) => [seed, 60]) };
 
 testEach(firstQuick(SEEDS))(
   "requests between two peers that cannot reach each other are relayed by a third member (seed %i)",
@@ -30,8 +31,8 @@ testEach(firstQuick(SEEDS))(
 );
 
 /** Starts a cluster in which each member answers after `takesMs`, and counts how often its handler runs. */
-async function answering(seed: number, takesMs: number) {
-  const sim = new Simulator({ seed, peers: PEERS, start: "converged" });
+async function answering(seed: number, peers: number, takesMs: number) {
+  const sim = new Simulator({ seed, peers, start: "converged" });
   const runs = new Map<string, number>();
   for (const { peer } of sim.peers) {
     peer.handle("who", {}, async () => {
@@ -68,10 +69,10 @@ async function askAll(sim: Simulator, meanwhile: () => void): Promise<Map<string
 }
 
 describe("a question to all members", () => {
-  testEach({ quick: [1], slow: [2, 3] })(
-    "`peer.ask` to all members is answered exactly once by each member, even if connections are reset (seed %i)",
-    async (seed) => {
-      const { sim, runs } = await answering(seed, 50);
+  testEach(CLUSTERS)(
+    "`peer.ask` to all members is answered exactly once by each member, even if connections are reset (seed %i, %i peers)",
+    async (seed, peers) => {
+      const { sim, runs } = await answering(seed, peers, 50);
       const replies = await askAll(sim, () => {
         for (const peer of sim.peers.slice(5, 25)) sim.resetConnections(peer);
       });
@@ -79,19 +80,19 @@ describe("a question to all members", () => {
         (reply) => reply.type === "answered" && reply.value,
       );
       expect(answers.sort()).toEqual(sim.peers.map(({ address }) => address).sort());
-      expect([...runs.values()]).toEqual(Array.from({ length: PEERS }, () => 1));
+      expect([...runs.values()]).toEqual(Array.from({ length: peers }, () => 1));
     },
   );
 
-  testEach({ quick: [1], slow: [2, 3] })(
-    "`peer.ask` to all members completes with a member-failed reply for each member that crashes before answering (seed %i)",
-    async (seed) => {
-      const { sim, runs } = await answering(seed, 50);
+  testEach(CLUSTERS)(
+    "`peer.ask` to all members completes with a member-failed reply for each member that crashes before answering (seed %i, %i peers)",
+    async (seed, peers) => {
+      const { sim, runs } = await answering(seed, peers, 50);
       const victims = sim.peers.slice(10, 15);
       const replies = await askAll(sim, () => {
         for (const victim of victims) sim.crash(victim);
       });
-      expect(replies.size).toBe(PEERS);
+      expect(replies.size).toBe(peers);
       const failed = [...replies.values()].filter(({ type }) => type === "failed");
       expect(failed.map(({ from }) => from).sort()).toEqual(
         victims.map(({ address }) => address).sort(),

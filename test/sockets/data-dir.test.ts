@@ -128,7 +128,9 @@ describe("a data directory that cannot be written", () => {
     expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining(dataDir)]);
   });
 
-  test("a peer writes its snapshot again after its deleted data directory is recreated", async () => {
+  test("a peer writes its snapshot again after its deleted data directory is recreated", {
+    tags: "slow",
+  }, async () => {
     const dataDir = join(testFolder(), "data");
     const logger = new RecordingLogger();
     const peer = await startPeer({ name: "a", dataDir, logger });

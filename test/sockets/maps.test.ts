@@ -32,7 +32,9 @@ test("a map write is readable locally at once, and with seenBy: all it is readab
   expect(c.stateStats()).toMatchObject([{ kind: "map", name: "flags", size: 1, tombstones: 1 }]);
 });
 
-test('thousands of concurrent map writes with seenBy "all" reach the other member, and a new member receives a map of 12 MB', async () => {
+test('thousands of concurrent map writes with seenBy "all" reach the other member, and a new member receives a map of 12 MB', {
+  tags: "slow",
+}, async () => {
   const [a, b] = await startCluster(2);
   await Promise.all(Array.from({ length: 3_000 }, (_, at) => flags(a).set(`k${at}`, "v", ALL)));
   expect(flags(b).size).toBe(3_000);

@@ -50,7 +50,9 @@ test.each([
   );
 });
 
-test("`gossip agent --check` shows the settings that come from GOSSIP_DEV, and GOSSIP_DEV has no effect if a config file is given", async () => {
+test("`gossip agent --check` shows the settings that come from GOSSIP_DEV, and GOSSIP_DEV has no effect if a config file is given", {
+  tags: "slow",
+}, async () => {
   const cwd = testFolder();
   writeFileSync(join(cwd, "agent.json"), "{}");
   const check = (...flags: string[]) => gossip(["agent", "--check", ...flags], { cwd, env: DEV });

@@ -70,7 +70,9 @@ describe("gossip top on a terminal", () => {
     },
   );
 
-  test("`gossip top` reports that the agent has stopped answering, and recovers when the agent returns", async () => {
+  test("`gossip top` reports that the agent has stopped answering, and recovers when the agent returns", {
+    tags: "slow",
+  }, async () => {
     let admin = await serveAdmin({ listMembers: () => ({ counts: {} }), getStats: () => ({}) });
     await using child = startTop(admin);
     await eventually(() => expect(child.stdout).toContain("0 live"));

@@ -28,7 +28,7 @@ testEach({ quick: [3], slow: [12] })(
   },
 );
 
-test.each(["leave", "crash"])(
+testEach({ quick: ["crash"], slow: ["leave"] })(
   "a store's shards stay open when the members that took them over from a paused but still listed holder %s",
   async (ending) => {
     // The long ping period keeps the paused member listed. This imitates a member whose event loop is blocked while its

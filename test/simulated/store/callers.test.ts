@@ -76,11 +76,13 @@ test("a store client that holds no shards serves every read from its warm near c
   expect(await hitsAfter(20)).toBe(before + 20);
 });
 
-test.each([
-  ["one of a store's three holders", 3, 16],
-  ["one of a store's two holders", 2, 16],
-  ["a store holder that currently has no shard", 2, 1],
-])(
+testEach({
+  quick: [
+    ["one of a store's two holders", 2, 16],
+    ["a store holder that currently has no shard", 2, 1],
+  ],
+  slow: [["one of a store's three holders", 3, 16]],
+})(
   "%s reads no stale value after being paused throughout a deploy that replaced all other holders",
   async (_, holderCount, shards) => {
     const sim = new Simulator({ seed: 1, peers: 2 * holderCount, start: "stopped" });

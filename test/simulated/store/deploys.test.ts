@@ -94,7 +94,9 @@ test("a new replica that was started early in a rolling deploy still holds part 
   expect(second.peer.storeStats()[0].own.bytes).toBeGreaterThan(0);
 });
 
-test("store.ready() logs a warning and resolves if the new replicas of a deploy lack the memory for copies of the shards", async () => {
+test("store.ready() logs a warning and resolves if the new replicas of a deploy lack the memory for copies of the shards", {
+  tags: "slow",
+}, async () => {
   const { sim, releases, warnings } = await platform(2, 1_000);
   const readiness = releases[1].map((replica) => {
     sim.restart(replica, { seeds: [sim.peer(0).address] });
@@ -139,7 +141,9 @@ test("store.ready() at a new replica warns and resolves at its timeout if the ol
   expect(warnings[0]).toMatch(/16 of 16 shards would have copies only at older replicas/);
 });
 
-test("store.ready() at a deploy's new replicas waits for the shard copies, even if the old holders see those replicas as unresponsive for three seconds", async () => {
+test("store.ready() at a deploy's new replicas waits for the shard copies, even if the old holders see those replicas as unresponsive for three seconds", {
+  tags: "slow",
+}, async () => {
   const { sim, releases, warnings, start, keysLostByKilling } = await platform(2);
   const newAddresses = releases[1].map(({ address }) => address);
   const endMs = sim.nowMs + 3_000;

@@ -48,7 +48,9 @@ test("a member that leaves hands over its non-evicting store before its evicting
   expect(sum("keys")).toBe(300);
 });
 
-test("a member that leaves while holding shard copies waits beyond leaveTimeoutMs while other members are transferring shards, and then stops", async () => {
+test("a member that leaves while holding shard copies waits beyond leaveTimeoutMs while other members are transferring shards, and then stops", {
+  tags: "slow",
+}, async () => {
   const { sim, store, open, run } = await cluster(3, { peerOptions: { leaveTimeoutMs: 2_000 } });
   const [stayer, newcomer, leaver] = sim.peers;
   sim.crash(newcomer);

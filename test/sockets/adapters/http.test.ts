@@ -171,10 +171,10 @@ test("a process that calls shutDownOnSignal for two peers exits only after both 
   expect((await child.ended).stdout).toBe("1\n300\n");
 });
 
-test.each([
-  ["nobody", "", "down\n"],
-  ["the program", `process.once("SIGINT", () => process.kill(process.pid, "SIGINT"))`, ""],
-])(
+testEach({
+  quick: [["nobody", "", "down\n"]],
+  slow: [["the program", `process.once("SIGINT", () => process.kill(process.pid, "SIGINT"))`, ""]],
+})(
   "with shutDownOnSignal, SIGINT during peer.ready() ends the process without error output (other SIGINT listener: %s)",
   async (_, own, stdout) => {
     needsPosix("signals");

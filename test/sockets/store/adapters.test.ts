@@ -15,6 +15,7 @@ import { expect, test, vi } from "vitest";
 import { ROOT } from "../../files/packages.js";
 import { startNode } from "../../support/child.js";
 import { startCluster, startPeer } from "../../support/peers.js";
+import { testEach } from "../../support/test-sets.js";
 
 const HOUR_MS = 3_600_000;
 
@@ -214,11 +215,13 @@ test("sessionStore() warns about the Redis store options prefix and ttl, and nam
   );
 });
 
-test.each([
-  ["unhandled", "start", ""],
-  ["caught", "start", 'peer.catch(({ code }) => console.log("caught", code))'],
-  ["warning", "start.then()", ""],
-])(
+testEach({
+  quick: [["unhandled", "start", ""]],
+  slow: [
+    ["caught", "start", 'peer.catch(({ code }) => console.log("caught", code))'],
+    ["warning", "start.then()", ""],
+  ],
+})(
   "a failed Peer.start that several adapters wait for is reported to the application only once (expected report: %s)",
   async (how, promise, handler) => {
     const program = `

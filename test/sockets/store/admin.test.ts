@@ -94,10 +94,10 @@ test("a store export through the admin service contains every key once, even if 
   expect(file.match(/key \d+/g).sort()).toEqual(keys.sort());
 });
 
-test.each([
-  ["two of three holders crash", 3],
-  ["the only holder is replaced by an empty holder", 1],
-])(
+testEach({
+  quick: [["the only holder is replaced by an empty holder", 1]],
+  slow: [["two of three holders crash", 3]],
+})(
   "a store export through the admin service fails with DataLoss and omits its end marker if %s",
   async (_, count) => {
     const { agent, holders, store, client } = await startHolders(count, { onError: () => {} });

@@ -1,7 +1,6 @@
 // Tests that `DialChecker` reports a peer that dials without backoff, and accepts a peer that backs off.
 
-import { expect, vi } from "vitest";
-import { testEach } from "../../../test/support/test-sets.js";
+import { expect, test, vi } from "vitest";
 import type * as RandomModule from "../../base/core/random.js";
 import { Simulator } from "../world/simulator.js";
 import { DialChecker } from "./dials.js";
@@ -30,7 +29,7 @@ function violations(): string[] {
   return found;
 }
 
-testEach({ quick: [true], slow: [false] })(
+test.each([true, false])(
   "the dial checker reports peers that redial without backoff, and accepts peers that back off (backoff enabled: %s)",
   (rests) => {
     core.rests = rests;
