@@ -3,7 +3,7 @@
 import { type MemberFilter, withWhere } from "../membership/member-filter.js";
 import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";
-import { claimAsOwner, claimAsStandIn } from "./cron/claims.js";
+import { claimAsOwner, claimAsStandIn, WITNESSES } from "./cron/claims.js";
 import { OwnerChecks } from "./cron/owner-checks.js";
 import { jobOf, Witness } from "./cron/witness.js";
 
@@ -26,12 +26,6 @@ export interface RunCoordinatorOptions {
   readonly where?: MemberFilter | undefined;
 }
 
-/**
- * The number of members that must give permission before each execution of a job: the job's owner, and the two members
- * that are next in line to own the job. While the job moves between members, these three include both the old and the
- * new owner.
- */
-const WITNESSES = 3;
 /**
  * A stand-in asks two further members. An owner that is still starting records no claim, and may reach the due time
  * seconds later by its own clock. By then a deploy may have removed both members that were next in line.

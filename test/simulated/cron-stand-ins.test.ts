@@ -88,3 +88,16 @@ test("a stand-in that stops during its wait does not run the job", async () => {
   sim.after(100, () => void line[1].peer.stop());
   expect(await due(FIRST, [1])).toEqual([false]);
 });
+
+test("no second member stands in for a run that the first stand-in omits", async () => {
+  const { due } = start();
+  expect(await due(FIRST, [1, 2])).toEqual([true, false]);
+  expect(await due(SECOND, [2])).toEqual([false]);
+  expect(await due(SECOND, [1])).toEqual([true]);
+});
+
+test("a member that missed the owner's last run does not stand in for a run that the owner omits", async () => {
+  const { due } = start();
+  expect(await due(FIRST, [0, 2])).toEqual([true, false]);
+  expect(await due(SECOND, [1, 2])).toEqual([false, false]);
+});

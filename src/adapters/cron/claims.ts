@@ -4,8 +4,14 @@
 import { GossipError } from "../../base/core/errors.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import { CLAIM } from "./witness.js";
+import { CLAIM, LATEST_RUNNER, probeKeyOf } from "./witness.js";
 
+/**
+ * The number of members that must give permission before each execution of a job: the job's owner, and the two members
+ * that are next in line to own the job. While the job moves between members, these three include both the old and the
+ * new owner.
+ */
+export const WITNESSES = 3;
 const CLAIM_TIMEOUT_MS = 5_000;
 /** How long a stand-in waits for each member that is ahead of it in line. */
 const TURN_MS = 250;
@@ -18,11 +24,11 @@ const PROBED_WITHIN_MS = 950;
 const PROBE = new Uint8Array(0);
 
 /** `absent` means that the member has not called `runCoordinator`, and so has neither run nor granted anything. */
-type Verdict = "granted" | "refused" | "absent" | "unknown";
+type Verdict = "granted" | "refused" | "absent" | "unknown" | typeof LATEST_RUNNER;
 
 /** Finds out whether a member answers claims. */
-export function probe(peer: Peer, address: string, timeoutMs?: number): Promise<Verdict> {
-  return ask(peer, address, PROBE, timeoutMs);
+export function probe(peer: Peer, address: string): Promise<Verdict> {
+  return ask(peer, address, PROBE);
 }
 
 /** Claims a run for the job's owner, which skips the witnesses that do not answer. */
@@ -50,8 +56,13 @@ export async function claimAsStandIn(
   const waitMs = TURN_MS * witnesses.indexOf(peer.address);
   if (!(await staysOpen(peer, waitMs)) || !isNeeded()) return false;
   // Probe first, because a claim that is given up halfway would keep a paused or late owner from running the job.
-  const probes = witnesses.map((witness) => probe(peer, witness, PROBED_WITHIN_MS - waitMs));
-  if ((await Promise.all(probes)).includes("unknown")) return false;
+  const probes = witnesses.map((witness) =>
+    ask(peer, witness, probeKeyOf(key), PROBED_WITHIN_MS - waitMs),
+  );
+  const verdicts = await Promise.all(probes);
+  if (verdicts.includes("unknown")) return false;
+  // Leave the job to its latest runner if that member may still run it. Only it knows whether its last run has ended.
+  if (verdicts.slice(0, WITNESSES).includes(LATEST_RUNNER)) return false;
   for (const witness of witnesses) {
     const verdict = await ask(peer, witness, key);
     if (verdict === "refused" || verdict === "unknown") return false;
@@ -67,6 +78,7 @@ async function ask(
 ): Promise<Verdict> {
   try {
     const answer = await peer.request(witness, CLAIM, key, { timeoutMs });
+    if (answer === LATEST_RUNNER) return LATEST_RUNNER;
     return answer === false ? "refused" : "granted";
   } catch (error) {
     if (!(error instanceof GossipError)) throw error;

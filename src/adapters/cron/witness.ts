@@ -5,6 +5,8 @@ import type { Peer } from "../../peer/peer.js";
 
 /** The name of the request that claims a run. Its value is the run's key. */
 export const CLAIM = "gossip/cron";
+/** The answer to a job's probe from the member that was granted its latest run. Earlier releases answer with a boolean. */
+export const LATEST_RUNNER = "latest-runner";
 /** Matches the due time that node-cron appends to the job's name in a key. */
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 /** A witness remembers this many runs, and as many jobs. */
@@ -17,6 +19,11 @@ const WITNESS = Symbol.for("gossip.cron.witness");
 /** Returns a run's key without its due time. */
 export function jobOf(key: string): string {
   return key.replace(DUE_TIME, "");
+}
+
+/** Returns the key that probes a run's job. It has no due time, so it reserves no run. */
+export function probeKeyOf(key: Uint8Array): Uint8Array {
+  return Buffer.from(jobOf(runOf(key)));
 }
 
 /** The runs that one peer has granted. */
@@ -36,7 +43,7 @@ export class Witness {
 
   private constructor(peer: Peer) {
     this.#peer = peer;
-    peer.handle(CLAIM, {}, (key, { from }) => this.grant(key, from));
+    peer.handle(CLAIM, {}, (key, { from }) => this.#answer(key, from));
   }
 
   /** Returns whether `address` is the first member to claim the run. */
@@ -60,6 +67,14 @@ export class Witness {
     return (
       !this.#runners.has(run) && this.#latestRunners.get(jobOf(run)) !== this.#processAt(owner)
     );
+  }
+
+  #answer(key: Uint8Array, from: string): boolean | string {
+    const name = runOf(key);
+    if (DUE_TIME.test(name)) return this.grant(key, from);
+    const { address } = this.#peer;
+    const isLatestRunner = this.#latestRunners.get(name) === this.#processAt(address);
+    return isLatestRunner && from !== address ? LATEST_RUNNER : true;
   }
 
   #processAt(address: string): string {
