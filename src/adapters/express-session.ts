@@ -188,6 +188,7 @@ export class SessionStore extends EventEmitter {
 
   /** Deletes a session. */
   destroy(id: string, callback?: SessionCallback): Promise<void> {
+    if (this.#backed) this.#loaded.onDestroy(id);
     const ending = this.#backed?.end(id) ?? this.store.delete(toStoreKey(id)).then(dropResult);
     return callBack(ending, callback);
   }
@@ -234,11 +235,13 @@ export class SessionStore extends EventEmitter {
 
   /** Replaces the session of a request with a new one. */
   regenerate(request: HostObject, callback: SessionCallback): void {
-    this.#loaded.delete(request.session);
-    void this.destroy(request.sessionID, (error) => {
+    const onDestroyed: SessionCallback = (error) => {
       this.generate(request);
       callback(error);
-    });
+    };
+    void this.#loaded.destroyAs(request.session, () =>
+      this.destroy(request.sessionID, onDestroyed),
+    );
   }
 
   /** Loads a session, and passes it to the callback as an express-session `Session` object. */
@@ -298,7 +301,7 @@ export class SessionStore extends EventEmitter {
   }
 
   async #touchIfShorter(id: string, session: HostObject): Promise<void> {
-    if (hasExpired(session)) return await this.destroy(id);
+    if (hasExpired(session)) return await this.#loaded.destroyAs(session, () => this.destroy(id));
     const stored = await this.#storage.read(id);
     if (stored === undefined) return;
     const expiresAt = stored.expiresAt ?? Date.now() + (ttlOf(stored.value) ?? this.#defaultTtlMs);
@@ -320,7 +323,7 @@ export class SessionStore extends EventEmitter {
   async #touchNow(id: string, session: HostObject): Promise<void> {
     const key = toStoreKey(id);
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
-    if (ttlMs <= 0) return await this.destroy(id);
+    if (ttlMs <= 0) return await this.#loaded.destroyAs(session, () => this.destroy(id));
     if (this.#backed) await this.#backed.touchRow(id, session);
     const [entry] = await Promise.all([this.store.entry(key), this.store.touch(key, ttlMs)]);
     if (entry === undefined || !changesMaxAge(entry.value, session)) return;

@@ -1,31 +1,53 @@
 // Tells the save of an existing session, which must not undo a logout, from the save of a new session. express-session
 // calls `set` for both.
 
+import { setLatest } from "../../base/core/collections/latest-entries.js";
 import type { HostObject } from "./host-types.js";
 
-/** The `Session` objects of express-session that were loaded or saved, and that their own request has not destroyed. */
+const MAX_DIRECT_DESTROYS = 4_096;
+
+/** The `Session` objects of express-session that were loaded or saved, unless their own request may have destroyed them. */
 export class LoadedSessions {
-  readonly #sessions = new WeakSet<object>();
+  /** For each session object, the value of `#destroyCount` when it was last loaded or saved. */
+  readonly #sessions = new WeakMap<object, number>();
+  /** For each ID that was last destroyed by an unknown request, the value of `#destroyCount` after that call. */
+  readonly #directDestroys = new Map<string, number>();
+  #destroyCount = 0;
+  #isCallerKnown = false;
 
   has(id: string, session: HostObject): boolean {
-    return this.#sessions.has(session) && session.id === id;
+    const count = this.#sessions.get(session);
+    return count !== undefined && session.id === id && count >= (this.#directDestroys.get(id) ?? 0);
   }
 
   /** Ignores plain data, because no later `destroy` could be attributed to its owner. */
   add(id: string, session: HostObject): void {
-    const isSessionObject = session?.id === id && typeof session.destroy === "function";
-    if (!isSessionObject || this.#sessions.has(session)) return;
-    this.#sessions.add(session);
+    if (session?.id !== id || typeof session.destroy !== "function") return;
+    const isWrapped = this.#sessions.has(session);
+    this.#sessions.set(session, this.#destroyCount);
+    if (isWrapped) return;
     // The store's `destroy` receives only an ID, so wrap the session's method to learn which request calls it.
     const { destroy } = session;
-    const value = (...given: unknown[]): unknown => {
-      this.delete(session);
-      return destroy.apply(session, given);
-    };
+    const value = (...given: unknown[]): unknown =>
+      this.destroyAs(session, () => destroy.apply(session, given));
     Reflect.defineProperty(session, "destroy", { value, configurable: true, writable: true });
   }
 
-  delete(session: HostObject): void {
+  /** Runs `destroy`, which calls the store's `destroy` on behalf of the session's request. */
+  destroyAs<Result>(session: HostObject, destroy: () => Result): Result {
     this.#sessions.delete(session);
+    this.#isCallerKnown = true;
+    try {
+      return destroy();
+    } finally {
+      this.#isCallerKnown = false;
+    }
+  }
+
+  /** A direct call of the store's `destroy` may come from any request that has the session, so each may still save. */
+  onDestroy(id: string): void {
+    this.#destroyCount += 1;
+    if (this.#isCallerKnown) this.#directDestroys.delete(id);
+    else setLatest(this.#directDestroys, id, this.#destroyCount, MAX_DIRECT_DESTROYS);
   }
 }

@@ -33,21 +33,23 @@ test.each(["backing", "both"])(
 );
 
 test("the request that created a session does not undo its logout with a second save", async () => {
-  const { here, run } = await withLogin(["both"]);
+  const { here, there, run } = await withLogin();
   const created = new Session({ sessionID: "new" }, sessionWith({}));
   await run(here.set("new", created));
-  await run(here.destroy("new"));
+  await run(there.destroy("new"));
   await run(here.set("new", created));
   expect(await run(here.get("new"))).toBeNull();
 });
 
 test.each(["destroy", "regenerate"])(
-  "a request can save its session after its own %s",
+  "a request can save its session after its own %s, and a parallel request cannot",
   async (method) => {
     const { here, run, load, userAt } = await withLogin(["both"]);
     here.generate = () => {};
-    const loaded = await load();
+    const [loaded, parallel] = [await load(), await load()];
     loaded[method](() => {});
+    await run(here.set("id", parallel));
+    expect(await userAt(0)).toBeUndefined();
     await run(here.set("id", loaded));
     expect(await userAt(0)).toBe("ada");
   },
@@ -58,7 +60,7 @@ test("the save of a logged-out session does not cancel the queued save of a new 
   const loaded = await load();
   await run(
     Promise.all([
-      here.destroy("id"),
+      (await load()).destroy(),
       here.set("id", sessionWith({ user: "ada" })),
       here.set("id", loaded),
     ]),
@@ -67,9 +69,9 @@ test("the save of a logged-out session does not cancel the queued save of a new 
 });
 
 test("a save that the backing store ignores after a logout creates no copy, even after the marker has expired", async () => {
-  const { database, here, run, load, userAt } = await withLogin(["both"]);
+  const { database, here, there, run, load, userAt } = await withLogin();
   const loaded = await load();
-  await run(here.destroy("id"));
+  await run(there.destroy("id"));
   database.set = (_id, _session, callback) => callback();
   await run(here.set("id", sessionWith({ user: "ada" })));
   expect(await userAt(0)).toBeUndefined();
@@ -85,4 +87,15 @@ test("if a new session under a logged-out ID cannot be read back, its save fails
   await expect(run(here.set("id", sessionWith({})))).rejects.toThrow("the database is down");
   await run(here.destroy("other"));
   expect(database.rows.size).toBe(0);
+});
+
+test("a request can save its session after it has called the adapter's destroy, until the next logout", async () => {
+  const { here, there, run, load, userAt } = await withLogin();
+  const loaded = await load();
+  await run(here.destroy("id"));
+  await run(here.set("id", loaded));
+  expect(await userAt()).toBe("ada");
+  await run(there.destroy("id"));
+  await run(here.set("id", loaded));
+  expect(await userAt()).toBeUndefined();
 });
