@@ -31,7 +31,11 @@ const NAMES_FILE = new URL("names.txt", import.meta.url);
 
 /** Adds the public names of a release to names.txt. */
 export async function recordNames(release: BuiltRevision): Promise<void> {
-  const names = new Set([...releasedNames(), ...(await namesOf(release))]);
+  // A lone agent has findings only on a busy machine, so a later check could not find their fields.
+  const added = [...(await namesOf(release))].filter(
+    (name) => !name.includes("/diagnosis findings"),
+  );
+  const names = new Set([...releasedNames(), ...added]);
   const lines = new Map<string, string>();
   for (const name of [...names].sort()) {
     const [subject = "", word] = name.split(": ");
