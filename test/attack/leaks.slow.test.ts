@@ -15,7 +15,10 @@ const HEAP_GROWTH = 1.1;
 const RESIDENT_GROWTH = 1.5;
 const SETTLE_BOUND_MS = 60_000;
 
-test("an agent keeps its member list and leaks no memory under attacks with malformed HTTP/2", async () => {
+test("an agent keeps its member list and leaks no memory under attacks with malformed HTTP/2", {
+  tags: "release",
+  timeout: 240_000,
+}, async () => {
   const program = await buildAgent(ROOT);
   const agent = await Agents.start(program, 1);
   onTestFinished(() => agent.kill());
@@ -43,4 +46,4 @@ test("an agent keeps its member list and leaks no memory under attacks with malf
     expect(after.heapBytes).toBeLessThanOrEqual(HEAP_GROWTH * before.heapBytes);
     expect(after.residentBytes).toBeLessThanOrEqual(RESIDENT_GROWTH * before.residentBytes);
   }, SETTLE_BOUND_MS);
-}, 240_000);
+});

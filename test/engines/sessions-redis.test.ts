@@ -88,6 +88,7 @@ class Traffic {
 }
 
 test("migrating sessions from Redis and back logs no user out and undoes no logout", {
+  tags: "release",
   timeout: 900_000,
 }, async () => {
   const { server, address } = await startBroker("redis");

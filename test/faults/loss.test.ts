@@ -11,6 +11,7 @@ const FAULT_MS = 60_000;
 faultTest(
   `with the wan profile, metadata updates reach all members and no member is removed, despite ${LOST_PERCENT} % packet loss for ${FAULT_MS / 1_000} s and a delay of ${DELAY_MS} ms each way`,
   {
+    tags: "release",
     ip: slowIp,
     flags: () => ["--profile", "wan"],
     prepare: (network) => DelayedNetwork.build(network, DELAY_MS),

@@ -24,7 +24,7 @@ faultTest(
 for (const seconds of [10, 60]) {
   faultTest(
     `SIGSTOP of h6 for ${seconds} s: while the agent on host h6 is suspended, the other members declare only h6 failed, and h6 rejoins after SIGCONT`,
-    { tags: seconds === 10 ? "release" : [] },
+    { tags: seconds === 60 ? "release" : [] },
     (cluster) => stopFor(cluster, seconds),
   );
 }

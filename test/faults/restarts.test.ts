@@ -12,7 +12,7 @@ const HOSTS = 6;
 
 faultTest(
   `when a peer starts ${BOOTS} times at one address, the other members do not remove each other, and all end up with that peer's latest metadata`,
-  { hosts: HOSTS, agents: HOSTS - 1 },
+  { tags: "release", hosts: HOSTS, agents: HOSTS - 1 },
   async (cluster) => {
     const { victim: restarted, others } = cluster.roles;
     cluster.sightings.begin(`${BOOTS} boots`);

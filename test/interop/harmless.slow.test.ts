@@ -78,7 +78,9 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("in a cluster of legacy and non-legacy peers, no member list and no record version changes during 300 anti-entropy exchanges", async () => {
+  test("in a cluster of legacy and non-legacy peers, no member list and no record version changes during 300 anti-entropy exchanges", {
+    tags: "release",
+  }, async () => {
     const pingPeriodMs = 15;
     const cluster = new MixedCluster();
     const seeds = [(await cluster.startOriginal({ name: "original0", pingPeriodMs })).addr];

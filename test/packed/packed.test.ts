@@ -50,7 +50,13 @@ const INSTALLS = [
     specs: () => tarballs.slice(0, 1),
     tags: [],
   },
-  { manager: "pnpm", source: "both tarballs", add: pnpmAdd, specs: () => tarballs, tags: [] },
+  {
+    manager: "pnpm",
+    source: "both tarballs",
+    add: pnpmAdd,
+    specs: () => tarballs,
+    tags: ["release"],
+  },
   {
     manager: "pnpm",
     source: "the tarball",

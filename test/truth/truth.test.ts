@@ -36,6 +36,7 @@ beforeAll(async () => {
 afterAll(() => processes.kill(workers));
 
 test("joining, updating, pausing, resuming and crashing take about as long in the simulator as with real processes", {
+  tags: "release",
   timeout: 180_000,
 }, async () => {
   const charged = runSimulated(0).cpu;

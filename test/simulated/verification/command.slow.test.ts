@@ -209,7 +209,9 @@ describe("the coverage of random runs", () => {
     return coverage;
   }
 
-  test("gossip simulate --coverage reports uncovered lines by their TypeScript line numbers, and gives the same result with one worker and with three", async () => {
+  test("gossip simulate --coverage reports uncovered lines by their TypeScript line numbers, and gives the same result with one worker and with three", {
+    tags: "release",
+  }, async () => {
     const { lines, reached, files } = await coverageBy("1");
     const unreached = files.flatMap((file) => file.unreached.map((line) => ({ ...line, ...file })));
     expect(lines - reached).toBe(unreached.length);
@@ -254,7 +256,9 @@ describe("failing runs of gossip simulate", () => {
    */
   const FEW = ["--seed", "2028", "--runs", "3", "--peers", "3"];
 
-  test("gossip simulate minimizes failing runs, and reports them in seed order with commands that reproduce them", async () => {
+  test("gossip simulate minimizes failing runs, and reports them in seed order with commands that reproduce them", {
+    tags: "release",
+  }, async () => {
     const ended = await simulateBroken(...FEW, "--workers", "1");
     const { code, stdout, stderr } = ended;
     expect(stdout).toMatch(/^traces: [0-9a-f]{16}$/m);
@@ -319,7 +323,9 @@ describe("the experiments of gossip simulate", () => {
     ]);
   });
 
-  test("gossip simulate --experiment outputs its results as JSON and as a plot in one command, and marks measurements that did not finish within --budget", async () => {
+  test("gossip simulate --experiment outputs its results as JSON and as a plot in one command, and marks measurements that did not finish within --budget", {
+    tags: "release",
+  }, async () => {
     const plot = join(folder, "join.svg");
     const flags = ["join", "--budget", "1s", "--seed", "5"];
     const { code, stdout, stderr } = await experiment(...flags, "--json", "--plot", plot);

@@ -9,10 +9,12 @@ import { randomRuns } from "../../support/random-runs.js";
 const LAST_SEED = 40;
 
 describe("random runs", () => {
-  const fired = randomRuns(6, 10);
-  randomRuns(11, LAST_SEED, ["release"]);
+  randomRuns(6, 10);
+  const fired = randomRuns(11, LAST_SEED, ["release"]);
 
-  test("additional random simulations cover every kind of fault that the earlier seeds never trigger, and violate no invariant", async () => {
+  test("additional random simulations cover every kind of fault that the earlier seeds never trigger, and violate no invariant", {
+    tags: "release",
+  }, async () => {
     const missing = new Set(PLANNED_KINDS.filter((kind) => !fired.has(kind)));
     for (let seed = LAST_SEED + 1; missing.size > 0 && seed <= 1_000; seed += 1) {
       const { faultsEndMs: endMs, hasLiar, isCrowded } = drawShape({ seed });
