@@ -124,11 +124,17 @@ export class BackedSessions implements SessionStorage {
     return this.#reads.read(id);
   }
 
-  async write(id: string, session: HostObject, stored: StoredSession): Promise<boolean> {
+  async write(
+    id: string,
+    session: HostObject,
+    stored: StoredSession,
+    merged: HostObject[],
+  ): Promise<boolean> {
     // Fastify saves on every request just to extend the session. Treat such a save as a touch, which does not wait for
-    // the database and cannot recreate a deleted row.
-    const isTouch =
-      this.backing.canTouch && onlyExtends(stored.value, session) && !hasExpired(session);
+    // the database and cannot recreate a deleted row. All merged saves must qualify, because a save that is being
+    // retried has already written its data to the row.
+    const isUnchanged = merged.every((each) => onlyExtends(stored.value, each));
+    const isTouch = this.backing.canTouch && isUnchanged && !hasExpired(session);
     if (isTouch && this.#copies.areRead) {
       this.extendRow(id, session);
       return (

@@ -28,8 +28,11 @@ export interface StoredSession {
  */
 export interface SessionStorage {
   read(id: string): Promise<StoredSession | undefined>;
-  /** Writes the session unless it has changed since `stored` was read. Resolves with false if it has changed. */
-  write(id: string, session: unknown, stored: StoredSession): Promise<boolean>;
+  /**
+   * Writes the session unless it has changed since `stored` was read. Resolves with false if it has changed. `merged`
+   * has the sessions of all saves that this write completes.
+   */
+  write(id: string, session: unknown, stored: StoredSession, merged: unknown[]): Promise<boolean>;
 }
 
 /** Saves sessions to the store, and refuses to save a session that has been destroyed or regenerated. */
@@ -77,8 +80,10 @@ export class SessionSaves {
       accepted.add(save);
       last = save;
     }
+    const merged = Array.from(accepted, ({ session }) => session);
     try {
-      if (entry && last && !(await this.#storage.write(id, last.session, entry))) return batch;
+      if (entry && last && !(await this.#storage.write(id, last.session, entry, merged)))
+        return batch;
     } catch (error) {
       if (!(error instanceof GossipError && error.code === "INVALID_VALUE")) throw error;
       // The session is too large. Reject only the save that supplied it, and retry the rest of the batch.
