@@ -3,18 +3,22 @@
 // time. At saturation they take turns. Ratios are over the first contender.
 //   --contender redis,gossip,gossip:relaxed
 //                              ":relaxed" sets tolerance and touchAfterMs; Redis counts exactly and always touches
+//                              ":callers" sets hold: false, and three further processes hold the stores
 //                              also memory (which shares nothing), revisions, and folders with a build;
 //                              gossip,gossip shows how well two equal builds agree
 //                              postgres has its sessions in connect-pg-simple, and postgres:backing has that store as
 //                              `backing`, with touchAfterMs. Both count and cache in Gossip, and need Debian's postgresql
 //   --mix plain,wide,hard      plain: 300 users and 200 items; wide: the same with 10,000 users
 //                              hard: 50,000 users, 100,000 items by Zipf's law, and a write in every tenth page
+//                              also parallel: as wide, but a page reads its three items at once
 //   --only cpu,lone,rate,flood   flood: one client that is over its limit
 //                              also queries: those to PostgreSQL, for --contender postgres,postgres:backing
-//   --round-trip-ms 0          between the replicas and to their server, such as 0.5. It takes a core: use it with --only lone
+//                              also busy: 200 pages a second; and quiet: a page every 400 ms at each replica
+//   --round-trip-ms 0          between all replicas, holders and servers, such as 1,4. The relay that adds the delay
+//                              takes CPU time, so use it with --only lone,busy,quiet
 //   --warm-up 25000            pages; a quarter of that before a further mix
 //   --pages 15000              for the CPU time and the queries; a tenth of that for lone pages
-//   --rounds 6   --seconds 2   --in-flight 64   for the rate at saturation
+//   --rounds 6   --seconds 2   --in-flight 64   for the rate at saturation; the first two also set the length of busy and quiet
 //   --profile FOLDER           adds each replica's CPU profiles under load and for lone pages
 
 import { mkdirSync } from "node:fs";
@@ -22,7 +26,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { median } from "../src/verification/experiments/statistics.js";
 import { callAll } from "../test/support/process-cluster.js";
-import { askAll, saturate } from "./pages/load.js";
+import { askAll, askRarely, askSteadily, saturate } from "./pages/load.js";
 import { FLOOD, MIXES, type Mix, requestsOf } from "./pages/mixes.js";
 import { Network } from "./pages/network.js";
 import { startTeam, type Team } from "./pages/team.js";
@@ -33,6 +37,9 @@ import { inTurns, pairedRatio } from "./support/turns.js";
 /** For each contender, while all serve at the same time. */
 const CLIENTS = 16;
 const LONE_SHARE = 0.1;
+const BUSY_PER_SECOND = 200;
+/** Longer than a read lease. */
+const QUIET_PERIOD_MS = 400;
 
 const { values: flags } = parseArgs({
   options: {
@@ -49,8 +56,11 @@ const { values: flags } = parseArgs({
   },
 });
 const pages = Number(flags.pages);
+const roundCount = Number(flags.rounds);
+const turnMs = 1_000 * Number(flags.seconds);
+const roundTripsMs = flags["round-trip-ms"].split(",").map(Number);
 
-await using network = new Network(Number(flags["round-trip-ms"]));
+await using network = new Network(roundTripsMs.some((ms) => ms > 0));
 const teams: Team[] = [];
 for (const name of flags.contender.split(",")) teams.push(await startTeam(name, network));
 const clients = CLIENTS * teams.length;
@@ -74,6 +84,20 @@ const ROWS: Readonly<Record<string, Row>> = {
     title: "median time of a lone page, ms",
     async measure(next) {
       const timesMs = await askAll(teams, next, 1, LONE_SHARE * pages);
+      return timesMs.map((each) => [median(each)]);
+    },
+  },
+  busy: {
+    title: `median time of a page at ${BUSY_PER_SECOND} a second, ms`,
+    measure: (next) =>
+      inTurns(teams, roundCount, async (team) =>
+        median(await askSteadily(team, next, BUSY_PER_SECOND, turnMs)),
+      ),
+  },
+  quiet: {
+    title: `median time of a page every ${QUIET_PERIOD_MS} ms at each replica, ms`,
+    async measure(next) {
+      const timesMs = await askRarely(teams, next, QUIET_PERIOD_MS, roundCount * turnMs);
       return timesMs.map((each) => [median(each)]);
     },
   },
@@ -101,8 +125,8 @@ const ROWS: Readonly<Record<string, Row>> = {
 };
 
 function ratesOf(next: () => string): Promise<number[][]> {
-  return inTurns(teams, Number(flags.rounds), (team) =>
-    saturate(team, next, Number(flags["in-flight"]), 1_000 * Number(flags.seconds)),
+  return inTurns(teams, roundCount, (team) =>
+    saturate(team, next, Number(flags["in-flight"]), turnMs),
   );
 }
 
@@ -123,7 +147,7 @@ async function fill({ name, replicas }: Team, mix: Mix): Promise<void> {
 async function rowOf(name: string, next: () => string): Promise<string[]> {
   const row = ROWS[name];
   if (row === undefined)
-    throw new Error(`there is no part ${name}: give cpu, lone, rate, queries or flood`);
+    throw new Error(`there is no part ${name}: give some of ${Object.keys(ROWS)}`);
   const figures = await row.measure(next);
   const cells = figures.map((rounds) => {
     const text = median(rounds).toLocaleString("en", { maximumSignificantDigits: 3 });
@@ -144,18 +168,23 @@ async function profile(next: () => string, prefix: string): Promise<void> {
 
 for (const [index, mixName] of flags.mix.split(",").entries()) {
   const mix = MIXES[mixName];
-  if (mix === undefined) throw new Error(`there is no mix ${mixName}: give plain, wide or hard`);
+  if (mix === undefined)
+    throw new Error(`there is no mix ${mixName}: give some of ${Object.keys(MIXES)}`);
   const next = requestsOf(mix);
   const warmUpPages = Number(flags["warm-up"]) / (index === 0 ? 1 : 4);
+  await network.removeDelay();
   await Promise.all(teams.map((team) => fill(team, mix)));
   // Lone pages take other paths than batches, which have to be compiled too.
   await askAll(teams, next, 1, (LONE_SHARE / 2) * warmUpPages);
   await askAll(teams, next, clients, warmUpPages);
-  const roundTripMs = await network.tune();
-  if (roundTripMs !== undefined) console.log(`A round trip takes ${roundTripMs.toFixed(2)} ms.\n`);
-  const rows: string[][] = [];
-  for (const name of flags.only.split(",")) rows.push(await rowOf(name, next));
-  printTable([`the ${mixName} mix`, ...teams.map(({ name }) => name)], rows);
+  for (const wantedMs of roundTripsMs) {
+    const roundTripMs = await network.tune(wantedMs);
+    if (roundTripMs !== undefined)
+      console.log(`A round trip takes ${roundTripMs.toFixed(2)} ms.\n`);
+    const rows: string[][] = [];
+    for (const name of flags.only.split(",")) rows.push(await rowOf(name, next));
+    printTable([`the ${mixName} mix`, ...teams.map(({ name }) => name)], rows);
+  }
   if (flags.profile === undefined) continue;
   mkdirSync(flags.profile, { recursive: true });
   await profile(next, join(flags.profile, mixName));

@@ -1,7 +1,8 @@
 // Asks for pages on bare sockets, because an HTTP client would take much of the replicas' CPU time.
 
 import { connect } from "node:net";
-import type { Team } from "./team.js";
+import { setTimeout as sleep } from "node:timers/promises";
+import { REPLICAS, type Team } from "./team.js";
 
 /** Precedes each turn, so that the work that a contender defers falls into its own turn. */
 const LEAD_IN_MS = 1_000;
@@ -26,11 +27,8 @@ export async function askAll(
     while (left > 0) {
       left -= 1;
       const request = nextRequest();
-      for (const [index, client] of clients.entries()) {
-        const askedMs = performance.now();
-        await client.ask(request);
-        timesMs[index].push(performance.now() - askedMs);
-      }
+      for (const [index, client] of clients.entries())
+        timesMs[index].push(await timeOf(client, request));
     }
     for (const client of clients) client.close();
   };
@@ -57,6 +55,63 @@ export async function saturate(
   };
   await Promise.all(Array.from({ length: inFlight }, lane));
   return (1_000 * count) / forMs;
+}
+
+/** Asks each replica for one page in each period. The pages are spread evenly, and never overlap. Returns each team's times. */
+export async function askRarely(
+  teams: readonly Team[],
+  nextRequest: () => string,
+  periodMs: number,
+  forMs: number,
+): Promise<number[][]> {
+  const timesMs = teams.map((): number[] => []);
+  const connections = teams.map(({ ports }) => ports.map(open));
+  const stepMs = periodMs / REPLICAS / teams.length;
+  await sleep(LEAD_IN_MS);
+  for (let page = 0; page < (REPLICAS * forMs) / periodMs; page += 1) {
+    const request = nextRequest();
+    for (const [index, replicas] of connections.entries()) {
+      const stepEnd = sleep(stepMs);
+      timesMs[index].push(await timeOf(replicas[page % REPLICAS], request));
+      await stepEnd;
+    }
+  }
+  for (const connection of connections.flat()) connection.close();
+  return timesMs;
+}
+
+/** Asks one team for pages at random times, whether or not the earlier pages have ended. Returns their times. */
+export async function askSteadily(
+  team: Team,
+  nextRequest: () => string,
+  perSecond: number,
+  forMs: number,
+): Promise<number[]> {
+  const startMs = performance.now() + LEAD_IN_MS;
+  const timesMs: number[] = [];
+  const idle: Client[] = [];
+  const ask = async (isCounted: boolean): Promise<void> => {
+    const client = idle.pop() ?? clientOf(team);
+    const timeMs = await timeOf(client, nextRequest());
+    if (isCounted) timesMs.push(timeMs);
+    idle.push(client);
+  };
+  const drawGapMs = (): number => (-1_000 * Math.log(1 - Math.random())) / perSecond;
+  const pages: Promise<void>[] = [];
+  for (let dueMs = performance.now(); dueMs < startMs + forMs; dueMs += drawGapMs()) {
+    const waitMs = dueMs - performance.now();
+    if (waitMs > 0) await sleep(waitMs);
+    pages.push(ask(dueMs >= startMs));
+  }
+  await Promise.all(pages);
+  for (const client of idle) client.close();
+  return timesMs;
+}
+
+async function timeOf(client: Client, request: string): Promise<number> {
+  const askedMs = performance.now();
+  await client.ask(request);
+  return performance.now() - askedMs;
 }
 
 /** It asks the replicas at random. */

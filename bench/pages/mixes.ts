@@ -12,11 +12,14 @@ export interface Mix {
   readonly skew: number;
   /** Half of these pages change their session, and half replace the first item that they read. */
   readonly writeShare: number;
+  /** Whether a page reads its three items at once, which takes Redis one round trip. */
+  readonly isParallel?: boolean;
 }
 
 export const MIXES: Readonly<Record<string, Mix>> = {
   plain: { users: 300, items: 200, skew: 0, writeShare: 0 },
   wide: { users: 10_000, items: 200, skew: 0, writeShare: 0 },
+  parallel: { users: 10_000, items: 200, skew: 0, writeShare: 0, isParallel: true },
   hard: { users: 50_000, items: 100_000, skew: 1, writeShare: 0.1 },
 };
 
@@ -28,11 +31,12 @@ export function sessionIdOf(user: number): string {
 export function requestsOf(mix: Mix): () => string {
   const cookies = Array.from({ length: mix.users }, (_, user) => cookieOf(sessionIdOf(user)));
   const item = itemsOf(mix);
+  const order = mix.isParallel ? "parallel" : "serial";
   return () => {
     const user = Math.floor(Math.random() * mix.users);
     const target = Math.random() < 0.5 ? "session" : "item";
     const write = Math.random() < mix.writeShare ? target : "none";
-    const path = `/${user}/${item()},${item()},${item()}/${write}`;
+    const path = `/${user}/${item()},${item()},${item()}/${order}/${write}`;
     return `GET ${path} HTTP/1.1\r\nHost: bench\r\nCookie: ${cookies[user]}\r\n\r\n`;
   };
 }

@@ -6,16 +6,14 @@ import { median } from "../../src/verification/experiments/statistics.js";
 import { type Child, fork } from "../../test/support/child.js";
 
 const HOST = "127.0.0.1";
-const TUNING = { steps: 4, echoes: 500 };
+const TUNING = { steps: 4, echoes: 200 };
 
 /** Plain loopback, or a relay that gives it a longer round trip. */
 export class Network implements AsyncDisposable {
-  readonly #roundTripMs: number;
   readonly #relay: Child | undefined;
 
-  constructor(roundTripMs: number) {
-    this.#roundTripMs = roundTripMs;
-    this.#relay = roundTripMs > 0 ? fork(new URL("relay.ts", import.meta.url)) : undefined;
+  constructor(hasRelay: boolean) {
+    this.#relay = hasRelay ? fork(new URL("relay.ts", import.meta.url)) : undefined;
   }
 
   /** Where others reach what listens at that address. */
@@ -25,14 +23,22 @@ export class Network implements AsyncDisposable {
   }
 
   /** The relay takes time itself, so its delay is set by an echo. Returns that echo's last round trip. */
-  async tune(): Promise<number | undefined> {
+  async tune(roundTripMs: number): Promise<number | undefined> {
     if (this.#relay === undefined) return undefined;
     const echo = createServer({ noDelay: true }, (socket) => socket.pipe(socket));
     await once(echo.listen(0, HOST), "listening");
     const port = await this.#relay.call<number>("relayTo", (echo.address() as AddressInfo).port);
-    for (let step = 0; step < TUNING.steps; step += 1)
-      await this.#relay.call("addDelay", (this.#roundTripMs - (await roundTripMsTo(port))) / 2);
+    let oneWayMs = 0;
+    await this.removeDelay();
+    for (let step = 0; step < TUNING.steps; step += 1) {
+      oneWayMs = Math.max(0, oneWayMs + (roundTripMs - (await roundTripMsTo(port))) / 2);
+      await this.#relay.call("setDelay", oneWayMs);
+    }
     return await roundTripMsTo(port).finally(() => echo.close());
+  }
+
+  async removeDelay(): Promise<void> {
+    await this.#relay?.call("setDelay", 0);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

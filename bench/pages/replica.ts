@@ -23,7 +23,13 @@ function writeItem(id: string): Promise<boolean> {
   return stores.cache.set(`item:${id}`, { id, price: Math.random(), text: TEXT }, LIFETIME_MS);
 }
 
-function application({ sessions, counters, floodCounters, cache }: Stores): express.Express {
+async function renderItem(id: string): Promise<string> {
+  const item = await stores.cache.get(`item:${id}`);
+  if (item?.id !== id) throw new Error(`item ${id} is missing`);
+  return `<p>${item.text} ${item.price}</p>`;
+}
+
+function application({ sessions, counters, floodCounters }: Stores): express.Express {
   const app = express();
   const message = "<html></html>\n";
   let admitted = 0;
@@ -40,16 +46,13 @@ function application({ sessions, counters, floodCounters, cache }: Stores): expr
     session({ store: sessions, secret: SECRET, cookie, resave: false, saveUninitialized: false }),
     rateLimit({ store: counters, limit: 1e9, keyGenerator: (request) => request.session.user }),
   );
-  app.get("/:user/:items/:write", async (request, response) => {
-    const { user, items, write } = request.params;
+  app.get("/:user/:items/:order/:write", async (request, response) => {
+    const { user, items, order, write } = request.params;
     if (request.session.user !== user) throw new Error(`user ${user} has lost the session`);
     const ids = items.split(",");
     let body = "";
-    for (const id of ids) {
-      const item = await cache.get(`item:${id}`);
-      if (item?.id !== id) throw new Error(`item ${id} is missing`);
-      body += `<p>${item.text} ${item.price}</p>`;
-    }
+    if (order === "parallel") body = (await Promise.all(ids.map(renderItem))).join("");
+    else for (const id of ids) body += await renderItem(id);
     if (write === "session") request.session.cart = ids;
     if (write === "item" && !(await writeItem(ids[0] ?? ""))) throw new Error("a write failed");
     response.send(`<html>${body}</html>\n`);

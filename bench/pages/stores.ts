@@ -20,6 +20,7 @@ export interface Stores {
 export interface Place {
   readonly checkout: string;
   readonly isRelaxed: boolean;
+  readonly hold: boolean;
   readonly databaseUrl: string | undefined;
   /** The address of its server, or of another member. */
   readonly seed: string | undefined;
@@ -80,7 +81,7 @@ export const CONTENDERS: Readonly<Record<string, (place: Place) => Promise<Store
 };
 
 async function gossipStores(place: Place, options: Partial<typeof RELAXED>): Promise<Stores> {
-  const { checkout, seed, address, advertiseAddress } = place;
+  const { checkout, hold, seed, address, advertiseAddress } = place;
   const adapter = (name: string) => importBuilt<Adapters>(checkout, `adapters/${name}.js`);
   const { sessionStore } = await adapter("express-session");
   const { expressRateLimitStore } = await adapter("rate-limit");
@@ -88,10 +89,10 @@ async function gossipStores(place: Place, options: Partial<typeof RELAXED>): Pro
   const library = await importBuilt(checkout);
   const peer = await library.Peer.start({ address, advertiseAddress, seeds: seed ? [seed] : [] });
   return {
-    sessions: sessionStore(peer, options.sessions),
-    counters: expressRateLimitStore(peer, options.pages),
-    floodCounters: expressRateLimitStore(peer, options.flood),
-    cache: new Keyv({ store: keyvStore(peer), throwOnErrors: true }),
+    sessions: sessionStore(peer, { ...options.sessions, hold }),
+    counters: expressRateLimitStore(peer, { ...options.pages, hold }),
+    floodCounters: expressRateLimitStore(peer, { ...options.flood, hold }),
+    cache: new Keyv({ store: keyvStore(peer, { hold }), throwOnErrors: true }),
     peer,
   };
 }

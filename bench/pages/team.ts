@@ -8,43 +8,56 @@ import { checkoutOf } from "../support/builds.js";
 import type { Network } from "./network.js";
 import type { Place } from "./stores.js";
 
-const REPLICAS = 3;
+export const REPLICAS = 3;
+const HOLDERS = 3;
 const KINDS = ["redis", "memory", "postgres", "postgres:backing"];
 
 export interface Team {
   readonly name: string;
   readonly replicas: readonly Child[];
   readonly ports: readonly number[];
-  /** The processes of the replicas, and of their server. */
+  /** The processes of the replicas, and of their server or holders. */
   pids(): number[];
   stop(): Promise<void>;
 }
 
 export async function startTeam(name: string, network: Network): Promise<Team> {
   const kind = KINDS.includes(name) ? name : "gossip";
-  const build = name.replace(/:relaxed$/, "");
+  const build = name.replace(/:(relaxed|callers)$/, "");
   const checkout = await checkoutOf(kind === "gossip" ? build : "gossip");
   const broker = await startBroker(name);
   const postgres = kind.startsWith("postgres") ? await PostgresServer.start() : undefined;
   await postgres?.createSessionTable();
   const databaseUrl = postgres && (await urlThrough(network, postgres.url));
-  const replicas = new ProcessCluster(new URL("replica.ts", import.meta.url)).fork(REPLICAS);
+  // Separate holders run the same program as the replicas, but get no requests.
+  const holderCount = name.endsWith(":callers") ? HOLDERS : 0;
+  const cluster = new ProcessCluster(new URL("replica.ts", import.meta.url));
+  const members = cluster.fork(holderCount + REPLICAS);
   const ports: number[] = [];
   let seed = broker && (await network.wayTo(broker.address));
-  for (const replica of replicas) {
+  for (const [index, member] of members.entries()) {
     const address = `127.0.0.1:${await freePort()}`;
     const advertiseAddress = await network.wayTo(address);
-    const isRelaxed = build !== name;
-    const place: Place = { checkout, isRelaxed, databaseUrl, seed, address, advertiseAddress };
-    ports.push(await replica.call("start", kind, place));
+    const isRelaxed = name.endsWith(":relaxed");
+    const hold = index < HOLDERS;
+    const place: Place = {
+      checkout,
+      isRelaxed,
+      hold,
+      databaseUrl,
+      seed,
+      address,
+      advertiseAddress,
+    };
+    ports.push(await member.call("start", kind, place));
     seed ??= advertiseAddress;
   }
-  await callAll(replicas, "ready");
-  const children = broker ? [...replicas, broker.server] : replicas;
+  await callAll(members, "ready");
+  const children = broker ? [...members, broker.server] : members;
   return {
     name,
-    replicas,
-    ports,
+    replicas: members.slice(holderCount),
+    ports: ports.slice(holderCount),
     pids: () => [...children.map(({ pid }) => pid), ...(postgres?.pids() ?? [])],
     async stop() {
       for (const child of children) await child.stop();
