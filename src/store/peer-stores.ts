@@ -15,6 +15,7 @@ import { CANDIDATES_TABLE, CLAIMS_TABLE, readClaimKey } from "../shards/core/sha
 import { groupText } from "../shards/shard-faults.js";
 import { checkFunction } from "../shards/shard-groups.js";
 import { storeCodec } from "./codec/store-codec.js";
+import { LeasePrefetch } from "./core/cache/lease-prefetch.js";
 import { BlockedMembers, SILENT_TABLE } from "./core/cluster/blocked-members.js";
 import type { Exclusion } from "./core/cluster/exclusion.js";
 import { exclusionOf } from "./core/cluster/exclusion.js";
@@ -170,6 +171,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       guard,
       blockedMembers,
       crashedHolders,
+      leasePrefetch: new LeasePrefetch(),
       hasUrgentMove,
       exclusionIn,
     };

@@ -104,7 +104,7 @@ export class StoreMember implements StoreState {
       afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
       report: (code, message) => this.faults.reportLater(code, message),
     };
-    this.core = new StoreCore(host);
+    this.core = new StoreCore(host, context.leasePrefetch);
     this.caller = new StoreCaller(context, this);
     this.loads = new StoreLoads(environment, this);
     this.#disk = context.storeFolder && new StoreDisk(context.storeFolder, this);

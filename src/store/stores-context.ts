@@ -7,6 +7,7 @@ import type { AnyRequestsContext } from "../requests/any-request.js";
 import type { Requests } from "../requests/requests.js";
 import type { Standing } from "../shards/core/shard-candidate.js";
 import type { ShardGroups } from "../shards/shard-groups.js";
+import type { LeasePrefetch } from "./core/cache/lease-prefetch.js";
 import type { BlockedMembers } from "./core/cluster/blocked-members.js";
 import type { Exclusion } from "./core/cluster/exclusion.js";
 import type { StoreDirectory } from "./core/cluster/store-directory.js";
@@ -48,6 +49,7 @@ export interface MemberContext extends StoresContext {
   readonly guard: MemoryGuard;
   readonly blockedMembers: BlockedMembers;
   readonly crashedHolders: CrashedHolders;
+  readonly leasePrefetch: LeasePrefetch;
   hasUrgentMove(): boolean;
   exclusionIn(directory: StoreDirectory): Exclusion;
 }

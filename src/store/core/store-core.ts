@@ -7,6 +7,7 @@
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { LastCopyHandoff } from "./backup/last-copy-handoff.js";
 import { LocalCopies } from "./backup/local-copies.js";
+import type { LeasePrefetch } from "./cache/lease-prefetch.js";
 import { Leases } from "./cache/leases.js";
 import { NearCache } from "./cache/near-cache.js";
 import type { OnResult } from "./client/calls.js";
@@ -59,10 +60,11 @@ export class StoreCore {
   #hasInput = true;
   readonly #timers = new Timers();
   readonly #leases: Leases;
+  readonly #prefetch: LeasePrefetch;
   readonly #sweep: Sweep;
   readonly #context: StoreContext;
 
-  constructor(host: StoreHost) {
+  constructor(host: StoreHost, prefetch: LeasePrefetch) {
     const timers = this.#timers;
     this.usage = {
       recordBytes: 0,
@@ -96,7 +98,8 @@ export class StoreCore {
       givesWay: () => this.shortage.evicts && host.hasUrgentMove(),
       onOwnFrame: (body, now) => this.#handle(this.channels.own, body, now),
     });
-    this.#leases = new Leases(this.#context);
+    this.#prefetch = prefetch;
+    this.#leases = new Leases(this.#context, prefetch);
     this.cache = new NearCache(this.#context, this.#leases);
     this.calls = new Calls(this.#context, this.cache, (operation, now) =>
       this.holder?.readAtOnce(operation, now),
@@ -114,6 +117,7 @@ export class StoreCore {
 
   call(operation: Operation, onResult: OnResult, now: number): void {
     this.#hasInput = true;
+    this.#prefetch.onCall(operation, now);
     this.calls.add(operation, onResult, now);
   }
 
@@ -161,6 +165,10 @@ export class StoreCore {
     if (channel !== undefined && this.#context.mesh.links.get(linkId) !== undefined)
       return channel.endBurst();
     this.channels.end(linkId);
+    if (channel !== undefined) {
+      this.#leases.forget(channel);
+      this.holder?.renewals.forget(channel);
+    }
     this.calls.onRoutesChanged();
     this.holder?.onMemberChanged(address);
   }
@@ -275,11 +283,12 @@ export class StoreCore {
   }
 
   #onNotice(channel: Channel, notice: Notice, now: number): void {
-    if (notice.kind === "renew") this.holder?.onRenew(channel, notice.id, now);
+    if (notice.kind === "renew") this.holder?.renewals.onRequest(channel, notice.id, now);
     else if (notice.kind === "revoked") this.holder?.readers.onRevoked(channel, notice.id);
     else if (notice.kind === "uses") for (const key of notice.keys) this.#onUsed(key, now);
     else if (notice.kind === "lease") {
       this.#leases.onLease(channel, notice, now);
+      if (notice.allowsOwn) this.holder?.renewals.onOwnLease(now);
       this.holder?.resumeAll();
     } else if (notice.kind === "revoke") {
       for (const hash of notice.hashes) this.cache.drop(hash);

@@ -76,6 +76,18 @@ test("a store client that holds no shards serves every read from its warm near c
   expect(await hitsAfter(20)).toBe(before + 20);
 });
 
+test("after a pause, a call to one store renews the near-cache lease of another store, although the holder's own lease has expired too", async () => {
+  const { sim, stores, run } = await withCaller();
+  const { peer } = sim.peer(4);
+  const other = peer.runtime.features.stores.open("t", {}, 1);
+  await run(other.ready());
+  for (const _ of range(2)) await run(stores[4].get("k0"));
+  await sim.runForAsync(1_000);
+  await Promise.all([other.increment("count"), sim.runForAsync(50)]);
+  await run(stores[4].get("k0"));
+  expect(peer.storeStats()[0].own.nearCacheHits).toBe(1);
+});
+
 testEach({
   quick: [
     ["one of a store's two holders", 2, 16],

@@ -8,6 +8,7 @@ import { ByteWriter } from "../../../src/base/protobuf/byte-writer.js";
 import { UNLIMITED_MEMORY } from "../../../src/base/system/process-memory.js";
 import { forkRandom } from "../../../src/simulator/world/random.js";
 import { readStoreFrame, writeStoreFrame } from "../../../src/store/codec/store-codec.js";
+import { LeasePrefetch } from "../../../src/store/core/cache/lease-prefetch.js";
 import { NO_EXCLUSION } from "../../../src/store/core/cluster/exclusion.js";
 import {
   COPIES_TABLE,
@@ -105,7 +106,7 @@ class Member {
       afterInput: (call) => call(),
       report: (code, message) => this.reports.push(`${code}: ${message}`),
     };
-    this.core = new StoreCore(host);
+    this.core = new StoreCore(host, new LeasePrefetch());
   }
 
   get copy() {

@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { clockAt } from "../model/store-frames.js";
+import { LeasePrefetch } from "./lease-prefetch.js";
 import { LEASE_WAIT_MS, Leases } from "./leases.js";
 
 /** Creates a member with a link to each of `holders`. `asked` records the lease requests that the member has sent. */
-function member(holders = ["a"]) {
+function member(holders = ["a"], prefetch = new LeasePrefetch()) {
   const asked: string[] = [];
   const queued: string[] = [];
   const clock = { now: 0, offsetMs: 1e9 };
@@ -19,7 +20,7 @@ function member(holders = ["a"]) {
     wake: () => asked.push(...queued.splice(0)),
     channelTo: (address: string) => channels.get(address),
   };
-  const leases = new Leases(context);
+  const leases = new Leases(context, prefetch);
   const use = (now: number, from = "a") => {
     clock.now = now;
     return leases.use(leases.of(channels.get(from)), now);
@@ -147,6 +148,50 @@ test("a holder does not request a lease from itself, or from members that are bl
   channels.get("old").dialect.hasLeases = false;
   useOwn(0);
   expect(asked).toEqual(["renew a at 0", "renew b at 0"]);
+});
+
+describe("the prefetch of leases", () => {
+  /** Creates a peer whose stores have each used and received a lease at time 0. */
+  function peer(storeCount = 1) {
+    const prefetch = new LeasePrefetch();
+    const stores = Array.from({ length: storeCount }, () => member(["a", "unused"], prefetch));
+    for (const { use, answer, asked } of stores) {
+      use(0);
+      answer(0, 1);
+      asked.length = 0;
+    }
+    /** Makes a call, and returns the number of lease requests that it causes. */
+    const call = (now: number, name = "increment") => {
+      prefetch.onCall({ name }, now);
+      return stores.flatMap(({ asked }) => asked.splice(0)).length;
+    };
+    return { ...stores[0], call };
+  }
+
+  test("a call renews the used leases of all stores, unless there are more than 16", () => {
+    expect([peer(16).call(400), peer(17).call(400)]).toEqual([16, 0]);
+  });
+
+  test("a call renews only an ending lease, and only after a pause of more than 100 ms", () => {
+    const { call } = peer();
+    expect([call(150), call(250), call(351)]).toEqual([0, 0, 1]);
+  });
+
+  test("a touch neither renews a lease nor ends a pause", () => {
+    const { call } = peer();
+    expect([call(400, "touch"), call(401)]).toEqual([0, 1]);
+  });
+
+  test("a lease is no longer prefetched a minute after a read last needed it", () => {
+    const { call } = peer();
+    expect([call(58_000), call(60_000)]).toEqual([1, 0]);
+  });
+
+  test("the lease of a closed link is not prefetched", () => {
+    const { call, leases, channels } = peer();
+    leases.forget(channels.get("a"));
+    expect(call(400)).toBe(0);
+  });
 });
 
 describe("a holder without a lease of its own", () => {

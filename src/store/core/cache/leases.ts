@@ -8,6 +8,7 @@ import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import type { LeaseFrame } from "../model/store-frames.js";
 import { clockAt } from "../model/store-frames.js";
+import type { LeasePrefetch } from "./lease-prefetch.js";
 
 const LEASE_MS = 250;
 /** How long other members wait for a lease to expire. The margin covers clocks that run at different rates. */
@@ -39,6 +40,9 @@ export interface Lease {
    */
   sinceMs: number;
   mayAskAtMs: number;
+  /** The time at which a read last needed the lease. */
+  usedAtMs: number;
+  renewIfEnding(now: number): void;
 }
 
 type Context = Pick<StoreContext, "mesh" | "directory" | "wallClockMs" | "wake" | "channelTo">;
@@ -46,6 +50,7 @@ type Context = Pick<StoreContext, "mesh" | "directory" | "wallClockMs" | "wake" 
 /** The read leases that this member has received from the holders of one store. */
 export class Leases {
   readonly #context: Context;
+  readonly #prefetch: LeasePrefetch;
   readonly #leases = new WeakMap<Channel, Lease>();
   #ownSinceMs = Number.NEGATIVE_INFINITY;
   #mayAskForOwnAtMs = Number.NEGATIVE_INFINITY;
@@ -56,15 +61,17 @@ export class Leases {
   #clockOffsetMs = Infinity;
   #wokeAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: Context) {
+  constructor(context: Context, prefetch: LeasePrefetch) {
     this.#context = context;
+    this.#prefetch = prefetch;
   }
 
   of(channel: Channel): Lease {
-    const never = Number.NEGATIVE_INFINITY;
-    const lease = this.#leases.get(channel) ?? { channel, sinceMs: never, mayAskAtMs: never };
-    this.#leases.set(channel, lease);
-    return lease;
+    return this.#leases.get(channel) ?? this.#add(channel);
+  }
+
+  forget(channel: Channel): void {
+    this.#prefetch.delete(this.of(channel));
   }
 
   /** Whether cached entries may be used. Renews the lease if it is about to end. */
@@ -72,8 +79,12 @@ export class Leases {
     const offsetMs = this.#context.wallClockMs() - now;
     if (offsetMs > this.#clockOffsetMs + CLOCK_JUMP_MS) this.#wokeAtMs = now;
     this.#clockOffsetMs = offsetMs;
-    const leftMs = lease.sinceMs > this.#wokeAtMs ? lease.sinceMs + LEASE_MS - now : 0;
-    if (leftMs < RENEWAL_MS) this.#requestLease(lease, now);
+    lease.usedAtMs = now;
+    const leftMs = this.#leftMsOf(lease, now);
+    if (leftMs < RENEWAL_MS) {
+      this.#requestLease(lease, now);
+      this.#prefetch.add(lease);
+    }
     return leftMs > 0;
   }
 
@@ -116,6 +127,24 @@ export class Leases {
     lease.mayAskAtMs = askedAtMs + ASK_AGAIN_MS.answered;
     if (allowsCache) lease.sinceMs = askedAtMs;
     if (allowsOwn) this.#ownSinceMs = Math.max(this.#ownSinceMs, askedAtMs);
+  }
+
+  #add(channel: Channel): Lease {
+    const lease: Lease = {
+      channel,
+      sinceMs: Number.NEGATIVE_INFINITY,
+      mayAskAtMs: Number.NEGATIVE_INFINITY,
+      usedAtMs: Number.NEGATIVE_INFINITY,
+      renewIfEnding: (now) => {
+        if (this.#leftMsOf(lease, now) < RENEWAL_MS) this.#requestLease(lease, now);
+      },
+    };
+    this.#leases.set(channel, lease);
+    return lease;
+  }
+
+  #leftMsOf({ sinceMs }: Lease, now: number): number {
+    return sinceMs > this.#wokeAtMs ? sinceMs + LEASE_MS - now : 0;
   }
 
   #requestOwnLease(now: number): void {

@@ -7,6 +7,7 @@
 import type { LocalCopies } from "../backup/local-copies.js";
 import type { Leases } from "../cache/leases.js";
 import { Readers } from "../cache/readers.js";
+import { Renewals } from "../cache/renewals.js";
 import { Succession } from "../cache/succession.js";
 import { Eviction } from "../capacity/eviction.js";
 import { MemoryBudget } from "../capacity/memory-budget.js";
@@ -45,6 +46,7 @@ export class Holder implements Waiter {
   readonly budget: MemoryBudget;
   readonly eviction: Eviction;
   readonly readers: Readers;
+  readonly renewals: Renewals;
   readonly losses: Losses;
   readonly targets: ShardTargets;
   readonly mover: Mover;
@@ -70,6 +72,8 @@ export class Holder implements Waiter {
     this.#copies = copies;
     this.readers = new Readers(context, (shard) => this.#resumed.add(shard));
     this.succession = new Succession(context, (shard) => this.#resumed.add(shard));
+    const { readers, succession } = this;
+    this.renewals = new Renewals({ context, leases, readers, succession });
     this.eviction = new Eviction(context, this.readers);
     this.budget = new MemoryBudget(context, this.#open, this.eviction);
     this.callBudget = new CallBudget(context.guard, (call) =>
@@ -184,20 +188,6 @@ export class Holder implements Waiter {
     if (isWrite) this.eviction.onWritten(held, key, now);
     else this.eviction.onRead(held, key, now);
     return true;
-  }
-
-  /**
-   * Answers another member's request for a read lease. This member grants no lease if it has stalled, or if the other
-   * members have excluded it as blocked. In both cases a new holder may have taken over a shard without this member's
-   * confirmation.
-   */
-  onRenew(channel: Channel, id: number, now: number): void {
-    const { directory, mesh, isStalled } = this.#context;
-    const isInformed = !isStalled(now) && !directory.excluded.has(mesh.membership.address);
-    const mayRenew = isInformed && this.#jobsParts.leases.mayRenew(channel, now);
-    const allowsCache = mayRenew && this.readers.renew(channel, now);
-    const allowsOwn = isInformed && !this.succession.mayBeReplaced(channel.address);
-    channel.send({ kind: "lease", id, allowsCache, allowsOwn });
   }
 
   /**
