@@ -23,7 +23,7 @@ export const DEAF_MS = 1_450;
  * The maximum time after which the simulation brings a failed holder back. The actual time is random, so the holder may
  * return before, during or after the takeover of its shards.
  */
-const TAKE_OVER_MS = 4_000;
+export const TAKE_OVER_MS = 4_000;
 /**
  * How long the simulation delays the answers to a resumed holder. The delay is longer than a read lease, but too short
  * for a member to be declared failed.
@@ -280,7 +280,9 @@ export async function dismiss(cluster: StoreCluster, peer: SimPeer): Promise<voi
   await cluster.runWhile(() => peer.isRunning && "a leave goes on");
 }
 
-function processesOf(cluster: StoreCluster): [StoreProcess, StoreProcess, ...StoreProcess[]] {
+export function processesOf(
+  cluster: StoreCluster,
+): [StoreProcess, StoreProcess, ...StoreProcess[]] {
   const processes = cluster.shuffled().map((peer) => cluster.processes.get(peer));
   return processes as [StoreProcess, StoreProcess];
 }

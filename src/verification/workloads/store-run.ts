@@ -39,6 +39,7 @@ import {
 import { GROUPS, StoreLoad } from "./store-load.js";
 import { balance, faultInMove } from "./store-move-incidents.js";
 import { killOldReplicas, restlessOverlap } from "./store-overlap-incidents.js";
+import { quietThenDeploy, quietThenPause } from "./store-quiet-incidents.js";
 
 /** The bytes that a size-limited store allows for each key group, in addition to the group's large value. */
 const GROUP_BYTES = 400;
@@ -99,6 +100,8 @@ async function drawIncidents(cluster: StoreCluster, load: StoreLoad): Promise<vo
     moveUnderReader,
     pausedHolder,
     crashedHolder,
+    quietThenPause,
+    quietThenDeploy,
   };
   const choices = [incidentsOf(shape), ofReaders, incidentsOf(shape), { faultInMove }, { balance }];
   for (const choice of choices) {
