@@ -57,8 +57,6 @@ scenario("a replaced backup", [
   "spare -> holder: ack",
   "spare -> holder: ack",
   "holder -> backup: release",
-  // The answer is held briefly, so that it can be batched with other answers.
-  ({ net }) => net.skip(5),
   "holder -> client: answers",
   copiesAre({ holder: 2, backup: undefined, spare: 2 }),
 ]);

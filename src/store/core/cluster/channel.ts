@@ -22,6 +22,7 @@ import type {
 import { FRAME_BYTES } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
+import { ChannelLoad } from "./channel-load.js";
 import { LinkPace } from "./link-pace.js";
 import { SenderClock } from "./sender-clock.js";
 
@@ -45,8 +46,8 @@ const BURST_BYTES = 256 * 1_024;
 const CONGESTED_BYTES = 4 * 1_024 * 1_024;
 
 /**
- * The longest time for which data is held back for batching. Calls and replicated writes are held until the previous
- * frame is answered or acknowledged. Answers are held so that further answers can share their frame.
+ * The longest time for which a busy channel holds data back for batching. Calls and replicated writes are held until
+ * the previous frame is answered or acknowledged. Answers are held so that further answers can share their frame.
  */
 const LINGER_MS = 5;
 
@@ -108,6 +109,7 @@ export class Channel {
    * channel's remote member are listed.
    */
   readonly #replicating: Batch[] = [];
+  readonly #load = new ChannelLoad();
   #burstBytes = 0;
   #unsentBytes = 0;
 
@@ -183,6 +185,7 @@ export class Channel {
   }
 
   addCall(call: Call, from: Caller): void {
+    this.#load.onItem();
     this.#closeIfFull("calls");
     this.#open.calls ??= this.#begin<CallsFrame>({ kind: "calls", from, calls: [], releases: [] });
     this.#open.calls.body.calls.push(call);
@@ -205,6 +208,7 @@ export class Channel {
   addAnswer(answer: Answer, acknowledged: Batch | undefined): void {
     if (this.#replicating.length > 0) this.#onReplicated(acknowledged);
     this.#onDue();
+    this.#load.onItem();
     this.#closeIfFull("answers");
     this.#open.answers ??= this.#begin<AnswersFrame>({ kind: "answers", answers: [] });
     this.#open.answers.body.answers.push(answer);
@@ -216,6 +220,7 @@ export class Channel {
    * and returns that frame.
    */
   addWrite(record: StoreRecord | undefined, receipt?: Receipt): Batch {
+    this.#load.onItem();
     this.#closeIfFull("writes");
     this.#open.writes ??= this.#begin<WritesFrame>({ kind: "writes", records: [], receipts: [] });
     const batch = this.#open.writes;
@@ -248,9 +253,7 @@ export class Channel {
   }
 
   stopLingering(): void {
-    this.#awaitsAnswers = false;
-    this.#awaitsAck = false;
-    this.#replicating.length = 0;
+    this.#releaseBatches();
     this.endBurst();
   }
 
@@ -265,6 +268,7 @@ export class Channel {
 
   flush(now: number): void {
     const { answers, calls, writes } = this.#open;
+    if (this.#hasOpen && !this.#load.isBusy(now)) this.#releaseBatches();
     if (answers && this.#replicating.length === 0) this.#close("answers");
     if (calls) this.#awaitsAnswers ||= this.#close("calls");
     if (writes) this.#awaitsAck ||= this.#close("writes");
@@ -278,6 +282,12 @@ export class Channel {
 
   get #hasOpen(): boolean {
     return (this.#open.calls ?? this.#open.writes ?? this.#open.answers) !== undefined;
+  }
+
+  #releaseBatches(): void {
+    this.#awaitsAnswers = false;
+    this.#awaitsAck = false;
+    this.#replicating.length = 0;
   }
 
   #onDue(): void {
