@@ -107,5 +107,5 @@ async function outdatedFiles(): Promise<GeneratedFile[]> {
 }
 
 // Editors and the import checks need them too.
-writeTestCodecs();
+await writeTestCodecs();
 await (process.argv.includes("--check") ? check() : write());
