@@ -4,21 +4,18 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { ROOT } from "../files/packages.js";
-import { startNode } from "../support/child.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
 import { freePorts } from "../support/hosts.js";
 import { blocksOf } from "../support/markdown.js";
+import { PM2_PACKAGE, startPm2 } from "./pm2.js";
 import { newProject, npmInstall } from "./projects.js";
 
-const PM2 = "node_modules/pm2/bin/pm2";
 const BOUND_MS = 120_000;
-/** These variables disable PM2's version check and its remote monitoring agent. */
-const OFFLINE = ["PM2_DISCRETE_MODE", "PM2_DISABLE_VERSION_CHECK", "PM2_NO_INTERACTION"];
 
 test("a reload, scaling and kill -9 of one or all PM2 workers lose no session, and the singleton runs in one process at a time", async () => {
   const cwd = newProject(testFolder());
-  await npmInstall(cwd, "--ignore-scripts", "pm2@7.0.4");
+  await npmInstall(cwd, "--ignore-scripts", PM2_PACKAGE);
   const [port, first] = await freePorts(7);
   const [url, log] = [`http://127.0.0.1:${port}`, join(cwd, "shop.log")];
   const config = `${blocksOf("docs/operate/platforms.md", "js")[0]}
@@ -29,8 +26,7 @@ test("a reload, scaling and kill -9 of one or all PM2 workers lose no session, a
     Object.assign(app.env, { GOSSIP_PROFILE: "wan", NODE_ENV: "production", HOST: "127.0.0.1", PORT: ${port}, RATE_LIMIT: 1e9 });
     app.env.GOSSIP_DATA_DIR = "${join(cwd, "data")}";`;
   writeFileSync(join(cwd, "shop.config.cjs"), config);
-  const env = { ...Object.fromEntries(OFFLINE.map((name) => [name, "true"])), PM2_HOME: cwd };
-  const pm2 = (words) => startNode([PM2, ...words.split(" ")], { cwd, env: { ...env, TZ: "UTC" } });
+  const pm2 = (words) => startPm2(cwd, words);
   const logged = () => readFileSync(log, "utf8").split("\n").sort().join("\n");
   const started = (count) =>
     eventually(() => expect(logged().match(/listening/g), logged()).toHaveLength(count), BOUND_MS);
