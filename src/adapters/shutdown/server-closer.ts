@@ -24,6 +24,27 @@ export interface ClosableServer {
   closeAllConnections?(): void;
 }
 
+/** The server of `Bun.serve`, or any server with a compatible `stop`. */
+export interface StoppableServer {
+  /** Stops accepting connections, and resolves once the open ones have ended. With `true`, it closes them. */
+  stop(closesConnections?: boolean): unknown;
+}
+
+/** A server that a shutdown can close. */
+export type AnyServer = ClosableServer | StoppableServer;
+
+function isClosable(server: AnyServer): server is ClosableServer {
+  return typeof Reflect.get(server, "close") === "function";
+}
+
+function asClosable(guard: Pick<Peer, "callOut">, server: StoppableServer): ClosableServer {
+  return {
+    close: (onClosed) =>
+      guard.callOut("stopping a server", () => server.stop()).then(() => onClosed()),
+    closeAllConnections: () => void guard.callOut("stopping a server", () => server.stop(true)),
+  };
+}
+
 /** Drains and closes one server. */
 export class ServerCloser {
   readonly #guard: Pick<Peer, "callOut">;
@@ -33,9 +54,9 @@ export class ServerCloser {
   readonly #sockets = new Set<Socket>();
 
   /** @internal */
-  constructor(guard: Pick<Peer, "callOut">, server: ClosableServer) {
+  constructor(guard: Pick<Peer, "callOut">, server: AnyServer) {
     this.#guard = guard;
-    this.#server = server;
+    this.#server = isClosable(server) ? server : asClosable(guard, server);
     if (!("getConnections" in server && "keepAliveTimeout" in server)) return;
     this.#http = server as unknown as Server;
     // Track connections instead of `upgrade` events, because an `upgrade` listener changes how the server treats

@@ -95,3 +95,21 @@ test.each([
   const steps = await stepSeconds({ hasServers: true, respond: stream, ...setup });
   expect(steps).toEqual({ handOver: 0, onShutdown: seconds, leave: seconds });
 });
+
+test.each([
+  ["waits for its requests", Infinity, ["stop", "answered", "cut", "handOver", "leave"]],
+  ["cuts its requests at the timeout", 1, ["stop", "cut", "handOver", "leave"]],
+])("a shutdown stops a server like Bun's, and %s", async (_, timeoutMs, expected) => {
+  const steps = [];
+  const server = {
+    async stop(closesConnections) {
+      steps.push(closesConnections ? "cut" : "stop");
+      if (closesConnections) return;
+      await new Promise((resolve) => timeoutMs === Infinity && setImmediate(resolve));
+      steps.push("answered");
+    },
+  };
+  const peer = stubPeer((step) => steps.push(step), {});
+  await new Shutdown("shutDown", peer, { servers: [server], noticeMs: 0, timeoutMs }).run();
+  expect(steps).toEqual(expected);
+});

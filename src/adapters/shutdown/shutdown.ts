@@ -11,7 +11,7 @@ import { SHUTDOWN_REASON } from "../../routing/core/working-members.js";
 import { checkDuration, checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
 import type { RunningRequests } from "./running-requests.js";
-import { type ClosableServer, ServerCloser } from "./server-closer.js";
+import { type AnyServer, type ClosableServer, ServerCloser } from "./server-closer.js";
 
 /**
  * The default deadline of each shutdown step, counted from the end of the `noticeMs` wait. Kubernetes kills a pod after
@@ -37,14 +37,14 @@ const LONG_POLLS_MS = 6_000;
 const STREAMS_MS = 3_000;
 const OPTIONS = ["servers", "noticeMs", "timeoutMs", "onShutdown"];
 
-/** Options of `shutDownOnSignal` and {@link shutDown}. */
-export interface ShutdownOptions {
+/** Options of `shutDownOnSignal` and {@link shutDown}. For Bun's server, `Server` is `StoppableServer`. */
+export interface ShutdownOptions<Server extends AnyServer = ClosableServer> {
   /**
    * Servers to close after `noticeMs`. Their running requests finish first. WebSockets and event streams stay open for
    * `onShutdown`, but a stream whose request did not ask only for `text/event-stream` first gets 3 s to end. Without
    * this option, `shutDownOnSignal` closes no server, but waits for the HTTP requests that are running after `noticeMs`.
    */
-  readonly servers?: readonly ClosableServer[] | undefined;
+  readonly servers?: readonly Server[] | undefined;
   /** The signals that start the shutdown. Default SIGTERM, and SIGINT unless the program listens for it itself. */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
   /**
@@ -71,7 +71,7 @@ export interface ShutdownOptions {
  */
 export async function shutDown(
   peer: PeerOrPromise,
-  options: Omit<ShutdownOptions, "signals"> = {},
+  options: Omit<ShutdownOptions<AnyServer>, "signals"> = {},
 ): Promise<void> {
   const shutdown = new Shutdown("shutDown", peer, options);
   await shutdown.run();
@@ -88,14 +88,14 @@ export class Shutdown {
   /** Undefined until the peer has started. */
   peer: Peer | undefined;
   readonly #starting: Promise<void> | undefined;
-  readonly #options: ShutdownOptions;
+  readonly #options: ShutdownOptions<AnyServer>;
   readonly #closers: readonly ServerCloser[];
   #noticeEndMs = 0;
 
   constructor(
     call: string,
     peer: PeerOrPromise,
-    options: ShutdownOptions,
+    options: ShutdownOptions<AnyServer>,
     otherNames: readonly string[] = [],
   ) {
     checkOptions(options);
@@ -223,11 +223,12 @@ async function waitAtMost(
   over.abort();
 }
 
-function checkOptions(options: ShutdownOptions): void {
+function checkOptions(options: ShutdownOptions<AnyServer>): void {
   const { servers = [], noticeMs, timeoutMs, onShutdown = () => {} } = options;
   const areServers =
-    Array.isArray(servers) && servers.every((each) => typeof each?.close === "function");
-  checkOption("servers", areServers, "an array of servers with a method close");
+    Array.isArray(servers) &&
+    servers.every((each) => typeof each?.close === "function" || typeof each?.stop === "function");
+  checkOption("servers", areServers, "an array of servers with a method close or stop");
   checkOption("onShutdown", typeof onShutdown === "function", "a function");
   checkDuration("noticeMs", noticeMs);
   checkDuration("timeoutMs", timeoutMs === Infinity ? undefined : timeoutMs);

@@ -9,6 +9,7 @@ import type { Peer } from "../../peer/peer.js";
 import { checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
 import { RunningRequests } from "./running-requests.js";
+import type { AnyServer } from "./server-closer.js";
 import { SharedListener } from "./shared-listener.js";
 import { Shutdown, type ShutdownOptions } from "./shutdown.js";
 
@@ -50,7 +51,10 @@ let expectedRepeat: NodeJS.Signals | undefined;
  *
  * @throws GossipError INVALID_OPTION
  */
-export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions = {}): () => void {
+export function shutDownOnSignal(
+  peer: PeerOrPromise,
+  options: ShutdownOptions<AnyServer> = {},
+): () => void {
   const { signals = ["SIGTERM"] } = options;
   const areSignals = Array.isArray(signals) && signals.every((each) => each in constants.signals);
   checkOption("signals", areSignals, 'an array of names such as "SIGTERM"');
@@ -96,7 +100,11 @@ export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions =
  * For a `sharedPeer` in development, removes the listeners of an earlier `shutDownOnSignal` call with the same signals
  * and number of servers. Such a repeated call comes from a hot-reloaded module.
  */
-function replaceEarlierCall(peer: Peer, options: ShutdownOptions, remove: () => void): void {
+function replaceEarlierCall(
+  peer: Peer,
+  options: ShutdownOptions<AnyServer>,
+  remove: () => void,
+): void {
   if (!new AdapterHost(peer).expectsReloads) return;
   const removers: Map<string, () => void> = Reflect.get(peer, REMOVERS) ?? new Map();
   Reflect.set(peer, REMOVERS, removers);
