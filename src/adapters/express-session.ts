@@ -178,11 +178,11 @@ export class SessionStore extends EventEmitter {
       if (this.#mayShorten(session)) return callBack(this.#touchIfShorter(id, session), callback);
     } else {
       this.#expiries.note(session);
-      if (callback === undefined || !this.#defer(id, session))
+      if (typeof callback !== "function" || !this.#defer(id, session))
         return callBack(this.#touchNow(id, session), callback);
     }
     // Call back synchronously, so that express-session sends its response in one write instead of two.
-    callback?.(null);
+    if (typeof callback === "function") callback(null);
     return Promise.resolve();
   }
 
@@ -237,7 +237,7 @@ export class SessionStore extends EventEmitter {
   regenerate(request: HostObject, callback: SessionCallback): void {
     const onDestroyed: SessionCallback = (error) => {
       this.generate(request);
-      callback(error);
+      if (typeof callback === "function") callback(error);
     };
     void this.#loaded.destroyAs(request.session, () =>
       this.destroy(request.sessionID, onDestroyed),

@@ -7,7 +7,7 @@ import { isTakingWork } from "../routing/core/working-members.js";
 import { isPromise, type PeerOrPromise, started } from "./common/starting-peer.js";
 
 export type { PeerOrPromise } from "./common/starting-peer.js";
-export type { ClosableServer } from "./shutdown/server-closer.js";
+export type { ClosableServer, StoppableServer } from "./shutdown/server-closer.js";
 export { type ShutdownOptions, shutDown } from "./shutdown/shutdown.js";
 export { shutDownOnSignal } from "./shutdown/signals.js";
 
@@ -70,7 +70,7 @@ export function healthHandler(
     else if (path === readyPath) {
       const { isReady, reason } = readiness();
       answer(response, isReady ? 200 : 503, { status: isReady ? "ready" : "not ready", reason });
-    } else if (next === undefined) answer(response, 404, { status: "not found" });
+    } else if (typeof next !== "function") answer(response, 404, { status: "not found" });
     else next();
   };
 }

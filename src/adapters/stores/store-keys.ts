@@ -1,6 +1,7 @@
 // Helpers shared by the store adapters: shortening long keys, and converting promises to callbacks.
 
 import { createHash } from "node:crypto";
+import { kept } from "../../base/callbacks.js";
 import { MAX_KEY_BYTES } from "../../base/core/payload.js";
 import { nextTick } from "../../base/platform-timers.js";
 
@@ -32,9 +33,11 @@ export function callBack<Result>(
   promise: Promise<Result>,
   callback: ((error: Error | null, result?: Result) => void) | undefined,
 ): Promise<Result> {
+  // A library with another interface may pass any value here. For example, koa-session passes a lifetime.
+  if (typeof callback !== "function") return kept(promise);
   promise.then(
-    (result) => callback && nextTick(() => callback(null, result)),
-    (error) => callback && nextTick(() => callback(error)),
+    (result) => nextTick(() => callback(null, result)),
+    (error) => nextTick(() => callback(error)),
   );
   return promise;
 }
