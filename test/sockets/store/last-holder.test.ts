@@ -25,7 +25,9 @@ const ENDS = {
   leave: (peer: Peer) => peer.leave(),
   stop: (peer: Peer) => peer.stop(),
 };
-const LOSS = expect.stringMatching(/sessions.* 25 keys are lost.*dataDir.*agents/);
+const LOSS = expect.stringMatching(
+  /sessions.* 25 keys are lost.*dataDir.*agents.*first request.*--import/,
+);
 
 async function fill(peer: Peer, options = {}, name = "sessions"): Promise<void> {
   const store = peer.store(name, options);
