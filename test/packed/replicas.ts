@@ -3,7 +3,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Peer } from "gossip";
 import { expect, onTestFinished } from "vitest";
-import { type Child, startNode } from "../support/child.js";
+import { type Child, start } from "../support/child.js";
 import { freePorts } from "../support/hosts.js";
 
 export const PATIENCE = { timeout: 120_000, interval: 100 };
@@ -19,6 +19,8 @@ export class Replicas {
   readonly children: Child[] = [];
   readonly urls: string[] = [];
   readonly watcher: Peer;
+  /** The path of the program that runs the replicas. */
+  runtime = process.execPath;
   readonly #cwd: string;
   readonly #argv: readonly string[];
 
@@ -44,7 +46,7 @@ export class Replicas {
     const [port] = await freePorts(1);
     const peer = { GOSSIP_LISTEN: "127.0.0.1:0", GOSSIP_SEEDS: this.watcher.address };
     const env = { ...ENVIRONMENT, ...peer, PORT: `${port}`, ...variables };
-    const child = startNode(this.#argv, { cwd: this.#cwd, env });
+    const child = start(this.runtime, this.#argv, { cwd: this.#cwd, env });
     onTestFinished(() => child.stop());
     this.children[index] = child;
     this.urls[index] = `http://127.0.0.1:${port}`;
@@ -70,6 +72,14 @@ export class Replicas {
     await expect
       .poll(() => [this.watcher.members().size, ...new Set(states())], PATIENCE)
       .toEqual([3, "2,0"]);
+  }
+
+  /** Starts replicas 2 and 3, and stops both old replicas as soon as the new ones answer. */
+  async replaceBoth(variables: object = {}): Promise<void> {
+    await Promise.all([this.start(2, variables), this.start(3, variables)]);
+    const old = this.children.slice(0, 2);
+    for (const child of old) child.kill("SIGTERM");
+    await Promise.all(old.map((child) => child.ended));
   }
 
   /**
