@@ -1,6 +1,7 @@
 // Tests which member runs a scheduled job that its owner does not claim.
 
 import { runCoordinator } from "gossip/cron";
+import { shutDown } from "gossip/http";
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 
@@ -100,4 +101,11 @@ test("a member that missed the owner's last run does not stand in for a run that
   const { due } = start();
   expect(await due(FIRST, [0, 2])).toEqual([true, false]);
   expect(await due(SECOND, [1, 2])).toEqual([false, false]);
+});
+
+test("the other stand-in takes a run if the job's latest runner begins to shut down while it waits", async () => {
+  const { sim, line, due } = start();
+  expect(await due(FIRST, [1, 2])).toEqual([true, false]);
+  sim.after(100, () => void shutDown(line[1].peer, { servers: [] }));
+  expect(await due(SECOND, [1, 2])).toEqual([false, true]);
 });

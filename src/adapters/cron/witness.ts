@@ -1,6 +1,7 @@
 // The receiving side of claims: grants each run of a scheduled job to the first member that claims it.
 
 import { setLatest } from "../../base/core/collections/latest-entries.js";
+import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 
 /** The name of the request that claims a run. Its value is the run's key. */
@@ -74,7 +75,9 @@ export class Witness {
     if (DUE_TIME.test(name)) return this.grant(key, from);
     const { address } = this.#peer;
     const isLatestRunner = this.#latestRunners.get(name) === this.#processAt(address);
-    return isLatestRunner && from !== address ? LATEST_RUNNER : true;
+    // A member that shuts down stands in no more, so the others must not leave the job to it.
+    const mayRun = isLatestRunner && !new AdapterHost(this.#peer).isClosing;
+    return mayRun && from !== address ? LATEST_RUNNER : true;
   }
 
   #processAt(address: string): string {
