@@ -211,3 +211,11 @@ test("the session store calls onError when a deferred touch fails", async () => 
   expect(await secondsLeft()).toBe(100);
   expect(onError.mock.calls.join()).toContain("a session was not extended: ");
 });
+
+test("saving a session whose request has set its maxAge to 0 ends the session", async () => {
+  const { here, there, run, load } = await replicas();
+  const loaded = await load();
+  loaded.cookie.maxAge = 0;
+  await run(here.set("id", loaded));
+  expect(await run(there.store.get("id"))).toBeUndefined();
+});

@@ -304,6 +304,7 @@ const LIMITS = {
     const isAdmitted = (topic: string) =>
       lone.core.topics.admits(topic, lone.now) && lone.subscribe(topic, "now");
     expect(topics.every(isAdmitted)).toBe(count <= maxTopics);
+    expect(lone.core.topics.admits("t0", lone.now)).toBe(true);
     return isHeld(
       { maxTopics },
       topics.map((topic) => runOf({ topic })),

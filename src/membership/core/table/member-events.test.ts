@@ -59,7 +59,11 @@ function storyOf(act: (announcer: MemberEvents, change: (was: Told, is: Told) =>
   return events.map(({ type }) => type);
 }
 
-type Told = { readonly status: RecordStatus; readonly incarnation?: number };
+type Told = {
+  readonly status: RecordStatus;
+  readonly incarnation?: number;
+  readonly generation?: number;
+};
 
 const LIVE: Told = { status: "live" };
 const FAILED: Told = { status: "failed" };
@@ -98,6 +102,14 @@ describe("a suspicion", () => {
       change(LIVE, { status: "live", incarnation: 2 });
     });
     expect(told).toEqual(["member-suspected", "suspicion-cleared"]);
+  });
+
+  test("suspicion-cleared is emitted when a suspected member restarts", () => {
+    const told = storyOf((announcer, change) => {
+      suspect(announcer);
+      change({ ...LIVE, generation: 1 }, { ...LIVE, generation: 2 });
+    });
+    expect(told).toContain("suspicion-cleared");
   });
 
   test("member-suspected is emitted again for a member that was suspected, failed and then rejoined", () => {

@@ -179,3 +179,8 @@ describe("pruning old entries of a version vector", () => {
     expect(termsOf(versions)).toEqual(range(129, MAX_TERMS + 1));
   });
 });
+
+test("a version vector's hasFolded() applies only to a record whose term has no entry", () => {
+  const versions = vector({ foldedUntil: 5, marks: [mark(1, 2)] });
+  expect([1, 2].map((term) => versions.hasFolded(record(4, { term })))).toEqual([false, true]);
+});
