@@ -402,6 +402,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     const { core: registry } = this.#context.registry;
     const memberOf = (group?: string): StoreMember | undefined =>
       this.members.get(storeNameIn(group));
+    registry.linger(COPIES_TABLE);
+    registry.linger(NOTICES_TABLE);
     registry.observe(HOLDERS_TABLE, (name, owner, value, now) => {
       if (value === undefined) this.members.get(name)?.onUnlisted(owner, now);
       this.members.get(name)?.onHoldersChanged();

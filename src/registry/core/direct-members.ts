@@ -27,7 +27,7 @@ export class DirectMembers {
   addresses: ReadonlySet<string> | undefined;
   /**
    * The next `FOLLOWERS` members after this peer in address order. This peer announces every registry change to them,
-   * in case the member that made the change cannot reach them.
+   * in case the member that made the change cannot reach them. Empty unless all members link to each other.
    */
   followers: readonly string[] = [];
   readonly #context: Context;
@@ -75,7 +75,12 @@ export class DirectMembers {
   }
 
   #findFollowers(): string[] {
-    const sorted = [...(this.addresses ?? [])].sort();
+    const others = this.#context.membership.liveMembers();
+    if (this.addresses === undefined && others.size >= FULL_MESH_MEMBERS) return [];
+    const sorted = [...others]
+      .filter(([, { capabilities }]) => (capabilities & CAPABILITIES.registry) !== 0)
+      .map(([address]) => address)
+      .sort();
     const later = sorted.filter((address) => address > this.#context.membership.address);
     return [...later, ...sorted].slice(0, FOLLOWERS);
   }

@@ -40,6 +40,8 @@ import { RegistryLinks } from "./registry-links.js";
 const SEQ_HEADROOM = 2 ** 40;
 /** Changes made in one event-loop iteration are sent as one batch, up to this many. */
 const MAX_UNSENT = 4_096;
+/** For this long after a batch, the changes of a lingering table wait for further changes. */
+const LINGER_MS = 20;
 
 /** One peer's registry: its own entries, its copies of other members' entries, and their replication. */
 export class Registry extends RegistryIndex implements Service<RegistryFrame> {
@@ -54,7 +56,10 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   readonly #readyLinks: ServiceContext["links"];
   readonly #batching = new Batching();
   #unsent: Change[] = [];
-  #writtenAtMs = 0;
+  #unsentDueAtMs = Number.POSITIVE_INFINITY;
+  /** When this peer last sent a batch with changes of its own. */
+  #sentAtMs = Number.NEGATIVE_INFINITY;
+  readonly #lingering = new Set<string>();
   /**
    * False until the first local write, confirmation or incoming frame. Until then the registry does not even read the
    * member list.
@@ -152,6 +157,14 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
 
   delete(table: string, key: string, now: number): void {
     this.#write({ table, key, value: undefined }, now);
+  }
+
+  /**
+   * Lets a burst of changes to this table share batches. Use it for a table whose changes no call waits for. A
+   * confirmation, or a change of another table, takes them along at once.
+   */
+  linger(table: string): void {
+    this.#lingering.add(table);
   }
 
   /**
@@ -270,7 +283,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
    * so that everything from one event-loop iteration shares a batch.
    */
   get #ownAtMs(): number {
-    return this.#unsent.length > 0 ? this.#writtenAtMs : this.#confirmations.askAtMs;
+    return Math.min(this.#unsentDueAtMs, this.#confirmations.askAtMs);
   }
 
   /** When announcements, or other members' confirmation requests and acknowledgements, are due to be sent. */
@@ -282,6 +295,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     if (now < this.#batching.nextAtMs) return;
     const readyAtMs = Math.min(this.#ownAtMs, this.#relayAtMs);
     if (hasOwn) {
+      if (this.#unsent.length > 0) this.#sentAtMs = now;
       this.#commit();
       this.#confirmations.sendRequest(now);
       this.#confirmations.update(now);
@@ -344,7 +358,9 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     this.#context.updateAll();
     if (!this.#isActive) this.#activate(now);
     this.#recent.onWritten(change, this.#own.head.seq + 1, now);
-    if (this.#unsent.push(change) === 1) this.#writtenAtMs = now;
+    const lingersUntilMs = this.#lingering.has(change.table) ? this.#sentAtMs + LINGER_MS : now;
+    this.#unsentDueAtMs = Math.min(this.#unsentDueAtMs, Math.max(now, lingersUntilMs));
+    this.#unsent.push(change);
     if (this.#unsent.length >= MAX_UNSENT) this.#commit();
     this.apply(this.#context.address, [change], now);
   }
@@ -354,6 +370,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     const from = this.#own.head.seq;
     const changes = latestOf(this.#unsent);
     this.#unsent = [];
+    this.#unsentDueAtMs = Number.POSITIVE_INFINITY;
     this.#own.advance(from + 1, changes);
     this.#links.push({ head: this.#own.head, from, changes });
     return this.#own.head;
