@@ -157,7 +157,12 @@ const agents = await Promise.all(
     startAgent(root, addressOf(port), `--seed=${seeds}`, `--store=${STORES}`),
   ),
 );
+const startedAtMs = performance.now();
 await Promise.all(indices.map(start));
+await callAll(cluster.serving, "ready");
+console.log(
+  `All stores were ready ${Math.round(performance.now() - startedAtMs)} ms after the start.\n`,
+);
 const columns: Record<string, Figures> = {};
 for (const [name, incident] of Object.entries(incidents)) {
   if (values.only.split(",").includes(name)) columns[name] = await underTraffic(incident);

@@ -430,6 +430,8 @@ export class ShardHost<State = unknown> {
   }
 
   async #open(shard: number, state: Uint8Array | undefined): Promise<void> {
+    // A store opens a shard when it sees the claim. It needs none of the signals and timeouts that guard callbacks.
+    if (this.#placement !== undefined) return this.#onOpened(shard);
     let startedAtMs = 0;
     try {
       await this.shards.open(shard, state, () => {
@@ -442,6 +444,10 @@ export class ShardHost<State = unknown> {
         this.#claims.onOpenFailed(shard, thrownText(cause), now);
       });
     }
+    this.#onOpened(shard);
+  }
+
+  #onOpened(shard: number): void {
     if (!this.faults.isSingleton) this.#aside.onSuccess(shard);
     this.#input((now) => this.#claims.onOpened(shard, now));
   }

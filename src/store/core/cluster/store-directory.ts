@@ -152,6 +152,8 @@ export class StoreDirectory {
    */
   #weights = "";
   #areTakersStale = true;
+  /** The holders that were willing to take shards at some time. */
+  #workers: ReadonlySet<string> = new Set();
   /** The shard for which {@link hasAllCopies} last returned false. The next check starts at this shard. */
   #lackingShard = 0;
   #exclusion = NO_EXCLUSION;
@@ -205,6 +207,7 @@ export class StoreDirectory {
     const weights = [ofCandidates, [...holders.keys()], [...excluded]].join(";");
     if (weights === this.#weights) return this.#takers;
     this.#weights = weights;
+    this.#workers = new Set([...candidates.keys()].filter((at) => this.hasWorked(at)));
     const all = [...candidates.keys()].filter((at) => this.weightOf(at) > 0 && !excluded.has(at));
     const healthy = all.filter((address) => candidates.get(address)?.weight !== 0);
     this.#takers = new Set(healthy.length > 0 ? healthy : all);
@@ -382,6 +385,11 @@ export class StoreDirectory {
   weightOf(address: string): number {
     const candidacy = this.candidates.get(address);
     return candidacy?.weight || candidacy?.reserveWeight || 0;
+  }
+
+  /** Whether this member has seen the holder take work. It tells a holder that shuts down from one that still starts. */
+  hasWorked(address: string): boolean {
+    return this.weightOf(address) > 0 || this.#workers.has(address);
   }
 
   #listingIn(text: string): Listing {

@@ -97,13 +97,13 @@ export class Planning {
 
   planAt(now: number): Plan {
     const plan = this.#plan;
-    const fresh = this.#haveMembersChanged ? surveyOf(this.#context, plan?.survey, now) : undefined;
+    const fresh = this.#haveMembersChanged ? surveyOf(this.#context, now) : undefined;
     this.#haveMembersChanged = false;
     if (plan && !this.isDue(now) && this.#isValidForOwnShards(plan, fresh ?? plan.survey))
       return plan;
     this.#hasChanges = false;
     this.#madeAtMs = now;
-    this.#plan = this.#make(fresh ?? surveyOf(this.#context, plan?.survey, now), now);
+    this.#plan = this.#make(fresh ?? surveyOf(this.#context, now), now);
     return this.#plan;
   }
 
@@ -132,7 +132,7 @@ export class Planning {
    * state, because the cached placement plan may predate the newest member.
    */
   exposureAt(now: number): Exposure {
-    const survey = surveyOf(this.#context, this.#plan?.survey, now);
+    const survey = surveyOf(this.#context, now);
     return exposureOf(this.#situationOf(withoutSilence(survey), "nothing"));
   }
 

@@ -45,3 +45,16 @@ test("a large store postpones rebalancing its shard copies while a deploy may be
     "copies",
   ]);
 });
+
+test.each([
+  ["has gone", []],
+  ["is leaving", [{ address: 1, status: "leaving", unreachable: [] }]],
+  ["is cordoned", [{ address: 1, status: "idle", unreachable: [] }]],
+])("even a small store is not rebalanced for a minute after a holder %s", (_, changed) => {
+  const clock = new BalanceClock();
+  const sites = [0, 1].map((address) => ({ address, status: "working", unreachable: [] }));
+  clock.onSites(sites, 0);
+  clock.onSites([sites[0], ...changed], 1_000);
+  clock.onSites(sites, 2_000);
+  expect([60_999, 61_000].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
+});

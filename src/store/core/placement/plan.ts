@@ -162,12 +162,15 @@ class Planner {
   #moveOneCopyFrom(from: Site): boolean {
     const takers = this.#staying.filter((to) => this.#loads.isUneven(from, to));
     if (takers.length === 0) return false;
-    const own = this.#drafts.filter(({ sites }) => sites.includes(from));
+    const mayCopy = this.#situation.balances === "copies";
+    const own = this.#drafts.filter(
+      ({ sites, copies }) => sites.includes(from) && (mayCopy || !copies.has(from)),
+    );
     // Consider the shards in pseudo-random order. In numerical order, all of a member's shards would get their second
     // copy on the same other member. That member would then have to take them all over after a crash.
     own.sort((a, b) => tieBreakerOf(from, a.shard) - tieBreakerOf(from, b.shard));
     const planned = own.filter(({ copies }) => !copies.has(from));
-    const movable = this.#situation.balances === "copies" ? [...planned, ...own] : planned;
+    const movable = mayCopy ? [...planned, ...own] : planned;
     takers.sort((a, b) => this.#loads.compare(a, b, 0));
     return takers.some((to) => movable.some((draft) => this.#tryMove(draft, from, to)));
   }

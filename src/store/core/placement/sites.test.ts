@@ -27,7 +27,7 @@ function survey(members, wallMs = 0) {
     generationOf,
   };
   const context = { directory, mesh: { membership }, silence: { isSilent: () => false } };
-  const { sites, own } = surveyOf(context, undefined, 0);
+  const { sites, own } = surveyOf(context, 0);
   return { directory, own, sites: [...sites.values()] };
 }
 
@@ -51,6 +51,12 @@ test.each([
     }
   },
 );
+
+test("a holder that has stopped taking work does not count as starting, however young it is", () => {
+  const { directory } = survey({ own: { age: 1 }, old: { age: 9 }, new: { age: 1, weight: 0 } });
+  directory.candidates.set("old", { weight: 0 });
+  expect(["old", "new"].map((address) => directory.hasWorked(address))).toEqual([true, false]);
+});
 
 test("a new member declines shards if the other zones have only new members and the cluster includes an older release", () => {
   const noticeWithOldIn = (zone) => {
@@ -77,6 +83,7 @@ function contextOf(other = {}, own = {}, movesByCopy = true) {
     shortages: those((traits) => "refusesCopies" in traits),
     dialect: { movesByCopy },
     weightOf: (at) => members[at].weight ?? 2,
+    hasWorked: (at) => members[at].hasWorked,
     noticeOf: (at) => ({ isNew: false, room: members[at].room ?? {} }),
     placeOf: () => ({}),
   };
@@ -102,8 +109,8 @@ test.each([
 ])(
   "the placement snapshot reflects a holder's state: %j is described as %j",
   (traits, site, changed) => {
-    const before = surveyOf(contextOf(), undefined, 2_000);
-    const after = surveyOf(contextOf(traits), before, 2_000);
+    const before = surveyOf(contextOf(), 2_000);
+    const after = surveyOf(contextOf({ ...traits, hasWorked: true }), 2_000);
     expect(after.sites.get("other")).toMatchObject(site);
     expect([...changedSites(before, after)]).toEqual(changed);
   },
@@ -111,8 +118,8 @@ test.each([
 
 test("shard placement leaves out a holder that is both excluded and blocked, unless that holder is the local member", () => {
   const blocked = { isExcluded: true, isBlocked: true };
-  const without = surveyOf(contextOf(blocked, blocked), undefined, 0);
-  const back = surveyOf(contextOf(), without, 0);
+  const without = surveyOf(contextOf(blocked, blocked), 0);
+  const back = surveyOf(contextOf(), 0);
   expect([...without.sites.keys()]).toEqual(["own"]);
   expect([...changedSites(without, back), ...changedSites(back, without)]).toEqual([
     "other",
@@ -122,7 +129,7 @@ test("shard placement leaves out a holder that is both excluded and blocked, unl
 
 test("shard placement treats a member with weight 0 as starting for its first minute, and as new for its first three minutes", () => {
   const context = contextOf({ weight: 0 });
-  const surveys = [60_999, 61_000].map((now) => surveyOf(context, undefined, now));
+  const surveys = [60_999, 61_000].map((now) => surveyOf(context, now));
   expect(surveys.map(({ sites }) => sites.get("other").status)).toEqual(["starting", "idle"]);
   expect(surveys).toMatchObject([
     { isJointStart: true, validUntilMs: 61_000 },
@@ -133,7 +140,7 @@ test("shard placement treats a member with weight 0 as starting for its first mi
 });
 
 test("placement treats members that start within ten seconds of each other as having started together", () => {
-  const isJoint = (startMs) => surveyOf(contextOf({ startMs }), undefined, 20_000).isJointStart;
+  const isJoint = (startMs) => surveyOf(contextOf({ startMs }), 20_000).isJointStart;
   expect([11_000, 11_001].map(isJoint)).toEqual([true, false]);
 });
 
@@ -148,7 +155,7 @@ test.each([
       { room: { inMaxBytes: 5 } },
       false,
     );
-    expect(surveyOf(context, undefined, now).sites.get("other")).toMatchObject({
+    expect(surveyOf(context, now).sites.get("other")).toMatchObject({
       isOnProbation,
       room: { inMemory: 3, inMaxBytes: 5 },
     });

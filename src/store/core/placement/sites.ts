@@ -44,11 +44,8 @@ export function siteHashOf({ group }: StoreDirectory, address: string): number {
   return keyHashOf(`${group} ${address}`);
 }
 
-/**
- * Takes a snapshot of the holders. The `earlier` snapshot distinguishes a member that is still starting from a member
- * that has stopped taking work.
- */
-export function surveyOf(context: Context, earlier: Survey | undefined, now: number): Survey {
+/** Takes a snapshot of the holders. */
+export function surveyOf(context: Context, now: number): Survey {
   const { directory, mesh, silence } = context;
   const own = mesh.membership.address;
   const ages = agesOf(context, now);
@@ -60,8 +57,7 @@ export function surveyOf(context: Context, earlier: Survey | undefined, now: num
   const { takers } = directory;
   const sites = new Map<string, Site>();
   for (const [address, ageMs] of ages) {
-    const wasStarting = (earlier?.sites.get(address)?.status ?? "starting") === "starting";
-    const status = statusOf(directory, address, wasStarting && ageMs < STARTING_MS);
+    const status = statusOf(directory, address, ageMs);
     const isSilent = silence.isSilent(address) || directory.excluded.has(address);
     const { isNew, room, silent } = directory.dialect.movesByCopy
       ? directory.noticeOf(address)
@@ -160,8 +156,8 @@ function agesOf({ directory, mesh }: Context, now: number): Map<string, number> 
   return ages.set(membership.address, wallMs - membership.generation());
 }
 
-function statusOf(directory: StoreDirectory, address: string, isNew: boolean): Site["status"] {
+function statusOf(directory: StoreDirectory, address: string, ageMs: number): Site["status"] {
   if (!directory.holders.has(address)) return "leaving";
   if (directory.weightOf(address) > 0) return "working";
-  return isNew ? "starting" : "idle";
+  return ageMs < STARTING_MS && !directory.hasWorked(address) ? "starting" : "idle";
 }
