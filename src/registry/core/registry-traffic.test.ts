@@ -60,3 +60,11 @@ test("a member relays the first change of a burst at once, and the others togeth
   net.run(100);
   expect([last.keyCount("t"), count("fetch")]).toEqual([5, 2]);
 });
+
+test("an owner with links to all members backs off while one of them is slow to acknowledge", () => {
+  const { net, owner, count } = start(2, "mesh");
+  net.nodes[1].core.onMessage = () => {};
+  owner.confirm(() => {}, net.now);
+  net.run(3_000);
+  expect(count("confirm")).toBe(3);
+});
