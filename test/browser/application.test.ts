@@ -82,10 +82,12 @@ test("the dashboard's Stores view shows usage by key prefix, paginated keys and 
   await page.getByLabel("Token of the agent").fill(token);
   await page.keyboard.press("Enter");
   await rowIn(page, "Usage by prefix", /user:.*1,010.*123\.2 kB/).waitFor();
-  await rowIn(page, "Largest entries", /image.*50\.2 kB/).waitFor();
+  await rowIn(page, "Largest entries", /image.{35}….{36}\.png.*50\.2 kB/).waitFor();
   await expectUsable(page);
   expect(await shownValue("page/<b>home</b>\\u202e")).toMatch(/Expires in [12] h.*"<i>hi<\/i>"/s);
-  expect(await shownValue("image/")).toMatch(/Never expires.*89 89.*only the beginning/s);
+  expect(await shownValue("image/")).toMatch(
+    /(long-name-){12}.*Never expires.*89 89.*only the beginning/s,
+  );
   await store.delete("4fT9xQ2");
   expect(await shownValue("4fT9xQ2")).toContain("was deleted");
   await page.setViewportSize(PHONE.viewport);

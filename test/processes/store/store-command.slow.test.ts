@@ -71,6 +71,16 @@ test("`gossip store usage` prints key prefixes and the largest entries, with con
   expect(csv.stdout).toContain(`prefix,"'=a\\u001b[2J\n\\u202e:",1,213,false`);
 });
 
+test("`gossip store usage` shortens long keys and prefixes for people, and keeps them whole for scripts", async () => {
+  const { store, run } = await startHolder();
+  const prefix = `${"k".repeat(900)}:`;
+  await store.set(`${prefix}1`, 1);
+  const { stdout } = await run(["usage"]);
+  expect(stdout.match(/ k{79}…$/gm)).toHaveLength(2);
+  for (const flag of ["--json", "--format=csv", "--no-header"])
+    expect((await run(["usage", flag])).stdout).toContain(prefix);
+});
+
 test("`gossip store export` prints no data and names the missing flag when store access is disabled or the admin token is missing", async () => {
   const peer = await startPeer();
   for (const [missing, options] of [

@@ -7,6 +7,7 @@ import type { KeyGroup, StoreUsage } from "../../gen/gossip/admin/v1/admin_pb.js
 import { type ClientFlags, download } from "../common/admin-client.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { printAnswer } from "../output/answer-output.js";
+import { shortened } from "../output/output.js";
 import { startProgress } from "../output/progress.js";
 import { plainTable } from "../output/table.js";
 
@@ -17,6 +18,7 @@ interface UsageFlags extends ClientFlags {
 
 /** If standard error is not a terminal, a progress line is printed each time this many more keys have been read. */
 const KEYS_PER_LINE = 100_000;
+const KEY_CHARACTERS = 80;
 
 export function parseTop(text: string): number {
   const count = Number(text);
@@ -59,7 +61,7 @@ function printTables(usage: StoreUsage, flags: UsageFlags): void {
   if (usage.keys > 0) {
     const groups = usage.groups.map((group) => groupRow(group, usage, flags));
     console.log(plainTable(["KEYS", "BYTES", "SHARE", "PREFIX"], groups, flags));
-    const entries = usage.largest.map(({ key, bytes }) => [`${bytes}`, printable(key)]);
+    const entries = usage.largest.map(({ key, bytes }) => [`${bytes}`, keyCell(key, flags)]);
     console.log(`\n${plainTable(["BYTES", "LARGEST-ENTRY"], entries, flags)}`);
     if (flags.header) console.log();
   }
@@ -75,7 +77,12 @@ function groupRow(group: KeyGroup, total: StoreUsage, flags: UsageFlags): string
 }
 
 function labelOf({ kind, prefix }: KeyGroup, flags: UsageFlags): string {
-  if (kind === "prefix") return printable(prefix);
+  if (kind === "prefix") return keyCell(prefix, flags);
   if (kind === "other") return "(other prefixes)";
   return flags.prefix ? "(no further prefix)" : "(no prefix)";
+}
+
+/** A table without a header keeps whole keys, because scripts read it. */
+function keyCell(key: string, { header }: UsageFlags): string {
+  return header ? shortened(printable(key), KEY_CHARACTERS) : printable(key);
 }

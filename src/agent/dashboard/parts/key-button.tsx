@@ -3,6 +3,9 @@
 
 import { escapeInvisible } from "../model/common/stored-text.js";
 
+/** A long key shows this many characters of each end. Keys in a sorted list often differ only at their ends. */
+const END_CHARACTERS = 40;
+
 interface KeyButtonProps {
   readonly text: string;
   onChoose(text: string): void;
@@ -11,7 +14,14 @@ interface KeyButtonProps {
 export function KeyButton({ text, onChoose }: KeyButtonProps) {
   return (
     <button type="button" class="key-button" onClick={() => onChoose(text)}>
-      {escapeInvisible(text)}
+      {labelOf(text)}
     </button>
   );
+}
+
+function labelOf(key: string): string {
+  const characters = Array.from(escapeInvisible(key));
+  const surplus = characters.length - 2 * END_CHARACTERS;
+  if (surplus > 1) characters.splice(END_CHARACTERS, surplus, "…");
+  return characters.join("");
 }
