@@ -3,7 +3,9 @@
 FROM docker.io/library/node:24-slim
 ENV NODE_ENV=production
 WORKDIR /app
-COPY package.json package-lock.json ./
+# The pattern matches gossip's tarball, which must be in this folder if you installed it.
+COPY package.json package-lock.json *.tgz ./
+# An install from git needs git, which this base image lacks: use node:24 in its place.
 RUN npm ci --omit=dev
 COPY . .
 # For GOSSIP_DATA_DIR=/data. A new named volume there takes over this owner.
