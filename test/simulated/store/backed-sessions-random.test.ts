@@ -31,8 +31,13 @@ class History {
    */
   isInterrupted = false;
 
-  get hasUnfinishedSave() {
-    return this.saves.some(({ endMs }) => endMs === Infinity);
+  /** True if they were killed during a logout. The database may then delete the row after a later save. */
+  hasOrphanedLogout = false;
+
+  onKilled() {
+    const isUnfinished = ({ endMs }) => endMs === Infinity;
+    this.isInterrupted = this.saves.some(isUnfinished);
+    this.hasOrphanedLogout = this.logouts.some(isUnfinished);
   }
 
   /** Throws unless each read returned the latest acknowledged write or a concurrent write. */
@@ -125,7 +130,7 @@ async function play(seed) {
     if (histories.has(id)) request(pick(adapters), id).catch(() => {});
     await sim.runForAsync(pick([0, 2, 10, 80]));
     if (index !== lossAt) continue;
-    for (const history of histories.values()) history.isInterrupted = history.hasUnfinishedSave;
+    for (const history of histories.values()) history.onKilled();
     await loseCluster();
   }
 
@@ -144,6 +149,7 @@ async function play(seed) {
     for (const adapter of adapters) sessions.push(await run(read(adapter, id)));
     history.judge(isFastify);
     if (history.isInterrupted || steps.includes("no backing")) continue;
+    if (history.hasOrphanedLogout && row === undefined) continue;
     const found = [copy ?? row, ...sessions.map((session) => session?.stamp)];
     expect(found, `both copies of session ${id} converge`).toEqual(found.map(() => row));
   }

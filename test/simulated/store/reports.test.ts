@@ -76,7 +76,7 @@ test("a store's count of moved shards excludes the shards that a member merely s
     .peer(0)
     .peer.runtime.features.stores.moves.listen(({ shards }) => seen.push([shards, heldShards()]));
   sim.resume(paused);
-  await sim.runForAsync(60_000);
+  await sim.runForAsync(30_000);
   const returned = sum("movedShards") - before;
   // The resumed member first receives backup copies. It becomes the holder of shards again only after a delay.
   const counted = seen.reduce((total, [shards]) => total + shards, 0);
