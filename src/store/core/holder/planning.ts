@@ -153,7 +153,7 @@ export class Planning {
     // Rebalance at once if the store is small, or if the holders have started together. Otherwise the last member to
     // start would serve nothing for a minute.
     const isEager = room.storeBytes < SMALL_STORE_BYTES || survey.isJointStart;
-    clock.onSites([...survey.sites.values()], now);
+    clock.onSites([...survey.sites.values()], now, room.isTight);
     const situation = this.#situationOf(survey, clock.scopeAt(now, isEager));
     const shards = planOf(situation);
     if (situation.balances === "copies" && !shards.some(({ reason }) => reason)) clock.onBalanced();

@@ -21,6 +21,8 @@ export interface Site {
   readonly isSilent: boolean;
   /** The addresses of the members that are not answering this holder. */
   readonly unreachable: readonly string[];
+  /** Whether the holder has started within the last three minutes. */
+  readonly isNew: boolean;
   readonly isOnProbation: boolean;
   /**
    * True if a deploy may be about to kill this holder together with the other old holders. That is assumed when there

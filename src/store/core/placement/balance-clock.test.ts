@@ -58,3 +58,17 @@ test.each([
   clock.onSites(sites, 2_000);
   expect([60_999, 61_000].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
 });
+
+test("a store is rebalanced between two close deploys, in which every holder is new", () => {
+  const clock = new BalanceClock();
+  const sites = [0, 1].map((address) => ({ address, isNew: true, unreachable: [] }));
+  clock.onSites(sites, 0);
+  clock.onSites(sites.slice(1), 0);
+  expect([19_999, 20_000].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
+});
+
+test("a store whose memory is tight spreads its shards during a deploy too", () => {
+  const clock = new BalanceClock();
+  clock.onSites([{ address: 0, status: "leaving", unreachable: [] }], 0, true);
+  expect(clock.scopeAt(0, false)).toBe("holders");
+});

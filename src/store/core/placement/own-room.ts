@@ -16,6 +16,8 @@ import { QUIET_MS } from "./balance-clock.js";
  * limit is reached, because they keep growing during the move.
  */
 const USABLE_SHARE = 0.9;
+/** A store above this fraction of `maxBytes` counts as tight. */
+const TIGHT_SHARE = 0.25;
 
 type Context = Pick<StoreContext, "shardCount" | "rules" | "shortage">;
 
@@ -29,6 +31,14 @@ export class OwnRoom {
 
   constructor(context: Context) {
     this.#context = context;
+  }
+
+  /**
+   * Whether a holder with very few or very many shards could exceed its memory budget, and so evict or refuse values. The
+   * budget follows the number of shards, and ends at `maxBytes`.
+   */
+  get isTight(): boolean {
+    return this.storeBytes > TIGHT_SHARE * this.#context.rules.maxBytes;
   }
 
   /** Updates the estimate from `sizes`, the sizes of this member's complete copies. */

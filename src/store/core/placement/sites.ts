@@ -71,6 +71,7 @@ export function surveyOf(context: Context, now: number): Survey {
       mayHold: status === "working" && takers.has(address),
       isSilent: isSilent && address !== own,
       unreachable: silent,
+      isNew,
       isOnProbation: isNew && isLate(ageMs),
       isOutgoing: false,
       refusesCopies: directory.shortages.get(address)?.refusesCopies === true,
