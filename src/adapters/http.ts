@@ -7,7 +7,7 @@ import { isTakingWork } from "../routing/core/working-members.js";
 import { isPromise, type PeerOrPromise, started } from "./common/starting-peer.js";
 
 export type { PeerOrPromise } from "./common/starting-peer.js";
-export type { ClosableServer, StoppableServer } from "./shutdown/server-closer.js";
+export type { AnyServer, ClosableServer, StoppableServer } from "./shutdown/server-closer.js";
 export { type ShutdownOptions, shutDown } from "./shutdown/shutdown.js";
 export { shutDownOnSignal } from "./shutdown/signals.js";
 
