@@ -10,11 +10,14 @@ import type { Operation } from "../model/operation.js";
 const PAUSE_MS = 100;
 /** A lease is prefetched for this long after a read last needed it. */
 const RECENT_MS = 60_000;
+/** A lease is prefetched at most this often without a read, because writes wait for every running lease. */
+const MAX_UNUSED = 4;
 /** A peer that uses more leases than this prefetches none, because one page would need only a few of them. */
 const MAX_LEASES = 16;
 
 interface UsedLease {
   readonly usedAtMs: number;
+  unusedPrefetches: number;
   renewIfEnding(now: number): void;
 }
 
@@ -41,6 +44,9 @@ export class LeasePrefetch {
   #prefetch(now: number): void {
     for (const lease of this.#leases) if (now - lease.usedAtMs >= RECENT_MS) this.delete(lease);
     if (this.#leases.size > MAX_LEASES) return;
-    for (const lease of this.#leases) lease.renewIfEnding(now);
+    for (const lease of this.#leases) {
+      lease.unusedPrefetches += 1;
+      if (lease.unusedPrefetches <= MAX_UNUSED) lease.renewIfEnding(now);
+    }
   }
 }

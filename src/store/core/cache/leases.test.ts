@@ -162,6 +162,7 @@ describe("the prefetch of leases", () => {
     }
     /** Makes a call, and returns the number of lease requests that it causes. */
     const call = (now: number, name = "increment") => {
+      for (const { clock } of stores) clock.now = now;
       prefetch.onCall({ name }, now);
       return stores.flatMap(({ asked }) => asked.splice(0)).length;
     };
@@ -185,6 +186,23 @@ describe("the prefetch of leases", () => {
   test("a lease is no longer prefetched a minute after a read last needed it", () => {
     const { call } = peer();
     expect([call(58_000), call(60_000)]).toEqual([1, 0]);
+  });
+
+  test("a lease is prefetched at most four times between two reads", () => {
+    const { call, use, asked } = peer();
+    expect([1, 2, 3, 4, 5].map((turn) => call(5_000 * turn))).toEqual([1, 1, 1, 1, 0]);
+    use(30_000);
+    asked.length = 0;
+    expect(call(35_000)).toBe(1);
+  });
+
+  test("a sleep ends a prefetched lease, even if the wall clock was set back earlier", () => {
+    const { call, answer, use, clock } = peer();
+    clock.offsetMs -= 1_000;
+    call(10_000);
+    answer(10_000, 10_001);
+    clock.offsetMs += 400;
+    expect(use(10_002)).toBe(false);
   });
 
   test("the lease of a closed link is not prefetched", () => {

@@ -42,6 +42,7 @@ export interface Lease {
   mayAskAtMs: number;
   /** The time at which a read last needed the lease. */
   usedAtMs: number;
+  unusedPrefetches: number;
   renewIfEnding(now: number): void;
 }
 
@@ -76,10 +77,9 @@ export class Leases {
 
   /** Whether cached entries may be used. Renews the lease if it is about to end. */
   use(lease: Lease, now: number): boolean {
-    const offsetMs = this.#context.wallClockMs() - now;
-    if (offsetMs > this.#clockOffsetMs + CLOCK_JUMP_MS) this.#wokeAtMs = now;
-    this.#clockOffsetMs = offsetMs;
+    this.#checkClock(now);
     lease.usedAtMs = now;
+    lease.unusedPrefetches = 0;
     const leftMs = this.#leftMsOf(lease, now);
     if (leftMs < RENEWAL_MS) {
       this.#requestLease(lease, now);
@@ -135,12 +135,19 @@ export class Leases {
       sinceMs: Number.NEGATIVE_INFINITY,
       mayAskAtMs: Number.NEGATIVE_INFINITY,
       usedAtMs: Number.NEGATIVE_INFINITY,
+      unusedPrefetches: 0,
       renewIfEnding: (now) => {
         if (this.#leftMsOf(lease, now) < RENEWAL_MS) this.#requestLease(lease, now);
       },
     };
     this.#leases.set(channel, lease);
     return lease;
+  }
+
+  #checkClock(now: number): void {
+    const offsetMs = this.#context.wallClockMs() - now;
+    if (offsetMs > this.#clockOffsetMs + CLOCK_JUMP_MS) this.#wokeAtMs = now;
+    this.#clockOffsetMs = offsetMs;
   }
 
   #leftMsOf({ sinceMs }: Lease, now: number): number {
@@ -162,6 +169,8 @@ export class Leases {
 
   #requestLease(lease: Lease, now: number): boolean {
     if (now < lease.mayAskAtMs || !lease.channel.dialect.hasLeases) return false;
+    // Otherwise an earlier backward step of the wall clock could hide a sleep during this lease.
+    this.#checkClock(now);
     lease.mayAskAtMs = now + ASK_AGAIN_MS.unanswered;
     lease.channel.send({ kind: "renew", id: clockAt(now) });
     this.#context.wake();
