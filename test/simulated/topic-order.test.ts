@@ -54,7 +54,7 @@ test("a pattern subscription receives a burst in order across topics, even if th
   expect(got.map((values) => values.join() === sent.join())).toEqual([true, true]);
 });
 
-test("a pattern subscription receives a burst in order across topics, while a retained topic probes the same link", async () => {
+test("a pattern subscription receives a burst in order across topics, while a retained topic sends beacons on the same link", async () => {
   const { sim, got } = await burst(0, {}, { bytesPerMs: 100_000 });
   const sent = Array.from({ length: 2_000 }, (_, index) => `${index}`.padEnd(1_000));
   for (const [index, value] of sent.entries())

@@ -6,7 +6,7 @@ import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../base/core/memb
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../../mesh/core/service.js";
 import { DeliveryChecks } from "./broadcast/delivery-checks.js";
-import { PROBE } from "./broadcast/push-pacer.js";
+import { BEACON } from "./broadcast/push-pacer.js";
 import { TopicOverlay } from "./broadcast/topic-overlay.js";
 import { type SpreadContext, TopicSpread } from "./broadcast/topic-spread.js";
 import { ArrivingGroups, type LogBatch } from "./model/batch-groups.js";
@@ -123,7 +123,7 @@ export class Topics implements Service<TopicFrame> {
       this.#checks.onCheck(linkId, address, frame, now);
     }),
     "topic-confirm": this.#handler(({ linkId, address }, { id }, now) => {
-      if (id === PROBE.id) this.#spread.onProbeConfirmed(linkId, now);
+      if (id === BEACON.id) this.#spread.onBeaconConfirmed(linkId, now);
       else this.queue.onConfirm(address, id, now);
     }),
   };

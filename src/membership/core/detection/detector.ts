@@ -284,7 +284,7 @@ export class Detector implements Module {
     const suspicion = this.#suspicions.get(address);
     const record = table.live(address)?.record;
     if (suspicion === undefined || (record !== undefined && suspicion.isOf(record))) return;
-    if (isListed) this.#noteCleared(address, "it rose above it", now);
+    if (isListed) this.#noteCleared(address, "it refuted the suspicion, or restarted", now);
     this.#endSuspicion(address);
   }
 

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { PushPacer } from "./push-pacer.js";
 
-/** Returns a pacer whose first probe was confirmed at time 0. */
+/** Returns a pacer whose first beacon was confirmed at time 0. */
 function pacerWith(roundTripMs) {
   const pacer = new PushPacer(true, -roundTripMs);
-  pacer.onProbeSent(-roundTripMs);
-  pacer.onProbeConfirmed(0);
+  pacer.onBeaconSent(-roundTripMs);
+  pacer.onBeaconConfirmed(0);
   return pacer;
 }
 
@@ -15,10 +15,10 @@ function pauseAfterPush(pacer, now) {
 }
 
 test.each([1, 150])(
-  "a link with a round trip of %i ms pauses once its probe is late, and longer as the delay grows",
+  "a link with a round trip of %i ms pauses once its beacon is late, and longer as the delay grows",
   (roundTripMs) => {
     const pacer = pacerWith(roundTripMs);
-    pacer.onProbeSent(0);
+    pacer.onBeaconSent(0);
     const pauses = [10, 12, 160, 1_000].map((lateMs) =>
       pauseAfterPush(pacer, roundTripMs + lateMs),
     );
@@ -26,47 +26,47 @@ test.each([1, 150])(
   },
 );
 
-/** Lets a probe that is sent at `atMs` be confirmed late, and returns how long the link then counts as congested. */
-function congestedForMs(pacer, atMs) {
+/** Lets a beacon that is sent at `atMs` be confirmed late, and returns how long the link then counts as saturated. */
+function saturatedForMs(pacer, atMs) {
   const confirmedAtMs = atMs + 20;
-  pacer.onProbeSent(atMs);
-  pacer.onProbeConfirmed(confirmedAtMs);
+  pacer.onBeaconSent(atMs);
+  pacer.onBeaconConfirmed(confirmedAtMs);
   let forMs = 0;
-  while (pacer.isCongested(confirmedAtMs + forMs)) forMs += 1;
+  while (pacer.isSaturated(confirmedAtMs + forMs)) forMs += 1;
   return forMs;
 }
 
-test("each late probe doubles the time for which a link counts as congested, even after an idle period", () => {
+test("each late beacon doubles the time for which a link counts as saturated, even after an idle period", () => {
   const pacer = pacerWith(1);
-  const durations = Array.from({ length: 7 }, (_, index) => congestedForMs(pacer, index * 10_000));
+  const durations = Array.from({ length: 7 }, (_, index) => saturatedForMs(pacer, index * 10_000));
   expect(durations).toEqual([100, 200, 400, 800, 1_600, 3_200, 5_000]);
 });
 
 test.each([
   ["reset the backoff if the link did not pause", 500, 100],
   ["do not reset the backoff while the link pauses", 50, 200],
-])("timely probes %s", (_, fromMs, expectedMs) => {
+])("timely beacons %s", (_, fromMs, expectedMs) => {
   const pacer = pacerWith(1);
-  congestedForMs(pacer, 0);
+  saturatedForMs(pacer, 0);
   for (let now = fromMs; now < fromMs + 8; now += 1) {
-    pacer.onProbeSent(now);
-    pacer.onProbeConfirmed(now + 1);
+    pacer.onBeaconSent(now);
+    pacer.onBeaconConfirmed(now + 1);
   }
-  expect(congestedForMs(pacer, 1_000)).toBe(expectedMs);
+  expect(saturatedForMs(pacer, 1_000)).toBe(expectedMs);
 });
 
-test("a link counts as congested after a slow first probe, because its neighbour may be overloaded already", () => {
-  expect([pacerWith(1).isCongested(0), pacerWith(50).isCongested(0)]).toEqual([false, true]);
+test("a link counts as saturated after a slow first beacon, because its neighbour may be overloaded already", () => {
+  expect([pacerWith(1).isSaturated(0), pacerWith(50).isSaturated(0)]).toEqual([false, true]);
 });
 
-test("a link that pushes only every 5 ms sends no probes", () => {
+test("a link that pushes only every 5 ms sends no beacons", () => {
   const pacer = new PushPacer(true, 0);
   for (let now = 0; now < 500; now += 5) pacer.onPush(true, now);
-  expect(pacer.isProbeDue).toBe(false);
+  expect(pacer.isBeaconDue).toBe(false);
 });
 
-test("a link to a release without delivery checks always pauses, and sends no probes", () => {
+test("a link to a release without delivery checks always pauses, and sends no beacons", () => {
   const pacer = new PushPacer(false, 0);
   expect([pauseAfterPush(pacer, 0), pauseAfterPush(pacer, 1)]).toEqual([5, 5]);
-  expect(pacer.isProbeDue).toBe(false);
+  expect(pacer.isBeaconDue).toBe(false);
 });

@@ -85,7 +85,7 @@ export class TopicLink {
    */
   hasOurHeads = false;
   readonly #branches = new WeakMap<Publisher, Branch>();
-  /** To save memory, only logs that were requested, or sent during congestion, have a range. */
+  /** To save memory, only logs that were requested, or sent during saturation, have a range. */
   readonly #sent = new WeakMap<HeldLog, SentRange>();
   #hashes: RateLimit | undefined;
 
@@ -123,8 +123,8 @@ export class TopicLink {
   beginAnswer(held: HeldLog, from: number, now: number): number {
     const sent = this.#sent.get(held);
     const requests = sent?.first === from ? sent.requests + 1 : 1;
-    // A congested link's queue may outlast the neighbour's timeout, so wait for the last request that a relay gets.
-    const isRepeated = this.pacer.isCongested(now) ? requests >= MAX_UNANSWERED : requests > 1;
+    // A saturated link's queue may outlast the neighbour's timeout, so wait for the last request that a relay gets.
+    const isRepeated = this.pacer.isSaturated(now) ? requests >= MAX_UNANSWERED : requests > 1;
     const wasSent = sent !== undefined && sent.first <= from && from <= sent.last;
     const last = wasSent && !isRepeated ? sent.last : from - 1;
     this.#sent.set(held, { first: from, last, requests });
@@ -134,7 +134,7 @@ export class TopicLink {
   onSent(held: HeldLog, first: number, last: number, now: number): void {
     const sent = this.#sent.get(held);
     if (sent !== undefined && first <= sent.last + 1) sent.last = last;
-    else if (this.pacer.isCongested(now)) this.#sent.set(held, { first, last, requests: 0 });
+    else if (this.pacer.isSaturated(now)) this.#sent.set(held, { first, last, requests: 0 });
   }
 
   /** Stops tracking the neighbour's position in a message log, unless the neighbour has messages that we lack. */

@@ -13,7 +13,7 @@ import {
   SMALL_BYTES,
 } from "../model/topic-timing.js";
 import { DEFAULT_RETENTION } from "../state/topic-log.js";
-import { PROBE } from "./push-pacer.js";
+import { BEACON } from "./push-pacer.js";
 
 const LARGE = { encoding: "bytes", payload: new Uint8Array(SMALL_BYTES + 1) } as const;
 
@@ -48,18 +48,18 @@ test("a publisher immediately pushes a large message to both of its neighbours i
   expect(linksWith("topic-messages", lone.core.effects(lone.now))).toEqual([1, 2]);
 });
 
-const PROBE_CONFIRMED = { type: "topic-confirm", id: PROBE.id } as const;
+const BEACON_CONFIRMED = { type: "topic-confirm", id: BEACON.id } as const;
 const SMALL = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
 
 /**
  * Publishes or relays `count` messages through `addMessage`, `pauseMs` apart. Returns, for each message, how many
- * message frames the peer sent on link 2. The neighbour on that link confirms each probe at once.
+ * message frames the peer sent on link 2. The neighbour on that link confirms each beacon at once.
  */
 function framesAfterEach(count, pauseMs, addMessage): number[] {
   const lone = linked();
   return Array.from({ length: count }, (_, index) => {
     const effects = [...lone.wait(pauseMs), ...addMessage(lone, index + 1)];
-    if (linksWith("topic-check", effects).includes(2)) lone.hear(PROBE_CONFIRMED, 2);
+    if (linksWith("topic-check", effects).includes(2)) lone.hear(BEACON_CONFIRMED, 2);
     return linksWith("topic-messages", effects).filter((linkId) => linkId === 2).length;
   });
 }
@@ -92,17 +92,17 @@ test.each([
   expect(steady.filter(Boolean).length).toBeLessThan(steady.length / 4);
 });
 
-test("a link outside the broadcast tree carries no redundant copies while it is congested", () => {
+test("a link outside the broadcast tree carries no redundant copies while it is saturated", () => {
   const lone = linked();
-  // The neighbour confirms the first probe at once, and leaves the second one unconfirmed.
+  // The neighbour confirms the first beacon at once, and leaves the second one unconfirmed.
   for (let sequence = 1; sequence <= 20; sequence += 1) {
     relaySmall(lone, sequence);
-    if (sequence === 2) lone.hear(PROBE_CONFIRMED, 2);
+    if (sequence === 2) lone.hear(BEACON_CONFIRMED, 2);
   }
   lone.wait(100);
   lone.hear({ type: "topic-prune", logs: [runOf()] }, 2);
   expect(linksWith("topic-messages", relaySmall(lone, 21))).toEqual([]);
-  lone.hear(PROBE_CONFIRMED, 2);
+  lone.hear(BEACON_CONFIRMED, 2);
   lone.wait(100);
   expect(linksWith("topic-messages", relaySmall(lone, 22))).toEqual([2]);
 });
@@ -171,9 +171,9 @@ test("requested messages that are in flight are sent again only if the request i
   expect([1, 2, 3, 3].map((from) => requestFrom(lone, from))).toEqual([[1], [], [], [3]]);
 });
 
-test("a congested link sends messages in flight again only at the third request", () => {
+test("a saturated link sends messages in flight again only at the third request", () => {
   const lone = linked();
-  // The neighbour leaves the first probe unconfirmed.
+  // The neighbour leaves the first beacon unconfirmed.
   for (const sequence of [1, 2]) relaySmall(lone, sequence);
   lone.wait(100);
   relaySmall(lone, 3);

@@ -17,7 +17,7 @@ import {
 import { knowsBatches } from "../model/topics-context.js";
 import type { HeldLog } from "../state/log-table.js";
 import { baseOf, bytesOf, lastIn, runOf } from "../state/topic-runs.js";
-import { PROBE } from "./push-pacer.js";
+import { BEACON } from "./push-pacer.js";
 import { TopicHeads } from "./topic-heads.js";
 import { type IntakeContext, TopicIntake } from "./topic-intake.js";
 import { type LogProgress, TopicLink } from "./topic-links.js";
@@ -99,8 +99,8 @@ export class TopicSpread {
     if (link !== undefined && link.toPush.size > 0) this.#push(link, now);
   }
 
-  onProbeConfirmed(linkId: number, now: number): void {
-    this.#links.get(linkId)?.pacer.onProbeConfirmed(now);
+  onBeaconConfirmed(linkId: number, now: number): void {
+    this.#links.get(linkId)?.pacer.onBeaconConfirmed(now);
   }
 
   /**
@@ -229,19 +229,19 @@ export class TopicSpread {
     if (runs.length > 0) send(link.id, { type: "topic-messages", runs });
     if (hasPushed) {
       link.pacer.onPush(hasOwnMessages, now);
-      this.#probeIfDue(link, now);
+      this.#sendBeaconIfDue(link, now);
     }
     const isFull = link.toPush.size > 0;
     link.nextPushAtMs = isFull ? now + FULL_LINK_RETRY_MS : link.pacer.nextAtMs(now);
   }
 
-  #probeIfDue({ id, address, pacer }: TopicLink, now: number): void {
+  #sendBeaconIfDue({ id, address, pacer }: TopicLink, now: number): void {
     const { hasPartialGroup, send } = this.#context;
     // A delivery check makes its receiver deliver a partial group of batches. That would break the order across topics
     // without retention.
-    if (!pacer.isProbeDue || hasPartialGroup(address)) return;
-    pacer.onProbeSent(now);
-    send(id, PROBE);
+    if (!pacer.isBeaconDue || hasPartialGroup(address)) return;
+    pacer.onBeaconSent(now);
+    send(id, BEACON);
   }
 
   /**
@@ -262,9 +262,9 @@ export class TopicSpread {
     const progress = link.logs.get(held);
     if (progress === undefined || progress.has >= log.head) return void link.settle(held);
     const isAsked = progress.has < progress.askedTo;
-    // A redundant copy would only lengthen the queue of a congested link. The publisher needs none either: it has its
+    // A redundant copy would only lengthen the queue of a saturated link. The publisher needs none either: it has its
     // own messages, even if they reached us through a relay.
-    const takesSpares = link.address !== held.id.origin && !link.pacer.isCongested(now);
+    const takesSpares = link.address !== held.id.origin && !link.pacer.isSaturated(now);
     const isSpare = !isAsked && spareHead >= log.head && takesSpares;
     // A publisher always pushes its own messages to all its neighbours. No path to them is shorter, and the publisher
     // may be about to leave.
