@@ -243,7 +243,8 @@ export class StoreApplications implements StepObserver {
     if (startMs <= this.#excusedUntilMs || (isSplit && key === COUNTER)) {
       end({ result, isStale: true });
       history.onLoss();
-    } else if (isSplit) this.#context.sim.after(STAMP_MS, () => end({ result, isStale: true }));
+    } else if (isSplit)
+      this.#context.sim.after(STAMP_MS, () => end({ result, isStale: true, isSplit }));
     else end({ result, isStale: caller.blockedAtMs + HEALED_MS >= startMs });
     return result;
   }
