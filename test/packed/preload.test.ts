@@ -27,6 +27,11 @@ const FOLDER = projectOf("any-framework", {
     const [threadPeers] = await once(new Worker("./task.mjs"), "exit");
     const report = { address: peer.address, isShared: peer === bundledPeer, forkPeers, threadPeers };
     console.log("report " + JSON.stringify(report));`,
+  "late-import.mjs": `
+    import { peer } from "./cluster.mjs";
+    await peer.cordon("maintenance");
+    await import("./bundled.mjs");
+    console.log("loaded");`,
   "primary.mjs": `
     import cluster from "node:cluster";
     cluster.setupPrimary({ exec: "server.mjs" });
@@ -92,3 +97,9 @@ test.each(["cluster", "fork"])(
     await expectPeersOnlyAt(addresses, startPm2(FOLDER, "start ecosystem.json --no-daemon"));
   },
 );
+
+test("a bundled copy of the module loads even if the peer is no longer ready", async () => {
+  const { env } = await settingsFor(1);
+  await using server = startNode(["late-import.mjs"], { cwd: FOLDER, env });
+  await expect.poll(() => server.stdout, PATIENCE).toContain("loaded");
+});
