@@ -4,7 +4,6 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { Session } from "node:inspector/promises";
 import type { AddressInfo } from "node:net";
-import { promisify } from "node:util";
 import express from "express";
 import { rateLimit } from "express-rate-limit";
 import session from "express-session";
@@ -79,7 +78,11 @@ serve({
   ready: () => stores.peer?.ready(),
   queries: () => stores.queries?.() ?? 0,
   async fill({ users, items }: Mix) {
-    const save = promisify(stores.sessions.set).bind(stores.sessions);
+    // `promisify` would warn at each call, because some stores also return a promise.
+    const save = (id: string, data: object) =>
+      new Promise((resolve, reject) => {
+        stores.sessions.set(id, data, (error) => (error ? reject(error) : resolve(undefined)));
+      });
     await writeAll(users, (user) =>
       save(sessionIdOf(user), { cookie: new session.Cookie(cookie), user: String(user), cart: [] }),
     );

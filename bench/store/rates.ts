@@ -13,7 +13,8 @@ import { inTurns, pairedRatio } from "../support/turns.js";
 import { startCluster } from "./cluster.js";
 
 const ROUNDS = { warmUp: 3, measured: 7, ms: 600 };
-const SHORT_ROUNDS = { warmUp: 6, measured: 16, ms: 200 };
+/** Many short turns, because a shared host changes its speed within a second. */
+const SHORT_ROUNDS = { warmUp: 50, measured: 200, ms: 50 };
 const KEYS = 100_000;
 const CACHED_KEYS = 1_000;
 
@@ -106,8 +107,11 @@ export async function cachedFigures(): Promise<Figures> {
 
 /** Gets and sets with 64 in flight, beside another build. */
 export async function buildFigures(build: string): Promise<Figures> {
-  await using ours = await startCluster();
-  await using theirs = await startCluster(undefined, `${await checkoutOf(build)}/dist/index.js`);
+  const library = `${await checkoutOf(build)}/dist/index.js`;
+  // The clusters start together, so that neither has more time to balance its shards.
+  const clusters = await Promise.all([startCluster(), startCluster(undefined, library)]);
+  await using ours = clusters[0];
+  await using theirs = clusters[1];
   const callers = [ours.caller, theirs.caller];
   await callAll(callers, "fill", KEYS, ["set"]);
   const figures: Record<string, number> = {};
