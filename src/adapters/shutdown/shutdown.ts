@@ -69,6 +69,15 @@ export interface ShutdownOptions<Server extends AnyServer = ClosableServer> {
  *
  * @throws GossipError INVALID_OPTION
  */
+export function shutDown(
+  peer: PeerOrPromise,
+  options?: Omit<ShutdownOptions<AnyServer>, "signals">,
+): Promise<void>;
+/** The signature for servers with `close`. It comes last, because `Parameters` reads the last signature. */
+export function shutDown(
+  peer: PeerOrPromise,
+  options?: Omit<ShutdownOptions, "signals">,
+): Promise<void>;
 export async function shutDown(
   peer: PeerOrPromise,
   options: Omit<ShutdownOptions<AnyServer>, "signals"> = {},

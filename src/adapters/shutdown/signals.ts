@@ -53,6 +53,12 @@ let expectedRepeat: NodeJS.Signals | undefined;
  */
 export function shutDownOnSignal(
   peer: PeerOrPromise,
+  options?: ShutdownOptions<AnyServer>,
+): () => void;
+/** The signature for servers with `close`. It comes last, because `Parameters` reads the last signature. */
+export function shutDownOnSignal(peer: PeerOrPromise, options?: ShutdownOptions): () => void;
+export function shutDownOnSignal(
+  peer: PeerOrPromise,
   options: ShutdownOptions<AnyServer> = {},
 ): () => void {
   const { signals = ["SIGTERM"] } = options;
