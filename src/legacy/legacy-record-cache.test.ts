@@ -65,7 +65,9 @@ describe("the cache", () => {
     expect(second).toBe(first);
   });
 
-  test("the legacy record cache returns the right records when it decodes more distinct records than it has slots", () => {
+  test("the legacy record cache returns the right records when it decodes more distinct records than it has slots", {
+    tags: "slow",
+  }, () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const many = Array.from({ length: 50_000 }, (_, index) => record(index));
     const messages = many.map(encodeRecord);

@@ -41,7 +41,9 @@ describe("deploy/gossip-agent.service", () => {
     expect(await settingsOf(argvWith("name: a\n"))).toMatchObject({ name: { value: "a" } });
   });
 
-  test("the systemd unit does not restart an agent that exited because of a typo in its settings", async () => {
+  test("the systemd unit does not restart an agent that exited because of a typo in its settings", {
+    tags: "slow",
+  }, async () => {
     const { code, stderr } = await gossip(argvWith("sedes: [127.0.0.1:1]\n"));
     expect(stderr).toContain("sedes");
     expect(settingIn("RestartPreventExitStatus")).toBe(String(code));
@@ -211,7 +213,9 @@ describe("deploy/kubernetes.yaml", () => {
   });
 });
 
-test("deploy/kubernetes-stores.yaml keeps the example shop's stores on a volume, and gives a stopping agent enough time to hand over its shards", async () => {
+test("deploy/kubernetes-stores.yaml keeps the example shop's stores on a volume, and gives a stopping agent enough time to hand over its shards", {
+  tags: "slow",
+}, async () => {
   // Use forward slashes in a Windows path, because a backslash would be an escape character in YAML.
   const folder = testFolder().replaceAll("\\", "/");
   const text = read("deploy/kubernetes-stores.yaml").replace(/\/etc\/gossip[\w-]*|\/data/g, folder);

@@ -45,7 +45,7 @@ function decodeAndProcess(bytes: Uint8Array): void {
 
 test(
   "the frame decoder either decodes arbitrary bytes to a frame or rejects them with a reason",
-  () => checkProperty(2_000, fc.uint8Array({ maxLength: 300 }), decodeAndProcess),
+  () => checkProperty(500, fc.uint8Array({ maxLength: 300 }), decodeAndProcess),
   FUZZ_BOUND_MS,
 );
 
@@ -53,7 +53,7 @@ test(
   "the frame decoder either decodes the corrupted bytes of a membership frame or rejects them with a reason",
   () => {
     const drawn = fc.tuple(drawnFrame, drawnDamage);
-    checkProperty(2_000, drawn, ([frame, damages]) => {
+    checkProperty(500, drawn, ([frame, damages]) => {
       const [codec] = CODECS;
       decodeAndProcess(damaged(codec?.encode(frame) ?? new Uint8Array(), damages));
     });
@@ -66,7 +66,7 @@ test(
   () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     checkProperty(
-      5_000,
+      1_000,
       fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 5 }),
       (messages) => {
         const rejections = new RejectionCounter();

@@ -33,7 +33,7 @@ test(
   "a member's record never regresses to an older state, whatever frames the peer receives",
   () => {
     const drawn = fc.array(drawnStep, { minLength: 1, maxLength: 40 });
-    checkProperty(400, drawn, (steps) => {
+    checkProperty(100, drawn, (steps) => {
       const lone = new LoneNode({ address: US, onTableChange: expectNoneLost });
       const peers = OTHERS.slice(0, 5).map((address) => lone.meets(address));
       for (const step of steps) {

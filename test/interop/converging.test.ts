@@ -29,7 +29,9 @@ forEachFailureDetection(() => {
     },
   );
 
-  test("a new legacy peer discovers all members through a non-legacy seed, and a new non-legacy peer does so through a legacy seed", async () => {
+  test("a new legacy peer discovers all members through a non-legacy seed, and a new non-legacy peer does so through a legacy seed", {
+    tags: "slow",
+  }, async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 2 });
 
     await cluster.startOurs({ name: "newcomer of ours", seeds: [cluster.original(0).addr] });

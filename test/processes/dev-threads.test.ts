@@ -42,7 +42,9 @@ function newProject(server = SERVER) {
   return { dataDir, startThread };
 }
 
-test("in development mode, a peer in a new worker thread recovers the previous thread's store, even if the two threads briefly overlap", async () => {
+test("in development mode, a peer in a new worker thread recovers the previous thread's store, even if the two threads briefly overlap", {
+  tags: "slow",
+}, async () => {
   const { dataDir, startThread } = newProject();
   let earlier = startThread();
   await earlier.visit();

@@ -82,7 +82,9 @@ test("statistics, explain() steps, metrics and simulator hooks keep their old na
 });
 
 describe("the command", () => {
-  test("`gossip agent` ranks the deprecated flag --gone-retention above GOSSIP_DEAD_RETENTION, and GOSSIP_DEAD_RETENTION above the deprecated GOSSIP_GONE_RETENTION", async () => {
+  test("`gossip agent` ranks the deprecated flag --gone-retention above GOSSIP_DEAD_RETENTION, and GOSSIP_DEAD_RETENTION above the deprecated GOSSIP_GONE_RETENTION", {
+    tags: "slow",
+  }, async () => {
     const check = async (argv: string[], env: Record<string, string>) => {
       const { stdout, stderr } = await gossip(["agent", "--check", "--json", ...argv], { env });
       expect(stderr).toBe("");
@@ -93,7 +95,9 @@ describe("the command", () => {
     expect(await check([], env)).toBe(2_000);
   });
 
-  test("readConfigFile reads a large config file from a named pipe, and maps the deprecated goneRetention to deadRetention", async () => {
+  test("readConfigFile reads a large config file from a named pipe, and maps the deprecated goneRetention to deadRetention", {
+    tags: "slow",
+  }, async () => {
     const path = join(testFolder(), "pipe");
     makePipe(path);
     const text = `goneRetention: 1s\nallowedAddresses:\n${"  - 10.0.0.1\n".repeat(20_000)}`;
@@ -121,7 +125,9 @@ describe("the admin service", () => {
     expect([await statusOf("GetStats"), await statusOf("ListTopics")]).toEqual([200, 400]);
   });
 
-  test("the admin service sends a long member list to a gRPC client in pages, and to a Connect client in one response", async () => {
+  test("the admin service sends a long member list to a gRPC client in pages, and to a Connect client in one response", {
+    tags: "slow",
+  }, async () => {
     const limits = { maxMetadataBytes: 1_048_576, maxMessageBytes: 8 * 1_048_576 };
     const sim = new Simulator({ seed: 1, peers: 4, options: { limits } });
     for (const { peer } of sim.peers) peer.update({ metadata: { blob: "x".repeat(1_000_000) } });

@@ -31,6 +31,7 @@ testEach(firstQuick(SEEDS.flatMap((seed) => [3, 5, 16].map((peers) => [peers, se
 
 test.each([2, 5, 16])(
   "in an idle cluster of %i, a peer sends at most about one probe per two ping periods, on average",
+  { tags: "slow" },
   (peers) => {
     const sim = cluster(1, peers);
     const sent = () => sim.peers.reduce((sum, { host }) => sum + host.counters.messagesSent, 0);

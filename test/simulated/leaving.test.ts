@@ -33,11 +33,9 @@ describe("leaving a small cluster", () => {
 
 describe("leaving together", () => {
   testEach({
-    quick: [
-      [12, 6],
-      [12, 11],
-    ],
+    quick: [[12, 6]],
     slow: [
+      [12, 11],
       [60, 30],
       // In the next two cases, most of the members that a leaving peer has links to are leaving too.
       [20, 17],
@@ -112,7 +110,9 @@ test("a leaving peer is reported as left even if its clock is behind by more tha
   for (const log of logs) expect(await log()).toEqual([`member-left ${leaver.name}`]);
 });
 
-test("a leaving peer whose links are all dead announces its leave over a new link", async () => {
+test("a leaving peer whose links are all dead announces its leave over a new link", {
+  tags: "slow",
+}, async () => {
   // Replays a randomized simulation in which two peers detect their dead links at different times. One peer leaves
   // after the first detection and before the second.
   const run = { seed: 6_001_499, peers: 2, faults: [1, 8, 9], faultsForMs: 19_000 };

@@ -4,7 +4,6 @@ import { expect, test } from "vitest";
 import { findingsOf } from "../../src/agent/admin/doctor/findings.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { machineOf } from "../../src/verification/faults/crowded-machines.js";
-import { testEach } from "../support/test-sets.js";
 
 const sum = (sim: Simulator, counter: "dials" | "messagesSent"): number =>
   sim.peers.reduce((total, { counters }) => total + counters[counter], 0);
@@ -15,8 +14,9 @@ function settled(peers: number, options = {}): Simulator {
   return sim;
 }
 
-testEach({ quick: ["its opener"], slow: ["the other end"] })(
+test.each(["its opener", "the other end"])(
   "an idle link between two non-neighbours stays open while %s marks the link as needed, and closes afterwards",
+  { tags: "slow" },
   (who) => {
     const sim = settled(16);
     const [opener, ...others] = sim.peers;
@@ -53,7 +53,9 @@ function confirmAt(sim: Simulator, count: number): { frames: number; tookMs: num
   return { frames: sum(sim, "messagesSent") - before, tookMs };
 }
 
-test("concurrent registry writes share their acknowledgement frames, and a single write is still acknowledged within 20 ms", () => {
+test("concurrent registry writes share their acknowledgement frames, and a single write is still acknowledged within 20 ms", {
+  tags: "slow",
+}, () => {
   // Use 34 members, because in a smaller cluster each writer would request acknowledgements from all members directly.
   const sim = settled(34);
   const [many, single] = [confirmAt(sim, 24), confirmAt(sim, 1)];
@@ -83,7 +85,9 @@ test("an overloaded cluster has almost stopped dialling, and has cleared its con
   expect([sim.agrees, wasSeen, sim.peers.some(seesCongestion)]).toEqual([true, true, false]);
 });
 
-test("a paused member causes fewer than 40 dials in 50 s in a cluster of 30", () => {
+test("a paused member causes fewer than 40 dials in 50 s in a cluster of 30", {
+  tags: "slow",
+}, () => {
   const sim = settled(30);
   sim.pause(sim.peer(29));
   const before = sum(sim, "dials");
@@ -166,7 +170,9 @@ test("congestion warnings clear after high-latency members resume from a pause, 
   sim.expectAgreement({ withinMs: 60_000 });
 });
 
-test("when 7 of 21 hosts vanish together, the survivors remove them within 5.5 s", () => {
+test("when 7 of 21 hosts vanish together, the survivors remove them within 5.5 s", {
+  tags: "slow",
+}, () => {
   const sim = settled(21);
   for (const peer of sim.peers.slice(-7)) sim.killHost(peer);
   sim.expectAgreement({ withinMs: 5_500 });
@@ -183,7 +189,9 @@ function removedBy(sim: Simulator, observers): Set<string> {
   return removed;
 }
 
-test("members of the majority do not remove each other because of a minority that cannot receive their packets", () => {
+test("members of the majority do not remove each other because of a minority that cannot receive their packets", {
+  tags: "slow",
+}, () => {
   const sim = settled(24);
   const deaf = sim.peers.slice(5, 13);
   const healthy = sim.peers.filter((peer) => !deaf.includes(peer));

@@ -94,7 +94,9 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
     expect([await answer, runs]).toEqual([1, 1]);
   });
 
-  test("a subscription's `ready` and a publisher's `flush` resolve within 5 s after the direct connection between the two members breaks", async () => {
+  test("a subscription's `ready` and a publisher's `flush` resolve within 5 s after the direct connection between the two members breaks", {
+    tags: "slow",
+  }, async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
     const room = ({ peer }) => peer.topic("room", { retain: false });
@@ -114,7 +116,9 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
     expect(await confirmed).toHaveLength(3);
   });
 
-  test("shards still move with their state between two members whose direct connection has broken", async () => {
+  test("shards still move with their state between two members whose direct connection has broken", {
+    tags: "slow",
+  }, async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
     const states = new Map();
@@ -150,7 +154,9 @@ test("relayed requests and topic messages are not lost when the relaying member 
   expect(one.peer.links().map(({ address }) => address)).toContain(other.address);
 });
 
-test("a request whose handler takes 20 s does not make the caller open a new link or suspect the target", async () => {
+test("a request whose handler takes 20 s does not make the caller open a new link or suspect the target", {
+  tags: "slow",
+}, async () => {
   const { sim, one, other } = await pair(1, 16);
   other.peer.handle(
     "slow",

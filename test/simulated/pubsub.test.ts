@@ -210,7 +210,9 @@ test("`peer.leave()` cancels a pub/sub subscriber's pending request that asks a 
   expect([peer.stats().requestsSent.cancelled, gaps]).toEqual([1, []]);
 });
 
-test("concurrent pub/sub subscribes at 12 members each complete within 10 ms", async () => {
+test("concurrent pub/sub subscribes at 12 members each complete within 10 ms", {
+  tags: "slow",
+}, async () => {
   const { sim, after } = await cluster({ peers: 12 });
   const clients = sim.peers.map(({ peer }) => pubSubClient(peer));
   for (const channel of "abc") {

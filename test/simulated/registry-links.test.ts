@@ -9,7 +9,9 @@ import { testEach } from "../support/test-sets.js";
 const framesOf = (sim) =>
   sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
 
-test("a registry change in a cluster of 20 takes one frame per member, and promptly reaches a member that the writer cannot reach directly", async () => {
+test("a registry change in a cluster of 20 takes one frame per member, and promptly reaches a member that the writer cannot reach directly", {
+  tags: "slow",
+}, async () => {
   const sim = new Simulator({ seed: 1, peers: 20 });
   const registries = sim.peers.map(({ peer }) => peer.runtime.features.registry);
   const write = async (key) => {

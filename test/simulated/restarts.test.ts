@@ -3,14 +3,14 @@
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
-import { testEach } from "../support/test-sets.js";
 import { ListWatch, namesListedBy } from "./support/removals.js";
 
 // This test reproduces a large cluster's problem with only 40 members, by lowering the limits. With these limits,
 // dialling members one by one discovers only a small fraction of the 40, as it would with 10,000 members and the
 // default limits.
-testEach({ quick: [1], slow: [2, 3] })(
+test.each([1, 2, 3])(
   "restarted peers get the full member list within 10 s, even if other members reach them before their seed peer does (random seed %i)",
+  { tags: "slow" },
   (seed) => {
     const limits = { maxMembers: 40, maxCandidates: 8, maxDialsPerSecond: 1 };
     // Name the cluster, because a restarted peer then accepts links before it has reached its seed. In this test those
@@ -214,7 +214,9 @@ test("when two peers advertise the same address, the peer that is reachable ther
   expect(watcher.listSize).toBe(6);
 });
 
-test("a peer stops warning that another process advertises its address after that process has stopped", () => {
+test("a peer stops warning that another process advertises its address after that process has stopped", {
+  tags: "slow",
+}, () => {
   const sim = new Simulator({
     seed: 1,
     peers: 5,

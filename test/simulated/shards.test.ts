@@ -129,7 +129,9 @@ test("requests to a crashed holder's shards are answered elsewhere within 500 ms
   expect(sim.nowMs - crashedAtMs).toBeLessThan(500);
 });
 
-test("a leaving member hands over its half of 1,024 shards within 8 s without losing state, although each `open` and `close` takes 500 ms", async () => {
+test("a leaving member hands over its half of 1,024 shards within 8 s without losing state, although each `open` and `close` takes 500 ms", {
+  tags: "slow",
+}, async () => {
   const { sim, add, errors } = await counters(2, (sim) => ({
     count: 1_024,
     open: (_shard, bytes) => sleep(sim, 500).then(() => decode(bytes)),

@@ -97,8 +97,9 @@ testEach(firstQuick(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as
   },
 );
 
-testEach(firstQuick(SEEDS))(
+test.each(SEEDS)(
   "the only two survivors of a 42-peer cluster find each other within 10 s after a network split between them heals (seed %i)",
+  { tags: "slow" },
   (seed) => {
     const sim = cluster(seed, 42);
     for (const peer of sim.peers.slice(2)) sim.crash(peer);

@@ -34,7 +34,9 @@ testEach({ quick: [1], slow: [2, 3] })(
   },
 );
 
-test("when half of a cluster pauses, only the paused peers are removed, and all rejoin", () => {
+test("when half of a cluster pauses, only the paused peers are removed, and all rejoin", {
+  tags: "slow",
+}, () => {
   const sim = new Simulator({ seed: 1, peers: 20, start: "converged" });
   sim.runFor(5_000);
   const sleepers = sim.peers.slice(0, 10);
@@ -115,6 +117,7 @@ describe("peers on an overloaded thread", () => {
     ["the event loop is blocked for 150 ms at a time, with short timeouts", SHORT, 10, 150],
   ])(
     "peers on an overloaded thread send fewer frames, remove no member, and return to normal traffic afterwards (overload: %s)",
+    { tags: "slow" },
     (_, options, factor, turnMs) => {
       const sim = sharedThread(options);
       const lists = new ListWatch(sim);

@@ -23,7 +23,9 @@ test("detail() still returns the metadata of a member that has failed", () => {
 });
 
 describe("anti-entropy", () => {
-  test("peers that were paused while a member was declared failed remove that member after they resume, and no peer lists it again", () => {
+  test("peers that were paused while a member was declared failed remove that member after they resume, and no peer lists it again", {
+    tags: "slow",
+  }, () => {
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged" });
     sim.runFor(5_000);
     const dead = sim.peer(10);
@@ -42,7 +44,9 @@ describe("anti-entropy", () => {
 });
 
 describe("a tombstone", () => {
-  test("a tombstone expires at all peers within the same minute despite clock skew, and its member is not listed again", () => {
+  test("a tombstone expires at all peers within the same minute despite clock skew, and its member is not listed again", {
+    tags: "slow",
+  }, () => {
     const minuteMs = 60_000;
     const sim = new Simulator({
       seed: 1,

@@ -34,7 +34,9 @@ test("a restarted subscriber receives the new messages of a publisher whose cloc
   expect(told).toEqual(["after"]);
 });
 
-test("a burst that far exceeds the topic's retention is delivered completely, even if that takes many seconds", async () => {
+test("a burst that far exceeds the topic's retention is delivered completely, even if that takes many seconds", {
+  tags: "slow",
+}, async () => {
   const sim = new Simulator({
     seed: 1,
     peers: 2,

@@ -25,7 +25,9 @@ test("a burst of requests beyond maxRequestsPerMember is handled completely and 
   expect(seen).toEqual(numbers);
 });
 
-test("request handlers on two members that call each other do not deadlock under a burst with the default limits", async () => {
+test("request handlers on two members that call each other do not deadlock under a burst with the default limits", {
+  tags: "slow",
+}, async () => {
   const [asker, peer] = await startCluster(2);
   for (const each of [asker, peer]) {
     each.handle("down", { schema: v.number() }, (depth, { from }) => {
@@ -162,7 +164,9 @@ test("requestAny waits for the peer to join, and loses no request when a member 
   expect(ran).toBe(800);
 });
 
-test("a burst of request answers that exceeds limits.maxUnsentBytesOfAll arrives completely", async () => {
+test("a burst of request answers that exceeds limits.maxUnsentBytesOfAll arrives completely", {
+  tags: "slow",
+}, async () => {
   const [asker, server] = await startCluster(2, { limits: { maxUnsentBytesOfAll: 4 << 20 } });
   const running = [];
   server.handle("file", {}, async () => {

@@ -139,7 +139,9 @@ test('with detector: "worker", reloadTls accepts an object with extra properties
   await expect(peer.reloadTls(renewed)).resolves.toBeUndefined();
 });
 
-test('with detector: "worker", NODE_OPTIONS is not applied to the worker thread, and the process exits after its peer has left', async () => {
+test('with detector: "worker", NODE_OPTIONS is not applied to the worker thread, and the process exits after its peer has left', {
+  tags: "slow",
+}, async () => {
   const program = `const { Peer } = await import(${JSON.stringify(BUILT.href)});
     await (await Peer.start({ address: "127.0.0.1:0", detector: "worker" })).leave();`;
   const env = { NODE_OPTIONS: "--input-type=module" };

@@ -1,4 +1,4 @@
-// Runs as a separate process. Starts about a hundred peers, stops them in several ways, and prints what they left
+// Runs as a separate process. Starts up to a hundred peers, stops them in several ways, and prints what they left
 // behind as one line of JSON. The script itself holds nothing that keeps the process alive.
 
 import { createServer } from "node:net";
@@ -25,6 +25,8 @@ export interface Leftovers {
  * iterations after `stop` has resolved.
  */
 const SETTLE_BOUND_MS = 10_000;
+/** The argument is the number of peers, a multiple of ten. */
+const TENTH = Number(process.argv[2]) / 10;
 
 const pending = new Map<Promise<unknown>, string>();
 const unexpected: string[] = [];
@@ -84,10 +86,10 @@ function addSeed(peer: Peer, seed: string): void {
 const stop = (peer: Peer): Promise<void> => track("stop", peer.stop());
 const leave = (peer: Peer): Promise<void> => track("leave", peer.leave());
 
-/** Forms a cluster of twenty peers, and then ends them one after another, alternating between `leave` and `stop`. */
+/** Forms a cluster, and then ends its peers one after another, alternating between `leave` and `stop`. */
 async function runCluster(): Promise<void> {
   const first = await start();
-  const others = await startMany(19, { seeds: [first.address] });
+  const others = await startMany(2 * TENTH - 1, { seeds: [first.address] });
   const all = [first, ...others];
   for (const peer of all) read(peer);
   while (all.some((peer) => peer.members().size < all.length)) await sleep(20);
@@ -97,9 +99,9 @@ async function runCluster(): Promise<void> {
 /** Ends all peers of a cluster at the same time, so that no member remains to receive a leave announcement. */
 async function runSuddenEnd(): Promise<void> {
   const first = await start();
-  const all = [first, ...(await startMany(19, { seeds: [first.address] }))];
+  const all = [first, ...(await startMany(2 * TENTH - 1, { seeds: [first.address] }))];
   for (const peer of all) read(peer);
-  while (first.members().size < 10) await sleep(20);
+  while (first.members().size < TENTH) await sleep(20);
   await Promise.all(all.map((peer, index) => (index % 2 === 0 ? leave(peer) : stop(peer))));
 }
 
@@ -107,14 +109,14 @@ async function runSuddenEnd(): Promise<void> {
 async function runImmediateStops(): Promise<void> {
   const seeds = ["127.0.0.1:1", "localhost:1"];
   for (const end of [stop, leave]) {
-    await Promise.all((await startMany(10, { seeds })).map(end));
+    await Promise.all((await startMany(TENTH, { seeds })).map(end));
   }
 }
 
 /** Ends peers while they are dialling a silent host and a port that refuses connections. */
 async function runMidDial(silent: string): Promise<void> {
   const seeds = [silent, "127.0.0.1:1", silent.replace("127.0.0.1", "localhost")];
-  const all = await startMany(40, { seeds });
+  const all = await startMany(4 * TENTH, { seeds });
   for (const peer of all) {
     read(peer);
     for (const seed of seeds) addSeed(peer, seed);

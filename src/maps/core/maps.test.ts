@@ -64,7 +64,7 @@ function randomMapRun(seed) {
   return [...violations, ...account.atRest(views())];
 }
 
-testEach({ quick: [30], slow: [RUNS] })(
+testEach({ quick: [10], slow: [RUNS] })(
   "all members converge on the same map after splits, crashes and clock skew, and no deleted value reappears (%i runs)",
   (runs) => {
     for (let seed = 1; seed <= runs; seed += 1)

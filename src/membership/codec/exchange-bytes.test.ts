@@ -65,7 +65,9 @@ describe("reconciling two member lists takes about as many bytes for 100 members
   );
 });
 
-test("an anti-entropy exchange grows with the number of differing member records: 60 differences take under a quarter of the bytes of 600", () => {
+test("an anti-entropy exchange grows with the number of differing member records: 60 differences take under a quarter of the bytes of 600", {
+  tags: "slow",
+}, () => {
   const whole = bytesOf(5_000, 600);
   const bytes = [1, 10, 60].map((changed) => bytesOf(5_000, changed));
   expect(bytes).toEqual(bytes.toSorted((a, b) => a - b));

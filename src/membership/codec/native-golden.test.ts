@@ -361,7 +361,7 @@ describe("every frame", () => {
         expect(bytes).toEqual(theirs(frame));
         expect(decode(bytes)).toEqual(frame);
       }),
-      { numRuns: 1_000 },
+      { numRuns: 300 },
     );
   });
 

@@ -22,7 +22,9 @@ function doubtfulRemovals(happens: (sim: Simulator) => void): number {
   return checkers.doubtfulRemovals;
 }
 
-test("the simulator counts a member's removal in doubtfulRemovals, and reports no violation, if one peer could still reach that member", () => {
+test("the simulator counts a member's removal in doubtfulRemovals, and reports no violation, if one peer could still reach that member", {
+  tags: "slow",
+}, () => {
   const removals = doubtfulRemovals((sim) => sim.partition([sim.peer(0)], sim.peers.slice(2)));
   expect(removals).toBeGreaterThan(0);
 });

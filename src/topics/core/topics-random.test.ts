@@ -80,7 +80,7 @@ function run(seed: number): string[] {
   return problems;
 }
 
-testEach({ quick: [4], slow: [RUNS] })(
+testEach({ quick: [2], slow: [RUNS] })(
   "a subscriber receives each topic message in order, or a gap with the exact number of lost messages, under random link cuts, splits and crashes (%i runs)",
   (runs) => {
     for (let seed = FIRST; seed < FIRST + runs; seed += 1) {

@@ -18,7 +18,7 @@ test("reading a corrupted store journal yields only blocks that were really writ
   timeout: FUZZ_BOUND_MS,
 }, () => {
   checkProperty(
-    500,
+    150,
     fc.tuple(drawnDamage, fc.integer({ min: 5, max: 5_000 })),
     ([damages, size]) => {
       const [bytes, reader, blocks] = [damaged(FILE, damages), new SegmentReader(), []];

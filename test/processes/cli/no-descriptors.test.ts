@@ -63,7 +63,9 @@ test("an agent without free file descriptors still responds to admin HTTP reques
   expect(await agent.ended()).toBe(0);
 });
 
-test("an agent's health check fails while no file descriptor is free, and passes again afterwards", async () => {
+test("an agent's health check fails while no file descriptor is free, and passes again afterwards", {
+  tags: "slow",
+}, async () => {
   const flags = ["--check-command", "true", "--check-interval", "20ms"];
   await using agent = await startAgent(flags, { descriptors: DESCRIPTORS });
   await agent.says("the service passes its check");

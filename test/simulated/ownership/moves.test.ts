@@ -213,7 +213,9 @@ describe("a member whose `open` keeps failing", () => {
   });
 });
 
-test("`shardStats` shows the holders and the latest 64 moves even at a member that never called `peer.shards`, and omits the shards of stores", async () => {
+test("`shardStats` shows the holders and the latest 64 moves even at a member that never called `peer.shards`, and omits the shards of stores", {
+  tags: "slow",
+}, async () => {
   const scene = await startScene(3);
   for (const index of [1, 0]) {
     scene.peer(index).peer.store("cache");

@@ -22,7 +22,9 @@ test("examples/simulated-application.ts prints the expected leader after a start
   }
 });
 
-test("examples/checked-application.ts shows the simulator's invariant checkers finding the example application's bug", async () => {
+test("examples/checked-application.ts shows the simulator's invariant checkers finding the example application's bug", {
+  tags: "slow",
+}, async () => {
   const log = vi.spyOn(console, "log").mockReturnValue(undefined);
   try {
     await import("../../../examples/checked-application.js");

@@ -157,8 +157,9 @@ testEach({ quick: [false], slow: [true] })(
   },
 );
 
-testEach({ quick: [false], slow: [true] })(
+test.each([false, true])(
   "discarding an idle topic's log causes no gap and no reused message ID when publishing resumes 14 minutes later (retain: %s)",
+  { tags: "slow" },
   async (retain) => {
     const { sim, publisher, reader } = cluster();
     const got = [

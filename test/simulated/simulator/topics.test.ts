@@ -30,7 +30,9 @@ test("1,000 idle subscriptions per peer cause no message traffic", { tags: "slow
   expect(sentBy(sim).map(({ messages }) => messages)).toEqual(before);
 });
 
-test("topic messages cause no further traffic after every member has received them", () => {
+test("topic messages cause no further traffic after every member has received them", {
+  tags: "slow",
+}, () => {
   const sim = clusterAfter(() => {});
   for (const { peer } of sim.peers) peer.topic("prices").publish(Uint8Array.of(1, 2, 3));
   sim.runFor(1_000);

@@ -71,7 +71,9 @@ test.each([
   },
 );
 
-test("a store's clear() empties large shards one at a time to avoid blocking, and does not erase writes issued after the call", async () => {
+test("a store's clear() empties large shards one at a time to avoid blocking, and does not erase writes issued after the call", {
+  tags: "slow",
+}, async () => {
   const { run, store, core, tables } = await largeStore();
   const emptied = watchEmptied(tables);
   await run(store.clear());

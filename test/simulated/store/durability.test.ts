@@ -514,7 +514,9 @@ describe("a store's wait for other members' journals after a crash", () => {
     expect([new Set(values), errors]).toEqual([new Set([1]), []]);
   });
 
-  test("a store's timeout for crashed members to return with their journals starts again when the first of them restarts, even with an empty disk", async () => {
+  test("a store's timeout for crashed members to return with their journals starts again when the first of them restarts, even with an empty disk", {
+    tags: "slow",
+  }, async () => {
     const { sim, run, start, read } = await cluster(3, { shards: 24 });
     for (const peer of sim.peers.slice(1)) sim.crash(peer);
     await sim.runForAsync(6_000);

@@ -73,6 +73,7 @@ function failing(sim) {
 
 test.each([1, 8])(
   "getOrSet runs only one loader at a time for a key whose loader fails for just one second (members: %i)",
+  { tags: "slow" },
   async (count) => {
     const { sim, stores, run } = await cluster(count);
     const { loads, load } = failing(sim);
@@ -85,7 +86,9 @@ test.each([1, 8])(
   },
 );
 
-test("getOrSet runs up to 100 loaders in parallel for a key whose loads keep failing, and only one after loads succeed again", async () => {
+test("getOrSet runs up to 100 loaders in parallel for a key whose loads keep failing, and only one after loads succeed again", {
+  tags: "slow",
+}, async () => {
   const { sim, stores, run } = await cluster(3);
   const { loads, load } = failing(sim);
   const burst = (loader) => range(450).map((index) => stores[index % 3].getOrSet("k", loader));

@@ -132,7 +132,9 @@ test("a store with little data accepts writes and reports no memory shortage, ev
   expect(shareOf({ peer }).isShortOfMemory).toBe(false);
 });
 
-test("a store keeps its total capacity after one of its eight holders has left", async () => {
+test("a store keeps its total capacity after one of its eight holders has left", {
+  tags: "slow",
+}, async () => {
   const all = await cluster(8, { maxBytes: 100_000 });
   const roomOf = () =>
     all.sim.running.reduce(

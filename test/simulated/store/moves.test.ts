@@ -27,7 +27,9 @@ test("store calls do not time out while shards are copied to a new member over a
 const fill = (store, count) =>
   Promise.all(range(count).map((key) => store.set(`${key}`, new Uint8Array(20_000))));
 
-test("a member that leaves hands over its non-evicting store before its evicting stores, so the non-evicting keys survive a crash midway", async () => {
+test("a member that leaves hands over its non-evicting store before its evicting stores, so the non-evicting keys survive a crash midway", {
+  tags: "slow",
+}, async () => {
   const { sim, store, open, run, sum } = await cluster(2);
   const [leaver, successor] = sim.peers;
   const openCaches = ({ peer }) =>

@@ -24,7 +24,9 @@ async function clusterWithLaterMembers(running, later, options) {
   return { ...world, join };
 }
 
-test("a member that joins two healthy holders of a large store gets its share of the shards only after about a minute", async () => {
+test("a member that joins two healthy holders of a large store gets its share of the shards only after about a minute", {
+  tags: "slow",
+}, async () => {
   const { sim, store, run, join } = await clusterWithLaterMembers(2, 1);
   await run(fill(store, 300));
   join(2);
@@ -35,7 +37,9 @@ test("a member that joins two healthy holders of a large store gets its share of
   expect(memberOf(sim.peer(2)).core.holder.shardCount).toBeGreaterThan(3);
 });
 
-test("a store's holder reuses its plan for placing shard copies if the plan's inputs have not changed", async () => {
+test("a store's holder reuses its plan for placing shard copies if the plan's inputs have not changed", {
+  tags: "slow",
+}, async () => {
   const { sim, join } = await clusterWithLaterMembers(2, 1);
   // Slow this member's network, so that its answers are delayed. A holder that has asked the member to drop a copy
   // keeps listing that copy until the answer arrives.

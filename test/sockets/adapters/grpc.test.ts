@@ -175,7 +175,9 @@ test.each([undefined, "pick_first", "round_robin", "gossip_round_robin"])(
   },
 );
 
-test("cordoning and uncordoning one member does not make a gRPC channel reconnect to another member", async () => {
+test("cordoning and uncordoning one member does not make a gRPC channel reconnect to another member", {
+  tags: "slow",
+}, async () => {
   const peers = (await startCluster(2)) as [Peer, Peer];
   await serveNames(peers);
   registerGossipResolver(peers[0], { scheme: "kept" });

@@ -129,7 +129,9 @@ test("socket.io calls with the local flag affect only their own server, and allR
   );
 });
 
-test("the socket.io adapter supports 1,100 dynamic namespaces, and a namespace with a very long name", async () => {
+test("the socket.io adapter supports 1,100 dynamic namespaces, and a namespace with a very long name", {
+  tags: "slow",
+}, async () => {
   servers[0]?.of(/^\/room-/);
   const { port } = (servers[0] as Server).httpServer.address() as AddressInfo;
   const names = ["€".repeat(200), ...Array.from({ length: 1_100 }, (_, index) => `${index}`)];

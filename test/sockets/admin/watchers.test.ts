@@ -34,7 +34,9 @@ test("an admin client that pauses reading /v1/members/watch later receives the l
   expect(lines.length).toBeLessThan(UPDATES / 2);
 });
 
-test("an admin client that pauses reading /v1/events later receives the number of events that it missed", async () => {
+test("an admin client that pauses reading /v1/events later receives the number of events that it missed", {
+  tags: "slow",
+}, async () => {
   const { peer, admin } = await startAgent({}, { limits: { maxLoggedEvents: 10 } });
   const watcher = await openWithoutReading(admin, "/v1/events");
   await update(peer);

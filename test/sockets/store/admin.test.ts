@@ -208,7 +208,9 @@ test("reading a store key through the admin service waits until the agent has jo
   expect(await Promise.all(failures)).toEqual([Code.NotFound, Code.FailedPrecondition]);
 });
 
-test("the admin method WatchEvents includes store move events only if withStores is set, even at a member that holds no shards", async () => {
+test("the admin method WatchEvents includes store move events only if withStores is set, even at a member that holds no shards", {
+  tags: "slow",
+}, async () => {
   const { holders, client } = await startHolders(2);
   const latestEvents = async (request) => {
     const events = [];

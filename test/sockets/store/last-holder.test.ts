@@ -93,7 +93,9 @@ describe("three holders", () => {
     return peers;
   }
 
-  test("three holders of a store that shut down one after another give no warning about lost keys until the last holder exits", async () => {
+  test("three holders of a store that shut down one after another give no warning about lost keys until the last holder exits", {
+    tags: "slow",
+  }, async () => {
     const [last, ...others] = await startHolders();
     for (const peer of others) await ENDS.shutDown(peer);
     expect(warnings).toEqual([]);

@@ -304,7 +304,9 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("with many connections open, the gRPC server starts no HTTP/2 session for a client that sends nothing, and still serves other clients", async () => {
+  test("with many connections open, the gRPC server starts no HTTP/2 session for a client that sends nothing, and still serves other clients", {
+    tags: "slow",
+  }, async () => {
     const address = await startServer(echo);
     for (let count = 0; count < EAGER_SESSIONS; count += 1) await RawCaller.connect(address);
     const silent = await RawCaller.connect(address);

@@ -21,7 +21,9 @@ async function sessionCounter(address: string): Promise<() => number> {
   return () => queryObjects(Http2Session, { format: "count" });
 }
 
-test("callers that send garbage and disconnect do not leak HTTP/2 sessions at the gRPC server", async () => {
+test("callers that send garbage and disconnect do not leak HTTP/2 sessions at the gRPC server", {
+  tags: "slow",
+}, async () => {
   const address = await listenWith(closedAtEnd(new GrpcTransport(DEFAULT_LIMITS)), echo);
   const count = await sessionCounter(address);
   const before = count();

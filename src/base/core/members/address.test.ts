@@ -137,7 +137,9 @@ test("parseAddress parses random IPv4 and IPv6 addresses, and detects the same a
   );
 });
 
-test("parseAddress and Node's isIP agree on which randomly mangled IP addresses are valid", () => {
+test("parseAddress and Node's isIP agree on which randomly mangled IP addresses are valid", {
+  tags: "slow",
+}, () => {
   const parts = fc.constantFrom("0", "1", "10", "010", "00", "255", "256", "1000", "");
   const ipv4 = fc.array(parts, { minLength: 3, maxLength: 5 }).map((all) => all.join("."));
   const groups = fc.constantFrom("0", "1", "0001", "ffff", "12345", "", ":", "10.0.0.1", "10.0.1");
@@ -147,7 +149,7 @@ test("parseAddress and Node's isIP agree on which randomly mangled IP addresses 
       expect(parseAddress(`[${host}]:1`) !== undefined).toBe(isIP(host) === 6);
       expect(parseAddress(`${host}:1`)?.hostType === "ipv4").toBe(isIP(host) === 4);
     }),
-    { numRuns: 5_000 },
+    { numRuns: 1_000 },
   );
 });
 

@@ -194,7 +194,9 @@ describe("a record that the responder lacked when it answered", () => {
 });
 
 describe("a busy peer", () => {
-  test("a peer that is over its rate limit answers a request for its whole member list with eight other live members to ask instead", () => {
+  test("a peer that is over its rate limit answers a request for its whole member list with eight other live members to ask instead", {
+    tags: "slow",
+  }, () => {
     const pair = newPair();
     fill(pair.two, 20_000);
     for (let index = 2; index < 10_000; index += 1) {

@@ -119,7 +119,9 @@ describe.each([2, 9, 11, 12, 40])("a membership table of %i members", (members) 
     },
   );
 
-  test("a membership table has the same fingerprint and neighbours whether it shares its initial members with other tables or stores them itself", () => {
+  test("a membership table has the same fingerprint and neighbours whether it shares its initial members with other tables or stores them itself", {
+    tags: "slow",
+  }, () => {
     const records = recordsUpTo(members);
     const shared = newTable({ base: new SharedMembers(records) });
     const alone = newTable();
@@ -152,7 +154,9 @@ test("changing a membership table modifies neither its shared list of initial me
   );
 });
 
-test("a membership table built on a shared member list finds the correct ring neighbours even if two members hash to the same position", () => {
+test("a membership table built on a shared member list finds the correct ring neighbours even if two members hash to the same position", {
+  tags: "slow",
+}, () => {
   // Find two addresses that hash to the same position on the first of the rings that determine neighbours.
   const seen = new Map<number, number>();
   let twins: readonly [number, number] | undefined;
