@@ -143,7 +143,12 @@ export class Planning {
       shards: Array.from({ length: shardCount }, (_, shard) => this.stateOf(shard, survey)),
       balances,
       areHoldersFixed: !directory.dialect.movesByCopy,
+      isSmall: this.#isSmall,
     };
+  }
+
+  get #isSmall(): boolean {
+    return this.#parts.room.storeBytes < SMALL_STORE_BYTES;
   }
 
   #make(survey: Survey, now: number): Plan {
@@ -152,7 +157,7 @@ export class Planning {
     const clock = this.#balanceClock;
     // Rebalance at once if the store is small, or if the holders have started together. Otherwise the last member to
     // start would serve nothing for a minute.
-    const isEager = room.storeBytes < SMALL_STORE_BYTES || survey.isJointStart;
+    const isEager = this.#isSmall || survey.isJointStart;
     clock.onSites([...survey.sites.values()], now, room.isTight);
     const situation = this.#situationOf(survey, clock.scopeAt(now, isEager));
     const shards = planOf(situation);

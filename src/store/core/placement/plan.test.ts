@@ -69,6 +69,19 @@ test.each([
   expect(loadsOf(plan, sites)).toEqual([8, 8, 0]);
 });
 
+test.each([
+  ["the new member of a small store", true, {}, 2],
+  ["the backup in a large store", false, {}, 1],
+  ["the backup if the new member refuses copies", true, { refusesCopies: true }, 1],
+])(
+  "a leaving holder whose backup serves half of the shards hands over to %s",
+  (_, isSmall, traits, expected) => {
+    const sites = sitesOf([LEAVING, {}, traits]);
+    const shards = [shardAt(sites[0], sites[1]), shardAt(sites[1], sites[0])];
+    expect(planOf({ sites, shards, isSmall, balances: "nothing" })[0].holder).toBe(sites[expected]);
+  },
+);
+
 test("a returning member that still has shard copies keeps its fair share of them, even without rebalancing", () => {
   const sites = sitesOf([{}, {}, { status: "starting", mayHold: false }]);
   const plan = planOf({ sites, shards: range(60).map(() => shardAt(...sites)) });

@@ -33,6 +33,8 @@ export interface Situation {
    * plan cannot change that choice.
    */
   readonly areHoldersFixed: boolean;
+  /** Whether the store is so small that copying a shard takes less time than handing it over. */
+  readonly isSmall: boolean;
 }
 
 /** The planned state of one shard. */
@@ -205,8 +207,7 @@ class Planner {
     for (const draft of drafts) {
       const able = draft.sites.filter(canServe);
       if (able.some((site) => site === draft.holder)) continue;
-      const lagOf = (site: Site): number => LAGS.indexOf(draft.copies.get(site));
-      const next = leastOf(able, (a, b) => lagOf(a) - lagOf(b) || held.compare(a, b, draft.shard));
+      const next = this.#successorAmong(able, draft, held);
       if (next !== undefined) appoint(draft, next);
     }
     if (this.#situation.balances === "nothing" || drafts.some(({ reason }) => reason)) return;
@@ -215,6 +216,19 @@ class Planner {
       const other = sites.find((site) => site !== holder && copies.get(site) === "whole");
       if (holder && other && canServe(other) && held.isUneven(holder, other)) appoint(draft, other);
     }
+  }
+
+  /**
+   * Chooses the next holder of a shard: the member that lacks the least data, and then the least loaded one. In a small
+   * store, only the load counts once a candidate serves half of the shards. Otherwise each step of a rolling deploy of
+   * three members would hand all shards to the member that leaves next.
+   */
+  #successorAmong(able: readonly Site[], { copies, shard }: Draft, held: Loads): Site | undefined {
+    const isLopsided = able.some((site) => 2 * held.of(site) >= this.#drafts.length);
+    const isCopyCheap = this.#situation.isSmall && !able.some((site) => site.refusesCopies);
+    const lagOf = (site: Site): number =>
+      isLopsided && isCopyCheap ? 0 : LAGS.indexOf(copies.get(site));
+    return leastOf(able, (a, b) => lagOf(a) - lagOf(b) || held.compare(a, b, shard));
   }
 
   /** Returns the possible placements of a shard's two copies that combine the member `kept` with one other member. */
