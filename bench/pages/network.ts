@@ -6,7 +6,7 @@ import { median } from "../../src/verification/experiments/statistics.js";
 import { type Child, fork } from "../../test/support/child.js";
 
 const HOST = "127.0.0.1";
-const TUNING = { steps: 4, echoes: 200 };
+const TUNING = { steps: 20, echoes: 200, tolerance: 0.05 };
 
 /** Plain loopback, or a relay that gives it a longer round trip. */
 export class Network implements AsyncDisposable {
@@ -30,11 +30,15 @@ export class Network implements AsyncDisposable {
     const port = await this.#relay.call<number>("relayTo", (echo.address() as AddressInfo).port);
     let oneWayMs = 0;
     await this.removeDelay();
+    let measuredMs = await roundTripMsTo(port);
     for (let step = 0; step < TUNING.steps; step += 1) {
-      oneWayMs = Math.max(0, oneWayMs + (roundTripMs - (await roundTripMsTo(port))) / 2);
+      oneWayMs = Math.max(0, oneWayMs + (roundTripMs - measuredMs) / 2);
       await this.#relay.call("setDelay", oneWayMs);
+      measuredMs = await roundTripMsTo(port);
+      if (Math.abs(measuredMs - roundTripMs) <= TUNING.tolerance * roundTripMs) break;
     }
-    return await roundTripMsTo(port).finally(() => echo.close());
+    echo.close();
+    return measuredMs;
   }
 
   async removeDelay(): Promise<void> {
