@@ -1,5 +1,6 @@
 // Tests that a random simulation that throws counts as failed: it is shrunk, and its printed timeline ends at the
 // exception.
+// @module-tag release
 
 import { afterEach, expect, test, vi } from "vitest";
 import { Simulator } from "../simulator/world/simulator.js";

@@ -1,5 +1,6 @@
 // Tests members that send false information. Such a member causes extra work, but can get others removed only briefly
 // and only a few times. See docs/operate/security.md.
+// @module-tag release
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";

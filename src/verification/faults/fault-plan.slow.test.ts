@@ -1,5 +1,6 @@
 // Tests random fault plans: a seed always gives the same plan, every kind of fault occurs, and each kind fires, is
 // reported, and ends on time.
+// @module-tag release
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../simulator/world/simulator.js";

@@ -1,5 +1,6 @@
 // Tests that the simulator's invariant checkers can fail. Each checker must catch a deliberately broken variant of the
 // library, and the unmodified library must pass the same scenarios.
+// @module-tag release
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { RecordSum } from "../../../src/base/core/members/fingerprint.js";
