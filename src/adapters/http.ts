@@ -8,7 +8,7 @@ import { isPromise, type PeerOrPromise, started } from "./common/starting-peer.j
 
 export type { PeerOrPromise } from "./common/starting-peer.js";
 export type { AnyServer, ClosableServer, StoppableServer } from "./shutdown/server-closer.js";
-export { type ShutdownOptions, shutDown } from "./shutdown/shutdown.js";
+export { type AnyServerOptions, type ShutdownOptions, shutDown } from "./shutdown/shutdown.js";
 export { shutDownOnSignal } from "./shutdown/signals.js";
 
 /** The URL paths that {@link healthHandler} serves. */

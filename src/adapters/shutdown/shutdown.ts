@@ -64,6 +64,13 @@ export interface ShutdownOptions<Server extends AnyServer = ClosableServer> {
 }
 
 /**
+ * Options with servers of both kinds. The second part makes them assignable to plain `ShutdownOptions`, so that a
+ * program's wrapper that takes those still has the type `typeof shutDown`.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: only `any` is assignable in both directions.
+export type AnyServerOptions = ShutdownOptions<AnyServer> & ShutdownOptions<any>;
+
+/**
  * Runs the steps of `shutDownOnSignal` immediately, for use in a framework's shutdown hook. It resolves when the peer
  * has stopped, and does not exit the process.
  *
@@ -71,9 +78,14 @@ export interface ShutdownOptions<Server extends AnyServer = ClosableServer> {
  */
 export function shutDown(
   peer: PeerOrPromise,
-  options?: Omit<ShutdownOptions<AnyServer>, "signals">,
+  options?: Omit<ShutdownOptions, "signals">,
 ): Promise<void>;
-/** The signature for servers with `close`. It comes last, because `Parameters` reads the last signature. */
+/** The signature that also takes servers with `stop`, such as Bun's. */
+export function shutDown(
+  peer: PeerOrPromise,
+  options?: Omit<AnyServerOptions, "signals">,
+): Promise<void>;
+/** Repeats the first signature, because `Parameters` reads the last one. */
 export function shutDown(
   peer: PeerOrPromise,
   options?: Omit<ShutdownOptions, "signals">,

@@ -11,7 +11,7 @@ import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.
 import { RunningRequests } from "./running-requests.js";
 import type { AnyServer } from "./server-closer.js";
 import { SharedListener } from "./shared-listener.js";
-import { Shutdown, type ShutdownOptions } from "./shutdown.js";
+import { type AnyServerOptions, Shutdown, type ShutdownOptions } from "./shutdown.js";
 
 /**
  * After a SIGINT has started the shutdown, any further signal within this many milliseconds is ignored instead of
@@ -51,11 +51,10 @@ let expectedRepeat: NodeJS.Signals | undefined;
  *
  * @throws GossipError INVALID_OPTION
  */
-export function shutDownOnSignal(
-  peer: PeerOrPromise,
-  options?: ShutdownOptions<AnyServer>,
-): () => void;
-/** The signature for servers with `close`. It comes last, because `Parameters` reads the last signature. */
+export function shutDownOnSignal(peer: PeerOrPromise, options?: ShutdownOptions): () => void;
+/** The signature that also takes servers with `stop`, such as Bun's. */
+export function shutDownOnSignal(peer: PeerOrPromise, options?: AnyServerOptions): () => void;
+/** Repeats the first signature, because `Parameters` reads the last one. */
 export function shutDownOnSignal(peer: PeerOrPromise, options?: ShutdownOptions): () => void;
 export function shutDownOnSignal(
   peer: PeerOrPromise,
