@@ -14,6 +14,7 @@ import {
   type MetadataEntrySchema,
   ProbeAnswer_Comparison,
 } from "../../../test/gen/gossip/v1/gossip_pb.js";
+import { testEach } from "../../../test/support/test-sets.js";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
 import { RejectionCounter } from "../../base/core/rejection.js";
 import type { Frame } from "../core/links/frames.js";
@@ -353,17 +354,20 @@ test("the gRPC path of a link is /gossip.v1.Gossip/Link", () => {
 });
 
 describe("every frame", () => {
-  test("the hand-written codec encodes random frames to the same bytes as protobuf-es, and decodes those bytes to the same frames", () => {
-    fc.assert(
-      fc.property(frames, (frame) => {
-        const bytes = encode(frame);
-        fc.pre(frame.type !== "records" || bytes.length < 1_000);
-        expect(bytes).toEqual(theirs(frame));
-        expect(decode(bytes)).toEqual(frame);
-      }),
-      { numRuns: 300 },
-    );
-  });
+  testEach({ quick: [300], slow: [1_000] })(
+    "the hand-written codec encodes %i random frames to the same bytes as protobuf-es, and decodes those bytes to the same frames",
+    (numRuns) => {
+      fc.assert(
+        fc.property(frames, (frame) => {
+          const bytes = encode(frame);
+          fc.pre(frame.type !== "records" || bytes.length < 1_000);
+          expect(bytes).toEqual(theirs(frame));
+          expect(decode(bytes)).toEqual(frame);
+        }),
+        { numRuns },
+      );
+    },
+  );
 
   test("random frames survive repeated encoding and decoding by one codec while its record cache fills up", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);

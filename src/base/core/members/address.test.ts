@@ -149,7 +149,7 @@ test("parseAddress and Node's isIP agree on which randomly mangled IP addresses 
       expect(parseAddress(`[${host}]:1`) !== undefined).toBe(isIP(host) === 6);
       expect(parseAddress(`${host}:1`)?.hostType === "ipv4").toBe(isIP(host) === 4);
     }),
-    { numRuns: 1_000 },
+    { numRuns: 5_000 },
   );
 });
 
