@@ -26,7 +26,7 @@ export class Network implements AsyncDisposable {
   async tune(roundTripMs: number): Promise<number | undefined> {
     if (this.#relay === undefined) return undefined;
     const echo = createServer({ noDelay: true }, (socket) => socket.pipe(socket));
-    await once(echo.listen(0, HOST), "listening");
+    await once(echo.listen(0, HOST).unref(), "listening");
     const port = await this.#relay.call<number>("relayTo", (echo.address() as AddressInfo).port);
     let oneWayMs = 0;
     await this.removeDelay();
