@@ -43,6 +43,7 @@ export const LIVE_CHECKS: readonly LiveCheck[] = [
   {
     title: "own tests of the store and the adapters",
     since: "a8614dc",
+    isLong: true,
     run: (release, build) => runOwnTests(release, build, storeAndAdapterTestsOf(release)),
   },
   { title: "cursors, both ways", since: "070bc21", run: bothWays(resumeCursor) },

@@ -111,10 +111,8 @@ describe("gossip simulate with a single random run", () => {
   });
 });
 
-describe("gossip simulate: many random runs", () => {
-  test("sum up how often each kind of fault fired: gossip simulate --runs outputs these totals as text, JSON and a plot", {
-    tags: "release",
-  }, async () => {
+describe("gossip simulate: many random runs", { tags: "release" }, () => {
+  test("sum up how often each kind of fault fired: gossip simulate --runs outputs these totals as text, JSON and a plot", async () => {
     const plot = join(folder, "runs.svg");
     const runs = ["--seed", "3", "--runs", "2"];
     const { code, stdout, stderr } = await simulate(...runs, "--json", "--plot", plot);
@@ -145,7 +143,7 @@ describe("gossip simulate: many random runs", () => {
   });
 });
 
-describe("the worker processes of gossip simulate", () => {
+describe("the worker processes of gossip simulate", { tags: "release" }, () => {
   test("gossip simulate with worker processes minimizes and reports a run that throws, and completes the other runs", async () => {
     const { code, stdout, stderr } = await simulateWithInjectedStatement(
       'throw new Error("no such thing")',
@@ -195,7 +193,7 @@ describe("the worker processes of gossip simulate", () => {
   });
 });
 
-describe("the coverage of random runs", () => {
+describe("the coverage of random runs", { tags: "release" }, () => {
   interface Coverage {
     readonly lines: number;
     readonly reached: number;
@@ -209,9 +207,7 @@ describe("the coverage of random runs", () => {
     return coverage;
   }
 
-  test("gossip simulate --coverage reports uncovered lines by their TypeScript line numbers, and gives the same result with one worker and with three", {
-    tags: "release",
-  }, async () => {
+  test("gossip simulate --coverage reports uncovered lines by their TypeScript line numbers, and gives the same result with one worker and with three", async () => {
     const { lines, reached, files } = await coverageBy("1");
     const unreached = files.flatMap((file) => file.unreached.map((line) => ({ ...line, ...file })));
     expect(lines - reached).toBe(unreached.length);
@@ -249,16 +245,14 @@ describe("the coverage of random runs", () => {
   });
 });
 
-describe("failing runs of gossip simulate", () => {
+describe("failing runs of gossip simulate", { tags: "release" }, () => {
   /**
    * Flags for a few small simulation runs without application workloads. They are kept small because minimizing a
    * failed run takes many more runs.
    */
   const FEW = ["--seed", "2028", "--runs", "3", "--peers", "3"];
 
-  test("gossip simulate minimizes failing runs, and reports them in seed order with commands that reproduce them", {
-    tags: "release",
-  }, async () => {
+  test("gossip simulate minimizes failing runs, and reports them in seed order with commands that reproduce them", async () => {
     const ended = await simulateBroken(...FEW, "--workers", "1");
     const { code, stdout, stderr } = ended;
     expect(stdout).toMatch(/^traces: [0-9a-f]{16}$/m);
@@ -296,7 +290,7 @@ describe("failing runs of gossip simulate", () => {
   });
 });
 
-describe("the experiments of gossip simulate", () => {
+describe("the experiments of gossip simulate", { tags: "release" }, () => {
   test("gossip simulate --list lists all experiments by name", async () => {
     const { code, stdout } = await simulate("--list");
     expect(code).toBe(0);
@@ -323,9 +317,7 @@ describe("the experiments of gossip simulate", () => {
     ]);
   });
 
-  test("gossip simulate --experiment outputs its results as JSON and as a plot in one command, and marks measurements that did not finish within --budget", {
-    tags: "release",
-  }, async () => {
+  test("gossip simulate --experiment outputs its results as JSON and as a plot in one command, and marks measurements that did not finish within --budget", async () => {
     const plot = join(folder, "join.svg");
     const flags = ["join", "--budget", "1s", "--seed", "5"];
     const { code, stdout, stderr } = await experiment(...flags, "--json", "--plot", plot);
