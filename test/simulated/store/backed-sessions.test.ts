@@ -218,6 +218,13 @@ test("a session that does not fit into the cluster's store is served from the ba
   expect(errors.at(-1).message).toMatch(/not copied to the cluster/);
 });
 
+test("a save that does not fit fails and keeps the user logged in, if only the cluster is read", async () => {
+  const { here, run, userAt } = await withLogin(["cluster", "cluster"], { maxBytes: 10_000 });
+  const save = here.set("id", sessionWith({ user: "ada", cart: "x".repeat(20_000) }));
+  await expect(run(save)).rejects.toMatchObject({ code: "STORE_FULL" });
+  expect(await userAt()).toBe("ada");
+});
+
 test.each(["get", "set", "destroy"])(
   "the session store's `%s` fails after timeoutMs if the backing store never answers",
   async (method) => {

@@ -128,6 +128,21 @@ test("an unresponsive member delays only the writes to keys in its near cache, a
   expect(write.result.outcome).toBe("done");
 });
 
+test("a member that has delayed a write for a whole lease may not cache again for some seconds", () => {
+  const { net, reader, hit, deliver, avoidsReader } = cached();
+  const hitAfter = (durationMs) => {
+    net.runFor(durationMs);
+    for (let left = 3; left > 0; left -= 1) {
+      reader.call("get", "k");
+      deliver();
+    }
+    return hit();
+  };
+  net.caller.call("set", "k", { value: 2 });
+  for (let left = 60; left > 0; left -= 1) deliver(avoidsReader);
+  expect([hitAfter(5_000), hitAfter(6_000)]).toEqual([undefined, "2"]);
+});
+
 test.each([
   ["touch with ifVersion that extends the TTL by a second", "1", "touch", true],
   ["touch with ifVersion that extends the TTL by a minute", undefined, "touch", true, 120_000],

@@ -66,3 +66,12 @@ test("a topic log that receives overlapping batches in any order yields each mes
     }),
   );
 });
+
+test("a topic log reports lost messages with the publish time of its first message", () => {
+  const log = new TopicLog();
+  log.add({ ...batch(1, 1), publishedAtMs: 100 });
+  log.add({ ...batch(2, 1), publishedAtMs: 200 });
+  expect(log.loseBefore(5, 300)).toEqual([
+    { first: 3, count: 2, publishedAtMs: 300, bornAtMs: 100 },
+  ]);
+});
