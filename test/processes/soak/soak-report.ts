@@ -24,7 +24,7 @@ export function printReport(plan: SoakPlan, result: SoakResult): boolean {
   );
   const rows = [...countRows(result), ...growthRows(plan, result)];
   const table = new Table({
-    head: ["what", "after the first minute", "at the end", "bound", ""],
+    head: ["what", "after the warm-up", "at the end", "bound", ""],
     style: { head: [], border: [], compact: true },
   });
   for (const { what, begin, end, bound, isHeld } of rows) {

@@ -17,7 +17,7 @@ export interface SoakPlan {
 
 /** The measurements of a soak test. */
 export interface SoakResult {
-  /** The resource samples of each process. Sampling starts after a warm-up of one minute. */
+  /** The resource samples of each process. Sampling starts after the warm-up. */
   readonly samples: readonly (readonly Sample[])[];
   /** Growth is detected by comparing this many samples from the start of the test with as many from its end. */
   readonly window: number;
@@ -38,12 +38,8 @@ export interface SoakResult {
 }
 
 const SAMPLE_EVERY_MS = 5_000;
-const WARM_UP_MS = 60_000;
-/**
- * The soak test detects growth by comparing its first samples with its last. This is the maximum number of samples at
- * each end: one minute's worth.
- */
-const MAX_WINDOW = 60_000 / SAMPLE_EVERY_MS;
+/** The share of the test before sampling starts. Compiled code, caches and histories grow for about five minutes. */
+const WARM_UP_SHARE = 1 / 3;
 /**
  * For this long after the test stops a peer, events that report the peer as dead are not counted as false failure
  * detections.
@@ -93,7 +89,8 @@ export class Soak {
     const looks = this.#samples[0]?.length ?? 0;
     return {
       samples: this.#samples,
-      window: Math.max(1, Math.min(MAX_WINDOW, Math.floor(looks / 3))),
+      // The windows are wide, because the heap varies by several percent from one minute to the next.
+      window: Math.max(1, Math.floor(looks / 3)),
       falseFailures: this.#falseFailures,
       replaced: this.#replaced,
       updates: this.#updates,
@@ -171,7 +168,7 @@ export class Soak {
   }
 
   async #sample(endAtMs: number): Promise<void> {
-    await sleep(WARM_UP_MS);
+    await sleep(WARM_UP_SHARE * this.#plan.minutes * 60_000);
     while (performance.now() < endAtMs) {
       await Promise.all([sleep(SAMPLE_EVERY_MS), this.#sampleAll()]);
     }

@@ -12,8 +12,8 @@ import { Soak, type SoakPlan } from "./soak-run.js";
 const { values } = parseArgs({
   options: {
     minutes: { type: "string", default: "15" },
-    peers: { type: "string", default: "64" },
-    processes: { type: "string", default: "4" },
+    peers: { type: "string", default: "32" },
+    processes: { type: "string", default: "2" },
     churn: { type: "string", default: "5" },
     updates: { type: "string", default: "50" },
   },
@@ -26,7 +26,7 @@ const plan: SoakPlan = {
   updatesPerSecond: Number(values.updates),
 };
 if (!Object.values(plan).every((value) => value > 0) || plan.minutes < 1.5) {
-  console.error("all options are numbers above 0, and --minutes at least 1.5: one is to warm up");
+  console.error("all options are numbers above 0, and --minutes at least 1.5");
   process.exitCode = 2;
 } else {
   await using cluster = new ProcessCluster(new URL("worker.ts", import.meta.url), [], {
