@@ -64,7 +64,8 @@ test("a link closes when reloadTls() removes the CA of the other peer's certific
     await next.issue({}, [authority, next]),
   ]);
   if (changed === undefined || other === undefined) return expect.fail("there are three");
-  const linked = () => changed.peer.links().map(({ address }) => address);
+  // Two peers that dial each other at once have two links for a moment.
+  const linked = () => [...new Set(changed.peer.links().map(({ address }) => address))];
   await eventually(() => expect(linked()).toContain(old.peer.address));
   await changed.peer.reloadTls(await next.issue());
   await eventually(() => expect(linked()).toEqual([other.peer.address]));
