@@ -1,7 +1,7 @@
 // Types that a program derives from the shutdown functions of 0.7.0.
 
 import type { Peer } from "gossip";
-import { type ShutdownOptions, shutDown, shutDownOnSignal } from "gossip/http";
+import { type PeerOrPromise, type ShutdownOptions, shutDown, shutDownOnSignal } from "gossip/http";
 
 export function optionsOf(options: Parameters<typeof shutDownOnSignal>[1] = {}): ShutdownOptions {
   return options;
@@ -12,13 +12,11 @@ export const stop: typeof shutDown = (peer, options) => shutDown(peer, options);
 export const stopOnSignal: typeof shutDownOnSignal = (peer, options) =>
   shutDownOnSignal(peer, options);
 
-type Starting = Parameters<typeof shutDown>[0];
-
-export const annotated: typeof shutDown = (peer: Starting, options?: ShutdownOptions) =>
+export const annotated: typeof shutDown = (peer: PeerOrPromise, options?: ShutdownOptions) =>
   shutDown(peer, options);
 
 export const annotatedOnSignal: typeof shutDownOnSignal = (
-  peer: Starting,
+  peer: PeerOrPromise,
   options?: ShutdownOptions,
 ) => shutDownOnSignal(peer, options);
 
