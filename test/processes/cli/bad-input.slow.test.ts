@@ -262,10 +262,17 @@ describe("unusable peer and admin ports", () => {
     expectOneLine(named, 3, /no agent answers at nowhere\.invalid:7980 \(E/);
   });
 
-  test('a CLI command reports "not the admin port" when --admin points at an agent\'s peer port', async () => {
+  test("a CLI command asks for the admin port when --admin points at an agent's peer port", async () => {
     await using agent = await startAgent();
     const ended = await gossip(["members", "--admin", agent.address]);
-    expectOneLine(ended, 3, /is not the admin port of an agent/);
+    expectOneLine(ended, 3, /admin port.*port of the peer itself/);
+  });
+
+  test("a CLI command asks for the admin port when the server hangs up", async () => {
+    const server = replyingWith("");
+    const ended = await gossip(["members", "--admin", await listening(server)]);
+    server.close();
+    expectOneLine(ended, 3, /went away.*admin port.*port of the peer itself/);
   });
 
   test.each([404, 200, 403, 500])(
@@ -287,7 +294,7 @@ describe("unusable peer and admin ports", () => {
     const flags = ["--admin", admin, "--timeout", "300ms"];
     expectOneLine(await gossip(["events", ...flags]), 3, /nothing answered at .* within 300 ms/);
     silent.close();
-    const nonsense = createServer((socket) => socket.end("ssh-2.0\r\n"));
+    const nonsense = replyingWith("ssh-2.0\r\n");
     const other = await listening(nonsense);
     const ended = await gossip(["members", "--admin", other]);
     nonsense.close();
@@ -305,6 +312,14 @@ describe("a request that the agent rejects", () => {
     expectOneLine(await gossip(["forget", agent.address, ...at]), 4, /live member/);
   });
 });
+
+/** A TCP server that answers a request with `text`, and closes the connection. The client may reset it. */
+function replyingWith(text: string): Server {
+  return createServer((socket) => {
+    socket.on("error", () => {});
+    socket.once("data", () => socket.end(text));
+  });
+}
 
 async function listening(server: Server): Promise<string> {
   server.listen(0, "127.0.0.1");

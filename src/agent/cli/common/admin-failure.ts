@@ -63,9 +63,10 @@ export function adminFailure(
     const message = `the agent at ${admin} failed: ${printable(rawMessage)}`;
     return new CommandFailed(message, { exitCode: EXIT_FAILURE, cause: error });
   }
+  // Node 26 also reports a hang-up if the server speaks before the request is sent, as a peer's port does.
   if (code === Code.Aborted || code === Code.Canceled) {
     return absent(
-      `the agent at ${admin} went away: start it again, name another with --admin, or give --tls-ca if it speaks TLS`,
+      `the agent at ${admin} went away: start it again, check that --admin names its admin port and not the port of the peer itself, or give --tls-ca if it speaks TLS`,
     );
   }
   const found = rawMessage === "" ? "its answer is of another protocol" : printable(rawMessage);
