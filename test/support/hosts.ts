@@ -47,6 +47,13 @@ export async function startSilentHost(address = "127.0.0.1:0"): Promise<SilentHo
   return host;
 }
 
+/** Returns the address of a host that answers a request with `text`, and then closes the connection. */
+export function startReplyingHost(text: string): Promise<string> {
+  const listener = new TcpListener((socket) => socket.once("data", () => socket.end(text)));
+  onTestFinished(() => listener.close());
+  return listener.listen("127.0.0.1:0");
+}
+
 /** Returns an address at which connection attempts hang, as they do for a host that has vanished. */
 export async function startFullHost(): Promise<string> {
   return (await startSlowHost()).address;

@@ -4,14 +4,14 @@
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
-import { type AddressInfo, createServer, type Server } from "node:net";
+import type { AddressInfo, Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startAgent } from "../../support/agent.js";
 import { type Ended, gossip } from "../../support/command.js";
 import { makePipe } from "../../support/folder.js";
-import { unusedAddress } from "../../support/hosts.js";
+import { startReplyingHost, startSilentHost, unusedAddress } from "../../support/hosts.js";
 
 let folder = "";
 beforeAll(() => {
@@ -269,9 +269,7 @@ describe("unusable peer and admin ports", () => {
   });
 
   test("a CLI command asks for the admin port when the server hangs up", async () => {
-    const server = replyingWith("");
-    const ended = await gossip(["members", "--admin", await listening(server)]);
-    server.close();
+    const ended = await gossip(["members", "--admin", await startReplyingHost("")]);
     expectOneLine(ended, 3, /went away.*admin port.*port of the peer itself/);
   });
 
@@ -289,15 +287,10 @@ describe("unusable peer and admin ports", () => {
   );
 
   test("a CLI command exits with code 3 if the --admin port never responds or speaks another protocol", async () => {
-    const silent = createServer(() => {});
-    const admin = await listening(silent);
-    const flags = ["--admin", admin, "--timeout", "300ms"];
+    const silent = await startSilentHost();
+    const flags = ["--admin", silent.address, "--timeout", "300ms"];
     expectOneLine(await gossip(["events", ...flags]), 3, /nothing answered at .* within 300 ms/);
-    silent.close();
-    const nonsense = replyingWith("ssh-2.0\r\n");
-    const other = await listening(nonsense);
-    const ended = await gossip(["members", "--admin", other]);
-    nonsense.close();
+    const ended = await gossip(["members", "--admin", await startReplyingHost("ssh-2.0\r\n")]);
     expectOneLine(ended, 3, /is not the admin port of an agent/);
   });
 });
@@ -312,14 +305,6 @@ describe("a request that the agent rejects", () => {
     expectOneLine(await gossip(["forget", agent.address, ...at]), 4, /live member/);
   });
 });
-
-/** A TCP server that answers a request with `text`, and closes the connection. The client may reset it. */
-function replyingWith(text: string): Server {
-  return createServer((socket) => {
-    socket.on("error", () => {});
-    socket.once("data", () => socket.end(text));
-  });
-}
 
 async function listening(server: Server): Promise<string> {
   server.listen(0, "127.0.0.1");
