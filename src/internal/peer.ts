@@ -55,6 +55,7 @@ export { crashLoopText } from "../membership/core/table/crash-history.js";
 export type { HistoryStep } from "../membership/core/table/history.js";
 export type { MemberDetail } from "../membership/core/table/member.js";
 export { MANY_KEYS } from "../membership/core/table/member-record.js";
+export { isOneOff } from "../membership/core/table/one-off.js";
 export { type AskedMember, predicateOf } from "../membership/member-filter.js";
 export { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 export type { ExplainedStep } from "../peer/engine/explained-step.js";

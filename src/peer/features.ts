@@ -29,7 +29,12 @@ export interface FeatureHost
     Pick<GroupsContext, "stallMs" | "standing">,
     Pick<
       StoresContext,
-      "storeFolder" | "metadataOf" | "hasMinMembersWithout" | "isServiceEnding" | "isDev"
+      | "storeFolder"
+      | "metadataOf"
+      | "hasMinMembersWithout"
+      | "isServiceEnding"
+      | "isDev"
+      | "isOneOff"
     > {
   readonly mapFile: MapFile | undefined;
   readonly memoryLimitBytes: number | undefined;

@@ -298,6 +298,7 @@ export class PeerRuntime {
       memoryLimitBytes: options.memoryLimitBytes,
       metadataOf: (member, key) => members.live().get(member)?.info.metadata?.[key]?.toString(),
       isDev: options.isDev,
+      isOneOff: options.isOneOff,
       limits: options.limits,
       logger: options.logger,
       leaveTimeoutMs: options.timing.leaveTimeoutMs,
@@ -325,6 +326,7 @@ export class PeerRuntime {
     return new Readiness({
       environment,
       mode: options.ready,
+      isOneOff: options.isOneOff,
       health: options.health,
       ownsKeys: options.ownsKeys,
       ownerId: options.ownerId,

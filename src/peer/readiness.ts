@@ -11,6 +11,7 @@ import {
   type OwnsKeys,
   ownerEntries,
 } from "../membership/core/table/availability.js";
+import { ONE_OFF_NAME } from "../membership/core/table/one-off.js";
 import type { Join } from "../mesh/core/join.js";
 import { ApplicationCheck, type HealthCheckOptions } from "../routing/application-check.js";
 import type { ReadyMode } from "./options/options.js";
@@ -25,6 +26,7 @@ export interface CordonOptions {
 export interface ReadinessContext {
   readonly environment: WakeUpEnvironment;
   readonly mode: ReadyMode | undefined;
+  readonly isOneOff: boolean;
   readonly ownsKeys: OwnsKeys;
   readonly ownerId: string | undefined;
   /** The application's health check. */
@@ -108,7 +110,8 @@ export class Readiness {
   addedTo(info: PeerInfo): PeerInfo {
     const entries = this.#entries;
     if (!this.#context.canAnnounce || Object.keys(entries).length === 0) return info;
-    return { ...info, metadata: { ...info.metadata, ...entries } };
+    const name = this.#context.isOneOff ? ONE_OFF_NAME : info.name;
+    return { ...info, name, metadata: { ...info.metadata, ...entries } };
   }
 
   /** Whether the `ready` option is set and the join has not yet progressed far enough for the peer to become ready. */
@@ -163,10 +166,10 @@ export class Readiness {
     this.#announceChanges();
   }
 
-  /** Resolves when this peer has joined its cluster and takes work. */
+  /** Resolves when this peer has joined its cluster and, unless it is a one-off peer, takes work. */
   ready(options: WaitOptions): Promise<void> {
     const isReached = (): boolean => {
-      const isReady = this.#agrees() && this.#phase === "ready";
+      const isReady = this.#agrees() && (this.#phase === "ready" || this.#context.isOneOff);
       const { whyNotJoined } = this.#context;
       return isReady && this.#healthFault === undefined && whyNotJoined() === undefined;
     };
@@ -210,7 +213,8 @@ export class Readiness {
   }
 
   get #phase(): MemberPhase {
-    if (this.#cordonReason !== undefined) return "cordoned";
+    // No release gives work to a cordoned member.
+    if (this.#cordonReason !== undefined || this.#context.isOneOff) return "cordoned";
     if (this.#context.mode === undefined) return "ready";
     return this.#hasAgreed && this.#isApplicationReady ? "ready" : "joining";
   }

@@ -101,6 +101,12 @@ export class WorkerPorts {
     return [namedSource(name, () => this.#siblings(port))];
   }
 
+  /** The addresses of the running workers that do not have the configured port. After a reload, none may have it. */
+  async movedWorkers(): Promise<string[]> {
+    const ports = await markedPorts(this.#prefix, this.#ports);
+    return ports.map((port) => advertisedAddress(this.#options, port));
+  }
+
   release(): void {
     void this.#marker?.release();
   }

@@ -15,6 +15,7 @@ import { namedSource } from "./discovery/seed-source.js";
 import { InThreadNetwork } from "./network/in-thread-network.js";
 import type { PeerHealth } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
+import { besideReplica, meetCluster, withOneOffAdvice } from "./one-off-start.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import {
   isUnspecified,
@@ -23,6 +24,7 @@ import {
   resolveOptions,
 } from "./options/options.js";
 import { findOwnAddress } from "./options/own-address.js";
+import type { PeerRuntime } from "./peer-runtime.js";
 import { ProjectPorts } from "./project-ports.js";
 import { warnIfUnconfigured } from "./settings/unconfigured-peer.js";
 import { hasSharedPeer } from "./shared-slot.js";
@@ -46,6 +48,7 @@ const UNNAMED =
 
 /** The methods of `Peer` that are called while the peer is being started. */
 interface StartablePeer {
+  readonly runtime: PeerRuntime;
   health(): PeerHealth;
   waitFor(isReached: () => boolean, options: WaitOptions): Promise<unknown>;
   stop(): Promise<void>;
@@ -103,8 +106,9 @@ async function begin<Started extends StartablePeer>(
   newPeer: (setup: PeerSetup) => Started,
 ): Promise<Started> {
   let options = await withOwnAddress(resolved);
+  if (options.isOneOff) options = await besideReplica(options);
   const { cluster, logger, signal } = options;
-  const isMovable = mayMove(options);
+  const isMovable = mayMove(options) && !options.isOneOff;
   let ports: ProjectPorts | WorkerPorts | undefined;
   const network = await (options.detector === "worker"
     ? WorkerNetwork.open(options)
@@ -155,12 +159,12 @@ async function begin<Started extends StartablePeer>(
     mapFile,
     storeFolder: storeFolderOf({ options, environment }, isMovable ? resolved.dataDir : undefined),
     callbacks,
-    warnsOfWaits: true,
+    warnsOfWaits: !options.isOneOff,
     isProduction: process.env["NODE_ENV"] === "production",
   });
   logRisks(options);
   network.serveHealth(() => peer.health());
-  if (options.waitForSeeds) await joined(peer, signal);
+  if (options.waitForSeeds || options.isOneOff) await joined(peer, options);
   return peer;
 }
 
@@ -266,7 +270,7 @@ async function firstFree<T>(
     } catch (error) {
       if (!(error instanceof GossipError && error.code === code)) throw error;
       if (tries + 1 < places.length) continue;
-      if (environment.now() >= endAtMs) throw error;
+      if (environment.now() >= endAtMs) throw withOneOffAdvice(error);
       if (tries === 0) logger.info({ code }, `waiting up to ${waitMs} ms: ${error.message}`);
     }
     await new Promise<void>((resolve) => void environment.setTimer(resolve, RETRY_PAUSE_MS));
@@ -274,10 +278,11 @@ async function firstFree<T>(
   }
 }
 
-/** Waits until the peer has joined its cluster. If the signal aborts first, it stops the peer and rejects. */
-async function joined(peer: StartablePeer, signal: AbortSignal | undefined): Promise<void> {
+/** Waits until the peer has joined its cluster. If the wait fails or is aborted, it stops the peer and rejects. */
+async function joined(peer: StartablePeer, { isOneOff, signal }: ResolvedOptions): Promise<void> {
   try {
-    await peer.waitFor(() => peer.health().isJoined, { signal });
+    if (isOneOff) await meetCluster(peer.runtime);
+    else await peer.waitFor(() => peer.health().isJoined, { signal });
   } catch (error) {
     await peer.stop();
     throw error;

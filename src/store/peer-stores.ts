@@ -218,16 +218,17 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     if (typeof hold !== "boolean")
       throw invalidOption(`hold must be true or false, not ${optionText(hold)}`);
     if (onError !== undefined) checkFunction("onError", onError);
-    if (options.journal === true && hold && this.#context.storeFolder === undefined)
+    const isHolding = hold && !this.#context.isOneOff;
+    if (options.journal === true && isHolding && this.#context.storeFolder === undefined)
       warnOnce(logger, `${subject} has no journal, because its peer has no dataDir`);
-    if (earlier?.role === "caller" && hold)
+    if (earlier?.role === "caller" && isHolding)
       warnOnce(
         logger,
         `${subject} was opened with hold: false, and now without it, so this member becomes a holder: pass hold: false wherever this process opens the store`,
       );
     const member = earlier ?? this.#add(name, shardCount);
     if (onError !== undefined) member.faults.setListener(onError);
-    member.open(settings, hold);
+    member.open(settings, isHolding);
     return new Store(member, values, options);
   }
 

@@ -29,6 +29,7 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
   /** Other members cannot declare this peer failed if it stalls for less than this time. */
   readonly stallMs: number;
   readonly isDev: boolean;
+  readonly isOneOff: boolean;
   standing(): Standing;
   /**
    * Whether the peer is stopping through a graceful shutdown, or is stopping in production. Only then is the loss of a

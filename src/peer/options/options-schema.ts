@@ -161,6 +161,7 @@ export const OPTIONS_SCHEMA = v.strictObject({
   ),
   aloneAfterMs: milliseconds(0, MAX_TIMER_MS),
   dev: v.optional(v.boolean("must be true or false")),
+  oneOff: v.optional(v.boolean("must be true or false")),
   waitForSeeds: v.optional(v.boolean("must be true or false")),
   listenRetryMs: milliseconds(0, 600_000),
   signal: v.optional(

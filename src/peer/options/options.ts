@@ -16,6 +16,7 @@ import { DEFAULT_TIMING, type Timing } from "../../base/core/timing/shared-timin
 import { checkedOptions } from "../../base/input/read-once.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "../../base/logger.js";
 import type { OwnsKeys } from "../../membership/core/table/availability.js";
+import { ONE_OFF_NAME } from "../../membership/core/table/one-off.js";
 import type { LinkCandidate } from "../../membership/driver/link-admission.js";
 import type { HealthCheckOptions } from "../../routing/application-check.js";
 import type { Lookup } from "../../transport/dns/custom-lookup.js";
@@ -197,6 +198,12 @@ export interface PeerOptions extends DeprecatedOptions {
    * when it runs alone, and joins the other processes that use the same `dataDir`.
    */
   readonly dev?: boolean | undefined;
+  /**
+   * For a script that runs beside a replica with the same options, as `GOSSIP_ONE_OFF` sets. Default false. The peer
+   * listens on a free port, adds the replica to its seeds, ignores `dataDir` and its name, and takes no work. `start`
+   * rejects with SEED_UNREACHABLE if it meets no member within 10 s.
+   */
+  readonly oneOff?: boolean | undefined;
   /** Whether `start` waits until a seed has answered and the peer has joined. Default false. */
   readonly waitForSeeds?: boolean | undefined;
   /**
@@ -257,6 +264,7 @@ export interface ResolvedOptions {
   readonly ownsKeys: OwnsKeys;
   readonly aloneAfterMs: number | undefined;
   readonly isDev: boolean;
+  readonly isOneOff: boolean;
   readonly waitForSeeds: boolean;
   readonly listenRetryMs: number | undefined;
   readonly signal: AbortSignal | undefined;
@@ -283,7 +291,7 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
   const isSeedDialectOff = isGuarded(options) || options.allow !== undefined;
   checkDetector(options);
   checkDialect(options, isSeedDialectOff);
-  return {
+  const resolved: ResolvedOptions = {
     address: options.address,
     advertiseAddress: checkAdvertiseAddress(options),
     info: checkInfo(options.info ?? { name: "" }, limits),
@@ -307,6 +315,7 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     ownsKeys: options.ownsKeys ?? "always",
     aloneAfterMs: options.aloneAfterMs,
     isDev: options.dev ?? false,
+    isOneOff: options.oneOff ?? false,
     waitForSeeds: options.waitForSeeds ?? false,
     listenRetryMs: options.listenRetryMs,
     signal: options.signal,
@@ -314,6 +323,20 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     memoryLimitBytes: options.memoryLimitBytes,
     limits,
     logger: options.logger ?? (options.dev ? DEV_LOGGER : SILENT_LOGGER),
+  };
+  return resolved.isOneOff ? withoutWork(resolved) : resolved;
+}
+
+/** Overrides the options with which a one-off peer would take work, or pass for the replica whose options it shares. */
+function withoutWork(options: ResolvedOptions): ResolvedOptions {
+  return {
+    ...options,
+    info: { ...options.info, name: ONE_OFF_NAME },
+    ownsKeys: "never",
+    ownerId: undefined,
+    ready: undefined,
+    health: undefined,
+    aloneAfterMs: undefined,
   };
 }
 
@@ -362,7 +385,7 @@ function checkDialect(options: PeerOptions, isSeedDialectOff: boolean): void {
     const message = `failureDetection "immediate" is the legacy protocol, which supports no cluster name, keys, TLS or allow: remove either failureDetection or those options`;
     throw new GossipError("INVALID_OPTION", message);
   }
-  const untold = (["health", "ready"] as const).find((name) => options[name] !== undefined);
+  const untold = (["health", "ready", "oneOff"] as const).find((name) => options[name]);
   if (untold === undefined) return;
   const message = `${untold} cannot be used with failureDetection "immediate", which speaks the legacy protocol: remove one of the two options`;
   throw new GossipError("INVALID_OPTION", message);

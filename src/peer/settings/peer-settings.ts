@@ -21,6 +21,7 @@ import {
   TEXT_SCHEMA,
   type TextCheck,
   text,
+  toggle,
   type Variables,
   variableOf,
   wholeNumber,
@@ -173,6 +174,10 @@ export const PEER_SETTINGS = {
     flag: "--alone-after <duration>",
     description: "go on alone if no member is met for this long (default: never)",
   }),
+  oneOff: toggle({
+    flag: "--one-off",
+    description: "run beside a replica with the same settings, on a free port, and take no work",
+  }),
   ownsKeys: choice(
     {
       flag: "--owns-keys <mode>",
@@ -252,6 +257,7 @@ export function optionsOfSettings(settings: PeerSettings): PeerOptions {
     ready: settings.ready,
     minMembers: settings.minMembers,
     aloneAfterMs: settings.aloneAfter,
+    oneOff: settings.oneOff,
     ownerId: settings.ownerId,
     ownsKeys: settings.ownsKeys,
     memoryLimitBytes: settings.memoryLimitBytes,

@@ -1,0 +1,14 @@
+// Recognises one-off members: scripts and commands that join a cluster briefly, and take no work.
+
+import type { PeerInfo } from "../../../base/core/members/record.js";
+
+/**
+ * The name of every one-off member. The name is the marker because, unlike metadata, it stays in the member's
+ * tombstone. Older releases forward it unchanged.
+ */
+export const ONE_OFF_NAME = "gossip/one-off";
+
+/** Whether a member's info or record belongs to a one-off member, live or dead. */
+export function isOneOff(member: Pick<PeerInfo, "name"> | undefined): boolean {
+  return member?.name === ONE_OFF_NAME;
+}

@@ -1,0 +1,70 @@
+// Starts a one-off peer beside a replica whose options it shares.
+
+import { GossipError } from "../base/core/errors.js";
+import { formatAddress, parseAddress, parseListenAddress } from "../base/core/members/address.js";
+import { thrownCode } from "../base/core/thrown.js";
+import { advertisedAddress } from "./options/advertised-address.js";
+import { isUnspecified, type ResolvedOptions } from "./options/options.js";
+import type { PeerRuntime } from "./peer-runtime.js";
+import { observedProject } from "./project-ports.js";
+import { WorkerPorts } from "./siblings.js";
+
+const MEET_TIMEOUT_SECONDS = 10;
+
+/** Leaves the port and the data directory to the local replica, and adds that replica to the seeds. */
+export async function besideReplica(options: ResolvedOptions): Promise<ResolvedOptions> {
+  const { address, advertiseAddress, dataDir, isDev, seeds, seedSources } = options;
+  const workers = (await WorkerPorts.of(options)?.movedWorkers()) ?? [];
+  const project = isDev && dataDir !== undefined ? [observedProject(dataDir)] : [];
+  return {
+    ...options,
+    address: withFreePort(address),
+    advertiseAddress: advertiseAddress && withFreePort(advertiseAddress),
+    dataDir: undefined,
+    seeds: [...new Set([...replicaAddresses(options), ...seeds, ...workers])],
+    seedSources: [...seedSources, ...project],
+  };
+}
+
+function withFreePort(address: string): string {
+  return formatAddress(parseListenAddress(address)?.host ?? "", 0);
+}
+
+function replicaAddresses(options: ResolvedOptions): string[] {
+  const { address, tls } = options;
+  const port = parseAddress(address)?.port;
+  if (port === undefined) return [];
+  // A certificate names the advertised host. Otherwise dial the listener, because the advertised address may be
+  // unreachable from inside a container.
+  if (tls !== undefined) return [advertisedAddress(options, port)];
+  return [isUnspecified(address) ? formatAddress("127.0.0.1", port) : address];
+}
+
+/**
+ * Waits until a one-off peer has its cluster's member list.
+ *
+ * @throws GossipError SEED_UNREACHABLE if it meets no member in time.
+ */
+export async function meetCluster(peer: PeerRuntime): Promise<void> {
+  const { join, members, seeds, setup, watchers } = peer;
+  // Each second has its own timer, so that a script that blocks its event loop while it loads does not time out.
+  const wait = { timeoutMs: 1_000, signal: setup.options.signal };
+  for (let seconds = 0; seconds < MEET_TIMEOUT_SECONDS && !join.hasJoined(); seconds += 1) {
+    try {
+      await watchers.waitFor(() => join.hasJoined(), wait);
+    } catch (error) {
+      if (thrownCode(error) !== "NOT_READY") throw error;
+    }
+  }
+  if (members.others === "present") return;
+  const addresses = seeds.latest.map(({ seed }) => seed).join(", ") || "no address";
+  const faults = seeds.faults === "" ? "" : ` (${seeds.faults})`;
+  const message = `this one-off process met no member within ${MEET_TIMEOUT_SECONDS} s, and dialled ${addresses}${faults}: run it with the GOSSIP_ variables of a running replica, or name a member in GOSSIP_SEEDS`;
+  throw new GossipError("SEED_UNREACHABLE", message);
+}
+
+/** Adds the cure for scripts to an error which says that the peer's port or data directory is in use. */
+export function withOneOffAdvice(error: GossipError): GossipError {
+  const message = `${error.message}. If this is a script beside a running replica, set GOSSIP_ONE_OFF=true (the option oneOff) instead, so that it joins the replica's cluster`;
+  return new GossipError(error.code, message, { cause: error.cause });
+}
