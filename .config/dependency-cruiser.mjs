@@ -19,7 +19,7 @@ const ORDER = {
   "src/store": "core codec disk .",
   "src/store/core":
     "model compat memory copy cluster placement cache client backup capacity holder .",
-  "src/peer": "security storage discovery options settings engine members network worker .",
+  "src/peer": "security storage discovery options checks settings engine members network worker .",
   "src/adapters":
     "common stores sessions limiters shutdown next balancing sockets pubsub leases cron .",
   "src/simulator": "world checkers .",

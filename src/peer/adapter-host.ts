@@ -81,6 +81,24 @@ export class AdapterHost {
     this.#runtime.announceShutdown();
   }
 
+  /**
+   * Fails the check `lost-signal`, because PM2's SIGINT will start no shutdown. Only the first call warns. If the process
+   * may end before a logger or a process warning has written anything, pass a synchronous `print`.
+   */
+  reportLostInterrupt(print?: (message: string) => void): void {
+    this.#checks?.onInterruptLost(print);
+  }
+
+  /** Tells the checks of the set-up that a store's keys are also kept in a backing store. */
+  noteBackingStore(name: string): void {
+    this.#checks?.backedStores.add(name);
+  }
+
+  /** Undefined for a peer of release 0.8.0 or earlier. */
+  get #checks(): PeerRuntime["checks"] | undefined {
+    return this.#runtime.checks;
+  }
+
   /** Lets the hand-over of shards proceed without waiting for their running request handlers. */
   abandonShardHandlers(): void {
     this.#runtime.features.shards.abandonHandlers();

@@ -36,6 +36,7 @@ import { advertisedAddress } from "./options/advertised-address.js";
 import { checkInfo } from "./options/info-validation.js";
 import { Readiness } from "./readiness.js";
 import { serveSelfReport } from "./self-report.js";
+import { SetupChecks } from "./setup-checks.js";
 import { StartWarning } from "./start-warning.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
 
@@ -59,6 +60,7 @@ export class PeerRuntime {
   readonly seeds: Seeds;
   readonly updateAcks: UpdateAcks;
   readonly watchers: ListWatchers;
+  readonly checks: SetupChecks = new SetupChecks(this);
   /** Callbacks that run when a shutdown, leave or stop begins, so that adapters can flush their buffered messages. */
   readonly beforeEnd = new Set<() => void>();
   /**
@@ -168,6 +170,7 @@ export class PeerRuntime {
     this.engine.start();
     keeper?.keep(() => this.engine.snapshot());
     this.readiness.begin();
+    this.checks.begin();
     this.#watchWait();
   }
 
@@ -475,6 +478,7 @@ export class PeerRuntime {
     this.seeds.stop();
     this.#goingAlone.stop();
     this.#startWarning.stop();
+    this.checks.stop();
     this.eventLoop.stop();
     this.setup.workerPorts?.release();
     this.linkRequests.stop();

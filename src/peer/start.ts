@@ -11,6 +11,7 @@ import { realDisk } from "../base/system/disk.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import { MapFile } from "../maps/map-file.js";
 import { type SiblingFolder, StoreFolder } from "../store/disk/store-folder.js";
+import { checkSettingsOf } from "./checks/check-settings.js";
 import { namedSource } from "./discovery/seed-source.js";
 import { InThreadNetwork } from "./network/in-thread-network.js";
 import type { PeerHealth } from "./network/peer-health.js";
@@ -26,7 +27,6 @@ import {
 import { findOwnAddress } from "./options/own-address.js";
 import type { PeerRuntime } from "./peer-runtime.js";
 import { ProjectPorts } from "./project-ports.js";
-import { warnIfUnconfigured } from "./settings/unconfigured-peer.js";
 import { hasSharedPeer } from "./shared-slot.js";
 import { existingWorkerDirs, mayMove, WorkerPorts, workerDirs } from "./siblings.js";
 import { CordonFile } from "./storage/cordon-file.js";
@@ -160,6 +160,7 @@ async function begin<Started extends StartablePeer>(
     storeFolder: storeFolderOf({ options, environment }, isMovable ? resolved.dataDir : undefined),
     callbacks,
     warnsOfWaits: !options.isOneOff,
+    checks: options.isOneOff ? undefined : checkSettingsOf(options.address),
     isProduction: process.env["NODE_ENV"] === "production",
   });
   logRisks(options);
@@ -171,7 +172,6 @@ async function begin<Started extends StartablePeer>(
 function logRisks(options: ResolvedOptions): void {
   const { cluster, tls, keys, seeds, logger } = options;
   if (cluster === "" && (tls ?? keys) === undefined && seeds.length > 0) logger.info({}, UNNAMED);
-  warnIfUnconfigured(options);
 }
 
 async function sharedPorts(

@@ -1,8 +1,11 @@
 // Keeps each session in two places: as a row in a backing store such as a database, and as a copy in the cluster's
 // store. This file connects the parts, and orders the writes to each session.
 
+import { kept } from "../../base/callbacks.js";
 import { thrownCode } from "../../base/core/thrown.js";
+import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Store } from "../../store/store.js";
+import { started } from "../common/starting-peer.js";
 import type { Report } from "../stores/adapter-store.js";
 import type { BackedParts } from "./backed-parts.js";
 import { BackedReads } from "./backed-reads.js";
@@ -41,6 +44,9 @@ export class BackedSessions implements SessionStorage {
 
   constructor(options: BackedSessionsOptions) {
     const { peer, store, readFrom, timeoutMs } = options;
+    void kept(
+      started(peer).then((running) => new AdapterHost(running).noteBackingStore(store.name)),
+    );
     const report: Report = (what, cause) => options.report(what, cause, "REQUEST_FAILED");
     const repairs = new SessionRepairs((id) =>
       this.#queues.add(id, "repair", () => this.#reconciler.repair(id)),

@@ -1,9 +1,9 @@
 // Reads the limits that the system sets on this process's memory: the limits of its control groups (cgroups), and the
 // machine's total memory.
 
-import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import type { MemoryLimit } from "../core/memory.js";
+import { readKernelFile } from "./kernel-file.js";
 
 /**
  * The file layouts of cgroup v2 and v1. The page cache does not count as used memory, because the kernel reclaims it
@@ -73,7 +73,8 @@ export function sharedLimits(): MemoryLimit[] {
  */
 function hiddenLimitOf({ root, folder, inherited }: Group): number {
   // If `cgroup.sane_behavior` exists, the host's real root cgroup is visible, so no ancestor's limit is hidden.
-  if (inherited === undefined || textOf(`${root}/cgroup.sane_behavior`) !== "") return Infinity;
+  if (inherited === undefined || readKernelFile(`${root}/cgroup.sane_behavior`) !== "")
+    return Infinity;
   return sumIn(`${folder}/memory.stat`, inherited) || Infinity;
 }
 
@@ -94,7 +95,7 @@ function hardLimitFor(reportedBytes: number): number {
  * other group.
  */
 function controlGroups(): Group[] {
-  const memberships = textOf("/proc/self/cgroup");
+  const memberships = readKernelFile("/proc/self/cgroup");
   return VERSIONS.flatMap((version) => {
     const names = version.ownPath.exec(memberships)?.[1]?.match(/[^/]+/g) ?? [];
     const path = [version.root, ...names];
@@ -112,19 +113,10 @@ function processLimit(limitBytes: number, source: string): MemoryLimit {
 }
 
 function bytesIn(folder: string, name: string): number {
-  return Number(textOf(`${folder}/${name}`)) || Infinity;
+  return Number(readKernelFile(`${folder}/${name}`)) || Infinity;
 }
 
 function sumIn(path: string, lines: RegExp): number | undefined {
-  const parts = Array.from(textOf(path).matchAll(lines), ([, digits]) => Number(digits));
+  const parts = Array.from(readKernelFile(path).matchAll(lines), ([, digits]) => Number(digits));
   return parts.length === 0 ? undefined : parts.reduce((a, b) => a + b);
-}
-
-/** Reads a file. Returns an empty string if the file is missing or unreadable, or if the platform is not Linux. */
-function textOf(path: string): string {
-  try {
-    return process.platform === "linux" ? readFileSync(path, "utf8") : "";
-  } catch {
-    return "";
-  }
 }

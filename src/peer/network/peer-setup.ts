@@ -7,6 +7,7 @@ import type { InitialState } from "../../membership/core/discovery/snapshot.js";
 import type { StoreFolder } from "../../store/disk/store-folder.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
+import type { CheckSettings } from "../checks/check-settings.js";
 import type { Engine, EngineApi } from "../engine/engine.js";
 import type { EngineOrder, EngineSetup, NewMesh } from "../engine/engine-setup.js";
 import { newEngine } from "../engine/new-engine.js";
@@ -48,6 +49,8 @@ export interface PeerSetup {
    * Whether NODE_ENV is "production". It is passed in so that simulations do not depend on the environment variable.
    */
   readonly isProduction?: boolean | undefined;
+  /** Which checks of the set-up run. Simulated and one-off peers run none. */
+  readonly checks?: CheckSettings | undefined;
   /** Is notified of the peer's internal state changes, for the simulator's checkers. */
   readonly observer?: PeerObserver | undefined;
 }

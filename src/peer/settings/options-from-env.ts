@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { metadataHints, unquoted } from "../../base/input/typed-text.js";
+import { enableChecks } from "../checks/check-settings.js";
 import type { PeerOptions } from "../options/options.js";
 import { projectDataDir } from "../storage/project-folders.js";
 import { givenVariable, optionsOfSettings, PEER_SETTINGS } from "./peer-settings.js";
@@ -13,7 +14,6 @@ import {
   variableOf,
 } from "./setting-types.js";
 import { hasStrayCharacters, strayCharacterHints } from "./stray-characters.js";
-import { noteProductionAddress } from "./unconfigured-peer.js";
 
 /**
  * Patterns of mistaken variable names, each with the setting that was probably meant. The list covers only mistakes
@@ -37,7 +37,8 @@ const IN_PRODUCTION =
  * Reads the options of {@link Peer.start} from the same `GOSSIP_` variables as `gossip agent`, such as `GOSSIP_LISTEN`,
  * `GOSSIP_SEEDS` and `GOSSIP_KEYS`. It ignores the variables that concern only the agent. A probable mistake, such as a
  * misspelt name, causes a process warning. `GOSSIP_DEV=true` sets `dev`, and defaults to a free port and a data
- * directory inside the project.
+ * directory inside the project. With `NODE_ENV=production`, the peer checks its set-up and warns of mistakes, except for
+ * the checks named in `GOSSIP_IGNORE_CHECKS`.
  *
  * ```ts
  * const peer = await Peer.start({ ...optionsFromEnv(), logger });
@@ -68,7 +69,7 @@ export function optionsFromEnv(
   const isProduction = variables["NODE_ENV"] === "production";
   if (!isDev(variables)) {
     const options = optionsOfSettings(settings);
-    if (isProduction) noteProductionAddress(options.address);
+    if (isProduction) enableChecks(options.address, variables);
     return options;
   }
   if (isProduction) process.emitWarning(IN_PRODUCTION, "GossipWarning");

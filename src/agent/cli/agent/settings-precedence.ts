@@ -89,7 +89,13 @@ export function flagTextsOf(command: Command): FlagTexts {
 
 /** Returns a hint for each unknown environment variable whose name resembles that of a setting. */
 export function mistypedVariables(variables: Variables): string[] {
-  const known = [...SETTING_KEYS.map(variableOf), "GOSSIP_CONFIG", "GOSSIP_DEV", "GOSSIP_TIMEOUT"];
+  const known = [
+    ...SETTING_KEYS.map(variableOf),
+    "GOSSIP_CONFIG",
+    "GOSSIP_DEV",
+    "GOSSIP_IGNORE_CHECKS",
+    "GOSSIP_TIMEOUT",
+  ];
   const names = known.map((name) => name.slice(PREFIX.length));
   const deprecated = Array.from(DEPRECATED_SETTINGS.values(), ({ variable }) => variable);
   const others = Object.keys(variables).filter(

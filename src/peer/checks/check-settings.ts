@@ -1,0 +1,36 @@
+// Decides which peers check their set-up, and which checks they ignore.
+
+import { itemsOf } from "../../base/input/typed-text.js";
+import { CHECK_NAMES } from "./check-table.js";
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+export interface CheckSettings {
+  /** Whether the peer's options come from `optionsFromEnv` in production. */
+  readonly isEnabled: boolean;
+  readonly ignored: readonly string[];
+}
+
+/**
+ * The settings for each listen address that `optionsFromEnv` has returned in production. They are recorded here instead
+ * of as a marker on the options object, because applications copy and compare that object.
+ */
+const settingsByAddress = new Map<string, CheckSettings>();
+
+/** Enables the checks for the peers that will listen on `address`. */
+export function enableChecks(address: string, variables: Variables): void {
+  const ignored = ignoredIn(variables);
+  settingsByAddress.set(address, { isEnabled: true, ignored });
+  for (const name of ignored.filter((each) => !CHECK_NAMES.includes(each))) {
+    const message = `GOSSIP_IGNORE_CHECKS: "${name}" is none of ${CHECK_NAMES.join(", ")}`;
+    process.emitWarning(message, "GossipWarning");
+  }
+}
+
+export function checkSettingsOf(address: string): CheckSettings {
+  return settingsByAddress.get(address) ?? { isEnabled: false, ignored: ignoredIn(process.env) };
+}
+
+function ignoredIn(variables: Variables): string[] {
+  return itemsOf(variables["GOSSIP_IGNORE_CHECKS"] ?? "");
+}
