@@ -8,6 +8,7 @@ export const RELEASES = [
   "317ca3a", // 0.5.0
   "82411be", // 0.6.0
   "4586a24", // 0.7.0
+  "1ebfa3c", // 0.8.0
 ];
 
 /** Returns true if `release` is `first` or a later release. */
