@@ -1,6 +1,6 @@
 // Lets any number of shutdowns share one signal listener, so that reloading a module does not accumulate listeners.
 
-type Handler = (signal: NodeJS.Signals) => void;
+export type Handler = (signal: NodeJS.Signals) => void;
 
 /**
  * One process listener for one signal, which calls any number of handlers. The listener is installed only while there

@@ -1,11 +1,17 @@
-// Tests how long a shutdown waits for HTTP responses, with real sockets and fake timers.
+// Tests how long a shutdown waits for HTTP responses and for other calls, with real sockets and fake timers.
 
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { renewTimers } from "../../base/platform-timers.js";
+import { pause, renewTimers } from "../../base/platform-timers.js";
+import { Lockstep } from "./lockstep.js";
 import { RunningRequests } from "./running-requests.js";
 import { Shutdown } from "./shutdown.js";
+
+// Fake timers do not advance the monotonic clock, from which the deadlines count.
+vi.mock("../../base/platform-timers.js", async (original) =>
+  Object.create(await original(), { monotonicMs: { value: () => Date.now() } }),
+);
 
 /** A peer that only reports the steps of its shutdown. */
 function stubPeer(onStep, { isDev = false, dependOnLeave = false }) {
@@ -17,6 +23,8 @@ function stubPeer(onStep, { isDev = false, dependOnLeave = false }) {
     },
     members: () => new Map(),
     callOut: async (_, call) => call(),
+    logger: { warn: () => onStep("warning") },
+    store() {},
     cordon() {},
     handlersSettled: async () => {},
     handOver: async () => onStep("handOver"),
@@ -112,4 +120,63 @@ test.each([
   const peer = stubPeer((step) => steps.push(step), {});
   await new Shutdown("shutDown", peer, { servers: [server], noticeMs: 0, timeoutMs }).run();
   expect(steps).toEqual(expected);
+});
+
+/** Runs a call with the default options beside another call. Returns the second in which each step first began. */
+async function jointSeconds({
+  drainMs = 0,
+  cleanUpMs = 0,
+  leaveMs = 0,
+  dependOnLeave,
+  hasOwnPeer,
+  ...options
+}) {
+  vi.useFakeTimers({ now: 0 });
+  renewTimers();
+  onTestFinished(() => {
+    vi.useRealTimers();
+    renewTimers();
+  });
+  const seconds = {};
+  const taking = (step, durationMs) => () => {
+    seconds[step] ??= Math.floor(Date.now() / 1_000);
+    return pause(durationMs);
+  };
+  const peer = {
+    ...stubPeer((step) => taking(step, 0)(), { dependOnLeave }),
+    leave: taking("leave", leaveMs),
+    stop: taking("stop", 0),
+  };
+  const lockstep = new Lockstep();
+  const run = (target, given) =>
+    void new Shutdown("shutDown", target, given).run(undefined, lockstep);
+  run(peer, { servers: [{ stop: taking("close", 0) }], onShutdown: taking("onShutdown", 1_000) });
+  run(Promise.resolve(hasOwnPeer ? stubPeer(() => {}, {}) : peer), {
+    ...options,
+    servers: [{ stop: () => pause(drainMs) }],
+    onShutdown: () => pause(cleanUpMs),
+  });
+  await vi.runAllTimersAsync();
+  return seconds;
+}
+
+test.each([
+  ["wait for the longer notice", { noticeMs: 30_000 }, { close: 30, leave: 31 }],
+  ["wait for all servers", { drainMs: 5_000 }, { handOver: 6, onShutdown: 6 }],
+  ["wait for every onShutdown", { cleanUpMs: 5_000 }, { onShutdown: 1, leave: 6 }],
+  ["share the default 28 s", { drainMs: 99_000, cleanUpMs: 99_000, leaveMs: 99_000 }, { stop: 29 }],
+  [
+    "let a longer timeoutMs extend the steps",
+    { timeoutMs: 60_000, drainMs: 40_000, leaveMs: 40_000 },
+    { leave: 42, stop: 82 },
+  ],
+  ["let no shorter timeoutMs cut the other's onShutdown", { timeoutMs: 1 }, { leave: 2 }],
+  [
+    "delay a last holder's leave by at most 2.5 s",
+    { noticeMs: 30_000, dependOnLeave: true },
+    { leave: 3, warning: 3 },
+  ],
+  ["for different peers are independent", { noticeMs: 30_000, hasOwnPeer: true }, { stop: 2 }],
+])("two calls %s", async (_, setup, expected) => {
+  expect(await jointSeconds(setup)).toMatchObject(expected);
 });

@@ -10,6 +10,8 @@ import { areOthersObservers } from "../../routing/core/owner-candidates.js";
 import { SHUTDOWN_REASON } from "../../routing/core/working-members.js";
 import { checkDuration, checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
+import { exitWatch } from "./early-exit.js";
+import { Lockstep, type Step } from "./lockstep.js";
 import type { RunningRequests } from "./running-requests.js";
 import { type AnyServer, type ClosableServer, ServerCloser } from "./server-closer.js";
 
@@ -17,17 +19,26 @@ import { type AnyServer, type ClosableServer, ServerCloser } from "./server-clos
  * The default deadline of each shutdown step, counted from the end of the `noticeMs` wait. Kubernetes kills a pod after
  * 30 s.
  */
-const DEADLINES_MS = { requests: 13_000, handOver: 17_000, onShutdown: 21_000, leave: 28_000 };
+const DEADLINES_MS: Readonly<Record<Step, number>> = {
+  notice: 0,
+  servers: 13_000,
+  handlers: 13_000,
+  shardHandlers: 13_000,
+  handOver: 17_000,
+  requests: 13_000,
+  onShutdown: 21_000,
+  leave: 28_000,
+};
 /**
  * The fraction of the option `timeoutMs` for which the hand-over of shards waits for running request handlers before it
  * abandons them. It applies only if `timeoutMs` is set.
  */
 const HANDLERS_SHARE = 0.75;
 /**
- * A shorter wait for running HTTP requests, for when a store would lose keys if the process were killed before the peer
- * has left. The value fits in a termination grace period of 5 s. It is used only if the option `servers` is not set.
+ * A shorter wait, for when a store would lose keys if the process were killed before the peer has left. It limits the
+ * wait for the peer's other calls, and for HTTP requests without the option `servers`. It fits in a grace period of 5 s.
  */
-const URGENT_REQUESTS_MS = 2_500;
+const URGENT_MS = 2_500;
 /**
  * How long `onShutdown` waits for requests that may be long polls, which some programs end only in `onShutdown`. The
  * value fits in Docker's grace period of 10 s. It is used only if neither `servers` nor `timeoutMs` is set.
@@ -111,7 +122,11 @@ export class Shutdown {
   readonly #starting: Promise<void> | undefined;
   readonly #options: ShutdownOptions<AnyServer>;
   readonly #closers: readonly ServerCloser[];
+  #lockstep = new Lockstep();
+  /** When this call's own `noticeMs` ended. */
   #noticeEndMs = 0;
+  /** The time from which `DEADLINES_MS` count. */
+  #originMs = 0;
 
   constructor(
     call: string,
@@ -140,9 +155,26 @@ export class Shutdown {
 
   /**
    * Runs the shutdown. If the application listed no servers, `shutDownOnSignal` passes `requests`, a tracker of running
-   * HTTP requests, and the shutdown waits for those requests to finish.
+   * HTTP requests, and the shutdown waits for those requests to finish. It keeps in step with the peer's other calls in
+   * `lockstep`. `shutDown` passes none, because the `onShutdown` of another call may be waiting for it.
    */
-  async run(requests?: RunningRequests): Promise<void> {
+  async run(requests?: RunningRequests, lockstep = this.#lockstep): Promise<void> {
+    this.#lockstep = lockstep;
+    lockstep.add(this);
+    exitWatch.add(this);
+    try {
+      await this.#takeSteps(requests);
+    } finally {
+      exitWatch.delete(this);
+      lockstep.delete(this);
+    }
+  }
+
+  get #isUrgent(): boolean {
+    return this.peer !== undefined && new AdapterHost(this.peer).storesDependOnLeave;
+  }
+
+  async #takeSteps(requests: RunningRequests | undefined): Promise<void> {
     const isHurried =
       this.peer !== undefined &&
       new AdapterHost(this.peer).isDev &&
@@ -154,24 +186,44 @@ export class Shutdown {
     requests?.endKeepAlive();
     await pause(noticeMs);
     this.#noticeEndMs = monotonicMs();
+    this.#originMs = this.#noticeEndMs;
+    await this.#finish("notice");
     const answered = requests && this.#awaitRequests(requests);
     const answeredExceptPolls =
       requests && timeoutMs === undefined ? this.#awaitRequests(requests, LONG_POLLS_MS) : answered;
     const drains = this.#closers.map((closer) => closer.drain(isHurried ? 0 : undefined));
     const drained = Promise.all([this.#starting, ...drains]);
     const streamed = this.#awaitStreams(drained);
-    await this.#withDeadline(drained, DEADLINES_MS.requests);
+    await this.#withDeadline(drained, DEADLINES_MS.servers);
     for (const closer of this.#closers) closer.cutRequests();
+    await this.#finish("servers");
     // Hand over the shards before `onShutdown`, which may close the database that a shard's `close` callback writes to.
     if (this.peer !== undefined) await this.#handOver(this.peer);
     // Wait for the running HTTP requests only after the shards have been handed over. The hand-over goes first because
     // the platform may kill the process soon.
     await Promise.all([answeredExceptPolls, streamed]);
+    // A `timeoutMs` also limits the wait for the other calls' requests, which may be polls that this `onShutdown` ends.
+    await this.#finish(
+      "requests",
+      () => !this.#isUrgent && monotonicMs() < this.#originMs + (timeoutMs ?? Infinity),
+    );
     const cleanUp = this.callOut("onShutdown", async () => await onShutdown?.());
     await this.#withDeadline(cleanUp, DEADLINES_MS.onShutdown);
     await answered;
+    await this.#leave();
+  }
+
+  async #leave(): Promise<void> {
+    const { timeoutMs } = this.#options;
+    const mayWait = (): boolean => !this.#isUrgent || monotonicMs() < this.#noticeEndMs + URGENT_MS;
+    if (!(await this.#finish("onShutdown", mayWait)) && this.peer !== undefined) {
+      const message =
+        "a store's last holder leaves now to save its keys, although another shutDownOnSignal call still runs: give all options in one call";
+      warnOnce(this.peer.logger, message);
+    }
     const left = this.peer?.leave() ?? Promise.resolve();
     await (timeoutMs === undefined ? this.#withDeadline(left, DEADLINES_MS.leave) : left);
+    await this.#finish("leave", () => true);
     // Call `stop`, which warns of any shards that were not handed over if the leave timed out. Then wait one event-loop
     // iteration, so that Node prints the warning.
     void this.peer?.stop();
@@ -193,8 +245,8 @@ export class Shutdown {
     const { timeoutMs = Infinity } = this.#options;
     // Limit this wait even if `timeoutMs` is infinite, because some programs end their requests only in `onShutdown`.
     const usualMs = timeoutMs === Infinity ? DEADLINES_MS.requests : timeoutMs;
-    const isUrgent = this.peer !== undefined && new AdapterHost(this.peer).storesDependOnLeave;
-    const waitMs = isUrgent ? Math.min(usualMs, URGENT_REQUESTS_MS) : usualMs;
+    const urgentMs = Math.max(0, this.#noticeEndMs + URGENT_MS - monotonicMs());
+    const waitMs = this.#isUrgent ? Math.min(usualMs, urgentMs) : usualMs;
     await waitAtMost(waitMs, (signal) => requests.finished(signal, longPollsMs));
   }
 
@@ -211,37 +263,53 @@ export class Shutdown {
 
   async #handOver(peer: Peer): Promise<void> {
     const host = new AdapterHost(peer);
-    if (!(await this.#withDeadline(peer.handlersSettled(), DEADLINES_MS.requests)))
-      host.abandonShardHandlers();
+    if (!(await this.#awaitPeer("handlers", peer.handlersSettled()))) host.abandonShardHandlers();
     const handedOver = peer.handOver();
     // Wait for request handlers again, and abandon those that take too long. Shards accept requests until they move, so
     // new handlers may have started since the previous wait.
-    if (!(await this.#withDeadline(handedOver, DEADLINES_MS.requests, HANDLERS_SHARE)))
+    if (!(await this.#awaitPeer("shardHandlers", handedOver, HANDLERS_SHARE)))
       host.abandonShardHandlers();
-    await this.#withDeadline(handedOver, DEADLINES_MS.handOver, 1 - HANDLERS_SHARE);
+    await this.#awaitPeer("handOver", handedOver, 1 - HANDLERS_SHARE);
   }
 
-  /** Waits for `work` until the step's deadline. Resolves with false on a timeout. */
-  async #withDeadline(work: Promise<unknown>, deadlineMs: number, share = 1): Promise<boolean> {
+  /** Waits for work that all calls of the peer share, until the latest of their deadlines. Returns whether it ended. */
+  async #awaitPeer(step: Step, work: Promise<unknown>, share = 1): Promise<boolean> {
+    let hasEnded = false;
+    const ended = work.then(() => {
+      hasEnded = true;
+    });
+    await this.#withDeadline(ended, DEADLINES_MS[step], share);
+    await this.#finish(step);
+    return hasEnded;
+  }
+
+  /** Waits while `mayWait` for the peer's other calls to finish `step`. Returns whether they have. */
+  async #finish(step: Step, mayWait = (): boolean => !this.#isUrgent): Promise<boolean> {
+    const dueMs = Math.max(monotonicMs(), this.#originMs + DEADLINES_MS[step]);
+    const haveFinished = await this.#lockstep.finish(this, step, mayWait);
+    // Another call's longer notice or timeout must not use up the time of this call's later steps.
+    this.#originMs += Math.max(0, monotonicMs() - dueMs);
+    return haveFinished;
+  }
+
+  /** Waits for `work` until the step's deadline. */
+  async #withDeadline(work: Promise<unknown>, deadlineMs: number, share = 1): Promise<void> {
     const { timeoutMs } = this.#options;
-    const ended = work.then(() => true);
-    if (timeoutMs === Infinity) return await ended;
-    const over = new AbortController();
     const leftMs =
-      timeoutMs === undefined ? this.#noticeEndMs + deadlineMs - monotonicMs() : timeoutMs * share;
-    const late = pause(Math.max(0, leftMs), over.signal);
-    return await Promise.race([ended, late.then(() => false)]).finally(() => over.abort());
+      timeoutMs === undefined ? this.#originMs + deadlineMs - monotonicMs() : timeoutMs * share;
+    await waitAtMost(Math.max(0, leftMs), () => work);
   }
 }
 
 /** Waits for `work` for up to `durationMs`, and then aborts its signal. */
 async function waitAtMost(
   durationMs: number,
-  work: (signal: AbortSignal) => Promise<void>,
+  work: (signal: AbortSignal) => Promise<unknown>,
 ): Promise<void> {
   const over = new AbortController();
-  await Promise.race([work(over.signal), pause(durationMs, over.signal)]);
-  over.abort();
+  await Promise.race([work(over.signal), pause(durationMs, over.signal)]).finally(() =>
+    over.abort(),
+  );
 }
 
 function checkOptions(options: ShutdownOptions<AnyServer>): void {

@@ -8,10 +8,13 @@ import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import { checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
+import { exitWatch } from "./early-exit.js";
+import { Lockstep } from "./lockstep.js";
+import { processWide } from "./process-wide.js";
 import { RunningRequests } from "./running-requests.js";
 import type { AnyServer } from "./server-closer.js";
-import { SharedListener } from "./shared-listener.js";
 import { type AnyServerOptions, Shutdown, type ShutdownOptions } from "./shutdown.js";
+import { SignalListeners } from "./signal-listeners.js";
 
 /**
  * After a SIGINT has started the shutdown, any further signal within this many milliseconds is ignored instead of
@@ -31,22 +34,18 @@ const SHORTEST_WATCHDOG_MS = 1_500;
 const REMOVERS = Symbol.for("gossip.shutdown.removers");
 
 /** The running shutdowns of all peers in this process. The last to finish exits the process. */
-const runningShutdowns = new Set<Promise<void>>();
-const sharedListeners = new Map<NodeJS.Signals, SharedListener>();
-/**
- * The SIGINT listener that is used if the option `signals` is not set. If the program has other SIGINT listeners when
- * the signal arrives, this listener removes itself and starts no shutdown. It runs first, so the other listeners behave
- * as if it had never been installed.
- */
-const defaultInterrupt = new SharedListener("SIGINT", () => process.listenerCount("SIGINT") > 1);
+const runningShutdowns = processWide("running", () => new Lockstep());
+const listeners = processWide("listeners", () => new SignalListeners());
 const runningRequests = new RunningRequests();
-let expectedRepeat: NodeJS.Signals | undefined;
+/** The signal that `dropRepeat` is still to suppress. */
+const repeat = processWide<{ expected?: NodeJS.Signals | undefined }>("repeat", () => ({}));
 
 /**
  * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers, waits for running
  * requests and handlers, leaves the cluster, and ends the process with that signal. A second signal ends the process
  * immediately, unless it arrives within 500 ms of an initial SIGINT, or a framework in this process is re-raising the
- * first signal. For a `sharedPeer` with `dev`, the call replaces an earlier call with the same signals and the same
+ * first signal. Several calls for one peer make one shutdown, with the longest `noticeMs`, all servers and every
+ * `onShutdown`. For a `sharedPeer` with `dev`, the call replaces an earlier call with the same signals and the same
  * number of servers. Returns a function that removes the signal listeners.
  *
  * @throws GossipError INVALID_OPTION
@@ -77,22 +76,18 @@ export function shutDownOnSignal(
     // Save `process.exit` now, because the Next.js adapter replaces it during the shutdown.
     ({ exit } = process);
     if (signal === "SIGINT") echoUntilMs = monotonicMs() + ECHO_MS;
-    if (runningShutdowns.size === 0) {
+    if (runningShutdowns.isEmpty) {
       process.on("uncaughtException", ignoreEndedWait);
       dropRepeat(signal);
     }
-    const ending = shutdown.run(requests).finally(() => {
-      runningShutdowns.delete(ending);
-      if (runningShutdowns.size === 0) exitWithSignal(signal, exit);
+    void shutdown.run(requests, runningShutdowns).finally(() => {
+      if (runningShutdowns.isEmpty) exitWithSignal(signal, exit);
     });
-    runningShutdowns.add(ending);
   };
-  const listeners = [...new Set(signals)].map(listenerFor);
-  if (options.signals === undefined) listeners.push(defaultInterrupt);
-  for (const listener of listeners) listener.add(onSignal);
+  listeners.add(onSignal, options.signals);
   requests?.retain(shutdown);
   const remove = (): void => {
-    for (const listener of listeners) listener.delete(onSignal);
+    listeners.delete(onSignal);
     if (!hasBegun) requests?.release(shutdown);
   };
   const onStarted = (running: Peer): void => replaceEarlierCall(running, options, remove);
@@ -120,12 +115,6 @@ function replaceEarlierCall(
   removers.set(kind, remove);
 }
 
-function listenerFor(signal: NodeJS.Signals): SharedListener {
-  const listener = sharedListeners.get(signal) ?? new SharedListener(signal);
-  sharedListeners.set(signal, listener);
-  return listener;
-}
-
 /**
  * Frameworks such as Nest raise the signal again after their shutdown hooks have run, which would end the process
  * early. This function suppresses that repeat by wrapping `process.kill`, because a listener cannot tell who sent a
@@ -136,18 +125,17 @@ function listenerFor(signal: NodeJS.Signals): SharedListener {
  * before it raises the signal again.
  */
 function dropRepeat(signal: NodeJS.Signals): void {
-  const own: unknown[] = [listenerFor(signal).listener, defaultInterrupt.listener];
-  const others = process.listeners(signal).filter((listener) => !own.includes(listener));
+  const others = listeners.othersOf(signal);
   if (others.length === 0) return;
   const kill = process.kill.bind(process);
   const watchdogFromMs = monotonicMs() + SHORTEST_WATCHDOG_MS;
-  expectedRepeat = signal;
+  repeat.expected = signal;
   process.kill = (pid, sent = "SIGTERM") => {
-    if (pid !== process.pid || sent !== expectedRepeat) return kill(pid, sent);
+    if (pid !== process.pid || sent !== repeat.expected) return kill(pid, sent);
     const hasWithdrawn = others.some((listener) => !process.listeners(signal).includes(listener));
     const isRepeat = isInTimerCallback() ? monotonicMs() < watchdogFromMs : hasWithdrawn;
     if (!isRepeat) return kill(pid, sent);
-    expectedRepeat = undefined;
+    repeat.expected = undefined;
     return true;
   };
 }
@@ -174,7 +162,8 @@ function ignoreEndedWait(error: unknown): void {
  * with 128 plus the signal number.
  */
 function exitWithSignal(signal: NodeJS.Signals, exit: typeof process.exit): never {
-  expectedRepeat = undefined;
+  repeat.expected = undefined;
+  exitWatch.stop();
   process.once("exit", () => {
     process.removeAllListeners(signal);
     process.kill(process.pid, signal);

@@ -81,7 +81,7 @@ test("with shutDownOnSignal, a second SIGTERM ends the process even if the shutd
     expect(await child.lines.next()).toBe(line);
     child.kill("SIGTERM");
   }
-  expect(await child.ended).toMatchObject({ code: null, signal: "SIGTERM" });
+  expect(await child.ended).toMatchObject({ code: null, signal: "SIGTERM", stderr: "" });
 });
 
 testEach({
@@ -380,3 +380,60 @@ testEach({
     expect(ended.stdout.split("\n").sort()).toEqual(stdout.split("\n").sort());
   },
 );
+
+/** Runs `code` with a peer and a second copy of `gossip/http`, and then raises the signal. */
+async function endOf(code: string, signal = "SIGTERM", env = {}) {
+  needsPosix("signals");
+  const program = `
+    import { Peer } from "gossip";
+    import { shutDown, shutDownOnSignal } from "gossip/http";
+    import copy from "./dist/adapters/http.cjs";
+    const peer = await Peer.start({ address: "127.0.0.1:0" });
+    ${code};
+    process.kill(process.pid, "${signal}");`;
+  await using child = startNode(["--input-type=module", "--eval", program], { cwd: PACKAGE, env });
+  return await child.ended;
+}
+
+testEach({
+  quick: [['["SIGTERM", "SIGINT"]', "cordoned: it shuts down\n"]],
+  slow: [
+    ["undefined", "cordoned: it shuts down\n"],
+    ['["SIGINT"]', ""],
+  ],
+})(
+  "on SIGINT, calls of two copies make one shutdown, unless one is for SIGINT alone (signals: %s)",
+  async (signals, stdout) => {
+    const code = `
+    if (copy.shutDownOnSignal === shutDownOnSignal) throw new Error("not a copy");
+    shutDownOnSignal(peer, { noticeMs: 0, signals: ${signals} });
+    copy.shutDownOnSignal(peer, { noticeMs: 200, onShutdown: () => console.log(copy.readinessOf(peer).reason) })`;
+    expect(await endOf(code, "SIGINT")).toMatchObject({ signal: "SIGINT", stdout, stderr: "" });
+  },
+);
+
+testEach({ quick: [["shutDown(peer, { noticeMs: 0 })"]], slow: [["peer.leave()"]] })(
+  "onShutdown may await %s beside another call, and then exit without a warning",
+  async (call) => {
+    const code = `
+      const options = { noticeMs: 0, timeoutMs: 600_000 };
+      shutDownOnSignal(peer, options);
+      shutDownOnSignal(peer, { ...options, onShutdown: () => ${call}.then(() => process.exit(7)) })`;
+    expect(await endOf(code)).toMatchObject({ code: 7, stderr: "" });
+  },
+);
+
+testEach({
+  quick: [["shutDownOnSignal(peer); copy.shutDownOnSignal(peer)"]],
+  slow: [['process.on("SIGTERM", () => shutDown(peer))']],
+})("process.exit during a shutdown prints one line (%s)", async (calls) => {
+  const { code, stderr } = await endOf(`${calls}; process.on("SIGTERM", () => process.exit(7))`);
+  expect(stderr).toMatch(/^GossipWarning: process\.exit .* onShutdown.*\n$/);
+  expect(code).toBe(7);
+});
+
+test("a crash during a shutdown is not blamed on process.exit", { tags: "slow" }, async () => {
+  const { stderr } = await endOf('shutDownOnSignal(peer); process.on("SIGTERM", () => crash())');
+  expect(stderr).toContain("crash is not defined");
+  expect(stderr).not.toContain("GossipWarning");
+});
