@@ -20,8 +20,8 @@ export interface RunCoordinator {
 export interface RunCoordinatorOptions {
   /**
    * The members on which the job is scheduled, and among which its owner is chosen. Default: all. A job does not run if
-   * neither its owner nor the next two members in line have scheduled it. A warning is logged if a job's owner has not
-   * called `runCoordinator`.
+   * neither its owner nor the next two members in line have scheduled it. A warning is logged if a job's owner lacks
+   * the schedule.
    */
   readonly where?: MemberFilter | undefined;
 }
@@ -35,9 +35,9 @@ const STAND_IN_WITNESSES = WITNESSES + 2;
 /**
  * Returns a coordinator that runs each job on the member that owns the job's name. Before each execution, the owner
  * requests permission from the next two members in ownership order, so that no execution happens twice while the job
- * moves to another member. Those two members stand in for an owner that has not scheduled the job yet. In a network
- * split, each side runs the job. An execution is lost if it is due while the job's owner is dead. A job that must run
- * exactly once needs a lock.
+ * moves to another member. Those two members stand in for an owner that is still starting, or that has never run the
+ * job in a whole period. In a network split, each side runs the job. An execution is lost if it is due while the job's
+ * owner is dead. A job that must run exactly once needs a lock.
  *
  * @throws `GossipError` INVALID_OPTION with `failureDetection: "immediate"`, which does not support requests; STOPPED
  * if the peer has stopped.
@@ -66,8 +66,10 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
         return witness?.grant(run, owner) !== false && claimAsOwner(peer, run, witnesses);
       }
       const isNeeded = (): boolean => witness?.needsStandIn(run, owner) === true;
-      if (!witnesses.includes(peer.address) || !isNeeded()) return false;
-      return claimAsStandIn(peer, run, line, isNeeded);
+      const mayStandIn = witnesses.includes(peer.address) && isNeeded();
+      const isOverdue = witness?.noteDue?.(run, owner, mayStandIn) ?? true;
+      const onOverdueRun = (): void => checks.onOverdueRun(job, owner);
+      return mayStandIn && claimAsStandIn(peer, run, line, { isNeeded, isOverdue, onOverdueRun });
     },
   };
 }

@@ -2,11 +2,12 @@
 
 import { runCoordinator } from "gossip/cron";
 import { shutDown } from "gossip/http";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 
 const FIRST = "report:2030-01-01T03:00:00.000Z";
 const SECOND = "report:2030-01-01T03:01:00.000Z";
+const THIRD = "report:2030-01-01T03:02:00.000Z";
 
 /**
  * Starts four members, and returns them in the job's ownership order. `due` makes a run fall due at the given places in
@@ -108,4 +109,50 @@ test("the other stand-in takes a run if the job's latest runner begins to shut d
   expect(await due(FIRST, [1, 2])).toEqual([true, false]);
   sim.after(100, () => void shutDown(line[1].peer, { servers: [] }));
   expect(await due(SECOND, [1, 2])).toEqual([false, true]);
+});
+
+/** Like `start`, with members that got their coordinators a while ago. `replaceOwner` restarts the owner in that state. */
+async function startSettled() {
+  const warn = vi.fn();
+  const { sim, line, due } = start({ logger: { debug() {}, info() {}, warn, error() {} } });
+  const settle = () => {
+    for (const { peer } of line) runCoordinator(peer);
+    return sim.runForAsync(6_000);
+  };
+  const replaceOwner = () => {
+    sim.crash(line[0]);
+    sim.restart(line[0], { seeds: [line[1].address] });
+    return settle();
+  };
+  await settle();
+  const warnings = () => warn.mock.calls.filter(([, message]) => message.includes('"report"'));
+  return { due, replaceOwner, warnings };
+}
+
+test("a job whose due time differs between members runs only at its owner, also after a deploy", async () => {
+  const { due, replaceOwner, warnings } = await startSettled();
+  for (const day of [1, 2]) {
+    for (const [minute, place] of [1, 2, 0].entries())
+      expect(await due(`report:2030-01-0${day}T03:0${minute}:00.000Z`, [place])).toEqual([
+        place === 0,
+      ]);
+    await replaceOwner();
+  }
+  expect(warnings()).toEqual([]);
+});
+
+test("a member stands in and warns once the owner has let a period pass, and goes on after a deploy", async () => {
+  const { due, replaceOwner, warnings } = await startSettled();
+  expect(await due(FIRST, [1, 1, 2])).toEqual([false, false, false]);
+  expect(await due(SECOND, [1, 2])).toEqual([true, false]);
+  await replaceOwner();
+  expect(await due(THIRD, [1, 2])).toEqual([true, false]);
+  expect(warnings()).toHaveLength(1);
+});
+
+test("an owner of an earlier release, which does not tell its coordinator's age, gets a whole period", async () => {
+  const { line, due } = start();
+  line[0].peer.handle("gossip/cron", {}, () => true);
+  expect(await due(FIRST, [1])).toEqual([false]);
+  expect(await due(SECOND, [1])).toEqual([true]);
 });

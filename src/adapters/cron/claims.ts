@@ -4,7 +4,7 @@
 import { GossipError } from "../../base/core/errors.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import { CLAIM, LATEST_RUNNER, probeKeyOf } from "./witness.js";
+import { CLAIM, LATEST_RUNNER, probeKeyOf, STARTING } from "./witness.js";
 
 /**
  * The number of members that must give permission before each execution of a job: the job's owner, and the two members
@@ -24,7 +24,13 @@ const PROBED_WITHIN_MS = 950;
 const PROBE = new Uint8Array(0);
 
 /** `absent` means that the member has not called `runCoordinator`, and so has neither run nor granted anything. */
-type Verdict = "granted" | "refused" | "absent" | "unknown" | typeof LATEST_RUNNER;
+type Verdict =
+  | "granted"
+  | "refused"
+  | "absent"
+  | "unknown"
+  | typeof LATEST_RUNNER
+  | typeof STARTING;
 
 /** Finds out whether a member answers claims. */
 export function probe(peer: Peer, address: string): Promise<Verdict> {
@@ -43,6 +49,14 @@ export async function claimAsOwner(
   return true;
 }
 
+interface StandIn {
+  isNeeded(): boolean;
+  /** Whether the owner has let a whole period of the job pass. */
+  readonly isOverdue: boolean;
+  /** Called if the run is granted for that reason alone. */
+  onOverdueRun(): void;
+}
+
 /**
  * Claims a run in place of the job's owner, if that is still needed after a short wait. A stand-in gives up if a witness
  * does not answer, because that witness may be running the job.
@@ -51,7 +65,7 @@ export async function claimAsStandIn(
   peer: Peer,
   key: Uint8Array,
   witnesses: readonly string[],
-  isNeeded: () => boolean,
+  { isNeeded, isOverdue, onOverdueRun }: StandIn,
 ): Promise<boolean> {
   const waitMs = TURN_MS * witnesses.indexOf(peer.address);
   if (!(await staysOpen(peer, waitMs)) || !isNeeded()) return false;
@@ -63,10 +77,14 @@ export async function claimAsStandIn(
   if (verdicts.includes("unknown")) return false;
   // Leave the job to its latest runner if that member may still run it. Only it knows whether its last run has ended.
   if (verdicts.slice(0, WITNESSES).includes(LATEST_RUNNER)) return false;
+  // An owner that has finished starting may have the job at another due time, such as a random minute.
+  const isOwnerStarting = verdicts[0] === "absent" || verdicts[0] === STARTING;
+  if (!isOwnerStarting && !isOverdue) return false;
   for (const witness of witnesses) {
     const verdict = await ask(peer, witness, key);
     if (verdict === "refused" || verdict === "unknown") return false;
   }
+  if (!isOwnerStarting) onOverdueRun();
   return true;
 }
 
@@ -78,7 +96,7 @@ async function ask(
 ): Promise<Verdict> {
   try {
     const answer = await peer.request(witness, CLAIM, key, { timeoutMs });
-    if (answer === LATEST_RUNNER) return LATEST_RUNNER;
+    if (answer === LATEST_RUNNER || answer === STARTING) return answer;
     return answer === false ? "refused" : "granted";
   } catch (error) {
     if (!(error instanceof GossipError)) throw error;

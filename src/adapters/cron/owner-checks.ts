@@ -1,4 +1,4 @@
-// Warns if the member that owns a scheduled job has not called `runCoordinator`, because then the job depends on stand-ins.
+// Warns if the member that owns a scheduled job lacks the schedule, because then the job depends on stand-ins.
 
 import { kept } from "../../base/callbacks.js";
 import { setLatest } from "../../base/core/collections/latest-entries.js";
@@ -15,6 +15,8 @@ import { probe } from "./claims.js";
  */
 const GRACE_MS = { older: 3_000, newer: 60_000 };
 const MAX_CONFIRMED = 1_024;
+const CURE =
+  'set the option where to the members that have the schedule, such as { where: "role=worker" }';
 
 type OwnerOf = (job: string) => string | undefined;
 
@@ -57,6 +59,12 @@ export class OwnerChecks {
     host.beforeClosing.add(cancel);
   }
 
+  /** Called when this member runs a job whose owner has a coordinator, but has let a whole period pass. */
+  onOverdueRun(job: string, owner: string): void {
+    const message = `this member stands in for the scheduled job ${JSON.stringify(job)}, because its owner ${owner} has not run it for a whole period: ${CURE}`;
+    warnOnce(this.#peer.logger, message, "an owner without the schedule");
+  }
+
   async #check(owner: string, startedAtMs: number): Promise<void> {
     const verdict = await probe(this.#peer, owner);
     // Without an answer, the check is repeated when a job is next due.
@@ -70,7 +78,7 @@ export class OwnerChecks {
     // A deploy may have removed or restarted the owner since the check was scheduled.
     if (this.#ownerOf(job) !== owner || this.#startOf(owner) !== startedAtMs) return;
     this.#hasWarned = true;
-    const message = `the scheduled job ${JSON.stringify(job)} may not run, because its owner ${owner} has no runCoordinator: set the option where to the members that have the schedule, such as { where: "role=worker" }`;
+    const message = `the scheduled job ${JSON.stringify(job)} may not run, because its owner ${owner} has no runCoordinator: ${CURE}`;
     warnOnce(this.#peer.logger, message, "an owner without a coordinator");
   }
 

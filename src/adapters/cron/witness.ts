@@ -8,6 +8,10 @@ import type { Peer } from "../../peer/peer.js";
 export const CLAIM = "gossip/cron";
 /** The answer to a job's probe from the member that was granted its latest run. Earlier releases answer with a boolean. */
 export const LATEST_RUNNER = "latest-runner";
+/** The answer to a job's probe from a member that may still be scheduling its jobs. Earlier releases never give it. */
+export const STARTING = "starting";
+/** A member counts as starting for this long after its first call of `runCoordinator`. */
+const STARTING_MS = 5_000;
 /** Matches the due time that node-cron appends to the job's name in a key. */
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 /** A witness remembers this many runs, and as many jobs. */
@@ -27,6 +31,17 @@ export function probeKeyOf(key: Uint8Array): Uint8Array {
   return Buffer.from(jobOf(runOf(key)));
 }
 
+/** A run that fell due at this member before the job's owner had ever claimed the job. */
+interface AwaitedRun {
+  readonly run: string;
+  readonly ownerProcess: string;
+  /** Whether no owner has claimed the job since the due time before this run either. */
+  readonly isOverdue: boolean;
+}
+
+/** A witness that a bundle with release 0.8.0 has created lacks `noteDue`. */
+type SharedWitness = Omit<Witness, "noteDue"> & Partial<Witness>;
+
 /** The runs that one peer has granted. */
 export class Witness {
   readonly #peer: Peer;
@@ -34,16 +49,20 @@ export class Witness {
   readonly #runners = new Map<string, string>();
   /** For each job, the process that was granted its latest run. */
   readonly #latestRunners = new Map<string, string>();
+  /** By job. An entry outlasts a change of owner, or frequent deploys would keep a job from ever running. */
+  readonly #awaited = new Map<string, AwaitedRun>();
+  readonly #createdAtMs: number;
 
   /** Returns the peer's only witness. Returns undefined if a bundle with an earlier release handles the peer's claims. */
-  static of(peer: Peer): Witness | undefined {
+  static of(peer: Peer): SharedWitness | undefined {
     if (!(WITNESS in peer)) Object.defineProperty(peer, WITNESS, { value: new Witness(peer) });
-    const witness: Witness | true = Reflect.get(peer, WITNESS);
+    const witness: SharedWitness | true = Reflect.get(peer, WITNESS);
     return witness === true ? undefined : witness;
   }
 
   private constructor(peer: Peer) {
     this.#peer = peer;
+    this.#createdAtMs = peer.environment.now();
     peer.handle(CLAIM, {}, (key, { from }) => this.#answer(key, from));
   }
 
@@ -52,7 +71,12 @@ export class Witness {
     const run = runOf(key);
     if (!this.#runners.has(run)) {
       setLatest(this.#runners, run, address, MAX_CLAIMS);
-      setLatest(this.#latestRunners, jobOf(run), this.#processAt(address), MAX_CLAIMS);
+      const job = jobOf(run);
+      const runner = this.#processAt(address);
+      setLatest(this.#latestRunners, job, runner, MAX_CLAIMS);
+      const awaited = this.#awaited.get(job);
+      const isStandIn = awaited?.run === run && awaited.ownerProcess !== runner;
+      if (!isStandIn) this.#awaited.delete(job);
     }
     return this.#runners.get(run) === address;
   }
@@ -70,6 +94,25 @@ export class Witness {
     );
   }
 
+  /** Notes that a run is due here. Returns whether the job's owners have let a whole period pass without a claim. */
+  noteDue(key: Uint8Array, owner: string, mayStandIn: boolean): boolean {
+    const run = runOf(key);
+    const job = jobOf(run);
+    if (!mayStandIn) {
+      this.#awaited.delete(job);
+      return false;
+    }
+    const earlier = this.#awaited.get(job);
+    const isOverdue = earlier !== undefined && (earlier.isOverdue || earlier.run !== run);
+    setLatest(
+      this.#awaited,
+      job,
+      { run, ownerProcess: this.#processAt(owner), isOverdue },
+      MAX_CLAIMS,
+    );
+    return isOverdue;
+  }
+
   #answer(key: Uint8Array, from: string): boolean | string {
     const name = runOf(key);
     if (DUE_TIME.test(name)) return this.grant(key, from);
@@ -77,7 +120,8 @@ export class Witness {
     const isLatestRunner = this.#latestRunners.get(name) === this.#processAt(address);
     // A member that shuts down stands in no more, so the others must not leave the job to it.
     const mayRun = isLatestRunner && !new AdapterHost(this.#peer).isClosing;
-    return mayRun && from !== address ? LATEST_RUNNER : true;
+    if (mayRun && from !== address) return LATEST_RUNNER;
+    return this.#peer.environment.now() - this.#createdAtMs < STARTING_MS ? STARTING : true;
   }
 
   #processAt(address: string): string {
