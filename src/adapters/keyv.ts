@@ -53,7 +53,7 @@ export class KeyvStore extends EventEmitter {
     try {
       return await this.store.get(this.#keyOf(key));
     } catch (error) {
-      // Report the error here, because Keyv turns it into a cache miss and emits no event.
+      // Report the error here, because Keyv may turn it into a cache miss without an event.
       this.#report(`a read of the store ${this.store.name} failed`, error);
       throw error;
     }
@@ -73,7 +73,7 @@ export class KeyvStore extends EventEmitter {
       // The write failed. Keep the key's old value if the store never evicts keys, because such a store is not a mere
       // cache and may hold the only copy.
       if (!this.#isEvicting) throw error;
-      // The write failed, so delete the key's old value. Keyv swallows the error, and the application would otherwise
+      // The write failed, so delete the key's old value. Keyv may swallow the error, and the application would otherwise
       // keep reading stale data.
       const deleted = this.store.delete(stored).catch(() => {});
       const hasTimedOut =
