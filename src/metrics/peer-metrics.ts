@@ -1,6 +1,7 @@
 // Exposes a peer's statistics to Prometheus. Nothing is counted here: each value is read from the peer at scrape time.
 
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
+import { GossipError } from "../base/core/errors.js";
 import type { HistogramFigures } from "../base/core/histogram.js";
 import { knownOptions } from "../base/input/call-options.js";
 import { queueMicrotask } from "../base/platform-timers.js";
@@ -36,6 +37,27 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
     registry.registerMetric(new ReadHistogram(name, help, () => read(measured)));
   }
   return registry;
+}
+
+/** A registry of prom-client or of `@prometheus-io/client`. */
+export interface MetricRegistry {
+  /** Adds a metric. The two packages serve each other's metrics, but declare incompatible types for them. */
+  registerMetric(metric: object): void;
+}
+
+/** Adds the peer's metrics to the application's own registry. A registry can hold the metrics of only one peer. */
+export function registerPeerMetrics(
+  peer: Peer,
+  registry: MetricRegistry,
+  sources: MetricSources = {},
+): void {
+  if (typeof registry?.registerMetric !== "function")
+    throw new GossipError(
+      "INVALID_OPTION",
+      "the second argument must be a Registry of prom-client or @prometheus-io/client",
+    );
+  for (const metric of peerMetrics(peer, sources).getMetricsAsArray())
+    registry.registerMetric(metric);
 }
 
 /**

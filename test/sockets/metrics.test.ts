@@ -2,7 +2,7 @@
 // exist.
 
 import { readFileSync } from "node:fs";
-import { peerMetrics } from "gossip/metrics";
+import { peerMetrics, registerPeerMetrics } from "gossip/metrics";
 import { collectDefaultMetrics, Registry } from "prom-client";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
@@ -132,6 +132,13 @@ describe("a metrics scrape", () => {
     collectDefaultMetrics({ register: defaults });
     const text = await Registry.merge([peerMetrics(await startPeer()), defaults]).metrics();
     expect(text).toMatch(/^gossip_start_time_seconds .*^process_start_time_seconds /ms);
+  });
+
+  test("registerPeerMetrics() adds the metrics to the application's registry", async () => {
+    const [peer, registry] = [await startPeer(), new Registry()];
+    registerPeerMetrics(peer, registry, { eventLoopDelayMs: () => 250 });
+    expect(await sampleOf(registry, "gossip_event_loop_delay_seconds")).toBe(0.25);
+    expect(() => registerPeerMetrics(peer, {})).toThrow("must be a Registry");
   });
 
   test("peerMetrics() reports the event-loop delay that the application supplies through eventLoopDelayMs", async () => {
