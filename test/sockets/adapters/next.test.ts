@@ -8,7 +8,7 @@ import { nextCacheHandler } from "gossip/next";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ROOT } from "../../files/packages.js";
 import { startNode } from "../../support/child.js";
-import { startPeer } from "../../support/peers.js";
+import { startCluster, startPeer } from "../../support/peers.js";
 import { testEach } from "../../support/test-sets.js";
 
 const INTERNALS = "node_modules/next/dist/server/lib/incremental-cache";
@@ -78,6 +78,20 @@ test("servers on Next.js 15 and 16 apply each other's tag revalidations, even re
     await sender.revalidateTag("tea");
     await expect.poll(reads).toEqual([null, null]);
   }
+});
+
+test("revalidateTag resolves only once the other servers have the revalidation", async () => {
+  const peers = await startCluster(2);
+  const folder = project();
+  const sender = cacheOf(peers[0]);
+  const reader = new (nextCacheHandler(peers[1]))({ serverDistDir: join(folder, ".next/server") });
+  const read = () => reader.get("data", { tags: ["tea"] });
+  await sender.set("data", {}, {});
+  expect(await read()).toMatchObject({ value: {} });
+  await sender.revalidateTag("tea");
+  // Look at the manifest first, because a late revalidation could arrive during the read's round trip.
+  expect(createRequire(import.meta.url)(join(folder, TAGS)).tagsManifest.has("tea")).toBe(true);
+  expect(await read()).toBeNull();
 });
 
 test.each([
