@@ -155,10 +155,12 @@ export class PeerMaps implements Feature {
     if (maps.store.tables.size === 0) return onDone();
     const stateAt = maps.handOver(environment.now());
     // A peer that has not found its cluster yet has the only copy of its writes, so it waits for at least one member.
-    const leastMembers = join.isLearning ? 1 : 0;
+    const needsMember = join.isLearning;
+    const hasMember = (now: number): boolean =>
+      [...maps.members(now).keys()].some((address) => !this.#context.isOneOffAt(address));
     const isDone = (): boolean => {
       const now = environment.now();
-      return maps.members(now).size >= leastMembers && stateAt(now).lacking.length === 0;
+      return (!needsMember || hasMember(now)) && stateAt(now).lacking.length === 0;
     };
     const goOn = (hasProgressed: boolean): void => {
       if (this.#isStopped) return;

@@ -13,17 +13,22 @@ export function joinFactsOf(
   peer: HealthSources & { readonly mesh: Mesh },
   hasSeeds: () => boolean,
 ): JoinFacts {
+  const { isDev, isOneOff } = peer.setup.options;
   return {
     others: () => {
       const { others } = peer.members;
-      return peer.setup.options.isDev && others === "failed" ? "left" : others;
+      // A one-off peer never goes on alone.
+      if (isOneOff && others !== "present") return "none";
+      return isDev && others === "failed" ? "left" : others;
     },
-    leadsToOthers: () => !hasSeeds() || peer.seeds.leadToOthers,
+    leadsToOthers: () => isOneOff || !hasSeeds() || peer.seeds.leadToOthers,
     isListComplete: () => peer.engine.isListComplete,
     oldestAgeMs: (now) => {
       const { liveMembers, wallMs } = peer.mesh.context.membership;
       let oldest = Infinity;
-      for (const { generation } of liveMembers().values()) oldest = Math.min(oldest, generation);
+      for (const [address, { generation }] of liveMembers()) {
+        if (generation < oldest && !peer.members.isOneOffAt(address)) oldest = generation;
+      }
       return Math.max(0, wallMs(now) - oldest);
     },
     seedFaults: () => peer.seeds.faults,

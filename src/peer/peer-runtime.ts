@@ -6,6 +6,7 @@ import type { PeerInfo } from "../base/core/members/record.js";
 import { ValuesContext } from "../base/values/state-values.js";
 import { initialStateOf } from "../membership/core/discovery/snapshot.js";
 import type { MemberEvent } from "../membership/core/table/member.js";
+import { shownEvent } from "../membership/core/table/one-off.js";
 import type { EngineListener } from "../membership/driver/driver.js";
 import { Join } from "../mesh/core/join.js";
 import type { Feature, LeaveStage } from "../mesh/feature.js";
@@ -114,14 +115,17 @@ export class PeerRuntime {
     this.mesh.add(this.join);
     const hasMemory = hasFormerMembers(this.setup) || setup.mapFile?.hasMaps === true;
     this.seeds = new Seeds(this.engine, limits.maxSeeds, environment, { hasMemory, isDev });
+    this.members = new MemberList(this.engine, this.callReports, () => this.checkWake());
     this.#goingAlone = new GoingAlone({
       options,
       environment,
       join: this.join,
       seeds: this.seeds,
+      members: this.members,
+      isJoining: () => !this.join.hasJoined() || this.readiness.isJoining,
+      onGoneAlone: () => this.#onOwnersChanged(),
       wrongKeyCount: () => setup.network.figures().tlsRefused["wrong-key"],
     });
-    this.members = new MemberList(this.engine, this.callReports, () => this.checkWake());
     this.linkRequests = new LinkInquiryWaiters(this.engine, this.members);
     this.ownership = new Ownership({
       members,
@@ -302,6 +306,7 @@ export class PeerRuntime {
       metadataOf: (member, key) => members.live().get(member)?.info.metadata?.[key]?.toString(),
       isDev: options.isDev,
       isOneOff: options.isOneOff,
+      isOneOffAt: (member) => members.isOneOffAt(member),
       limits: options.limits,
       logger: options.logger,
       leaveTimeoutMs: options.timing.leaveTimeoutMs,
@@ -389,7 +394,8 @@ export class PeerRuntime {
     this.mesh.setBlocked(address, status === "live" && reason === BLOCKED_REASON);
     const judgedAnew = this.callReports.onMemberEvent(event);
     this.#onOwnersChanged();
-    this.#emitMemberEvent(event);
+    this.#emitMemberEvent(shownEvent(event));
+    if (event.type === "member-failed") this.#goingAlone.onFailed(event.member);
     if (judgedAnew.length > 0) this.#onDegradedChanged(judgedAnew);
   }
 

@@ -89,7 +89,8 @@ export async function checkStart(given: PeerOptions): Promise<void> {
   const port =
     parseAddress(options.address)?.port ?? parseAddress(options.advertiseAddress ?? "")?.port;
   try {
-    if (port !== undefined) network.tls?.setAddress(advertisedAddress(options, port));
+    if (port !== undefined)
+      network.tls?.setAddress(advertisedAddress(options, port), options.isOneOff);
   } finally {
     await network.close();
   }

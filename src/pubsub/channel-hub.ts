@@ -2,6 +2,7 @@
 
 import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
 import { afterLoopIteration } from "../base/time/clock.js";
+import { isOneOff } from "../membership/core/table/one-off.js";
 import { Assembly } from "../topics/pieces.js";
 import type { Subscription } from "../topics/subscription.js";
 import { ChannelDirectory, inboxOf } from "./channel-directory.js";
@@ -157,6 +158,9 @@ export class ChannelHub {
     const from = this.#context.address;
     for await (const event of this.#context.events()) {
       if (event.type === "member-failed") this.#skipped.onFailed(event.member);
+      // A one-off member that is cut off is reported as having left.
+      if (event.type === "member-left" && isOneOff(event.member.info))
+        this.#skipped.onFailed(event.member);
       if (event.type === "member-joined") this.#skipped.onJoined(event.member);
       if (event.type === "self-refuted")
         this.#report({ from, isCertain: false, reason: "declared-failed" });

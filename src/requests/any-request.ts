@@ -8,6 +8,7 @@ import { randomIndex } from "../base/core/random.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { Member } from "../membership/core/table/member.js";
+import { isOneOff } from "../membership/core/table/one-off.js";
 import type { MemberFilter } from "../membership/member-filter.js";
 import type { MemberMap } from "../membership/member-map.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
@@ -133,7 +134,7 @@ export class AnyRequests {
     for (const member of members(where).values()) {
       const { address, phase, health } = member;
       const isAnnounced = handlers.has(address);
-      if (tried.has(address)) continue;
+      if (tried.has(address) || isOneOff(member.info)) continue;
       if (!isAnnounced && HandlerDirectory.covers(name, capabilitiesOf(address))) continue;
       const isLacking = !isAnnounced && (this.#lacking.get(`${address} ${name}`) ?? now) > now;
       const isUnfit = phase !== "ready" || health !== "serving";

@@ -38,16 +38,23 @@ export class FailedMembers {
       if (now - atMs <= INCIDENT_MS) break;
       this.#failures.delete(other);
     }
-    if (status === "failed") this.#failures.set(address, { atMs: now, port: "untried" });
+    if (status === "failed" && !this.#context.isOneOffAt(address))
+      this.#failures.set(address, { atMs: now, port: "untried" });
   }
 
-  /** Whether members have failed recently, and the remaining members outnumber them. */
+  /** Whether members have failed recently, and the remaining members outnumber them. One-off members do not count. */
   isMajority(now: number): boolean {
     const live = this.#context.mesh.context.membership.liveMembers();
     const failed = [...this.#failures].filter(
       ([address, { atMs }]) => now - atMs <= INCIDENT_MS && !live.has(address),
     );
-    return failed.length > 0 && live.size + 1 > failed.length;
+    if (failed.length === 0) return false;
+    let remaining = 1;
+    for (const address of live.keys()) {
+      if (!this.#context.isOneOffAt(address)) remaining += 1;
+      if (remaining > failed.length) return true;
+    }
+    return false;
   }
 
   /**

@@ -3,6 +3,7 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { SILENT_LOGGER } from "../base/logger.js";
+import { isOneOff } from "../membership/core/table/one-off.js";
 import { areOthersObservers, isWorker } from "../routing/core/owner-candidates.js";
 import { SHUTDOWN_REASON } from "../routing/core/working-members.js";
 import { dialectOf } from "./core/compat/dialect.js";
@@ -62,7 +63,7 @@ export function reportLastCopies(
   const lost = copiesWithKeys(store).filter(({ shard }) => !hasOtherCopy(store, shard));
   if (lost.length === 0 || (core.handoff?.heirCount ?? 0) > 0) return;
   const staying = [...members().values()].filter(
-    ({ address, reason }) => address !== own && reason !== SHUTDOWN_REASON,
+    ({ address, reason, info }) => address !== own && reason !== SHUTDOWN_REASON && !isOneOff(info),
   );
   if (areSaved) {
     // In development mode, do not warn if all other members are mere observers, such as agents. This process restarts

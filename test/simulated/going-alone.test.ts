@@ -6,7 +6,7 @@ import { RecordingLogger } from "../support/recording-logger.js";
 import { testEach } from "../support/test-sets.js";
 import { settle } from "./support/settle.js";
 
-function twoHosts(more: { minMembers?: number; allow?: () => boolean } = {}) {
+function twoHosts(more: { minMembers?: number; allow?: () => boolean; ready?: "auto" } = {}) {
   const logger = new RecordingLogger();
   const options = { dataDir: "data", aloneAfterMs: 5_000, logger, ...more };
   const sim = new Simulator({ seed: 1, peers: 2, start: "stopped", options });
@@ -33,6 +33,26 @@ test("a peer starts alone after aloneAfterMs, warns that work may run twice, and
   expect(peer.members().size).toBe(2);
   expect(peer.health().warnings).toBeUndefined();
 });
+
+test.each([
+  ["met", undefined],
+  ["met", "auto"],
+  ["agreed", "auto"],
+] as const)(
+  "a peer goes on alone after aloneAfterMs if the only other member crashes in the stage %s (ready: %s)",
+  async (stage, ready) => {
+    const { sim, start } = twoHosts({ ready });
+    start(0);
+    const peer = start(1);
+    sim.runUntil(() => peer.health().stage === stage, { withinMs: 5_000 });
+    expect(peer.health().stage).toBe(stage);
+    sim.crash(sim.peer(0));
+    await sim.runForAsync(4_900);
+    expect(peer.health().isJoined).toBe(false);
+    await settle(sim, peer.ready({ timeoutMs: 3_000 }));
+    await settle(sim, peer.store("sessions").set("ada", 1));
+  },
+);
 
 test("a peer with minMembers: 2 keeps looking for other members after aloneAfterMs, instead of starting alone", async () => {
   const { sim, start } = twoHosts({ minMembers: 2 });

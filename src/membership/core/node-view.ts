@@ -81,6 +81,16 @@ export class NodeView {
     return this.#parts.prober.pending.exchangeOutcomes;
   }
 
+  /** How often our list has matched that of another member, other than a one-off member. */
+  get matchCount(): number {
+    return this.#parts.prober.matchCount;
+  }
+
+  /** Whether no other native member is listed, except one-off members. */
+  get isAlone(): boolean {
+    return this.#parts.table.isAlone;
+  }
+
   /** Our links that are ready. */
   links(now: number): readonly LinkDetail[] {
     return linkDetails(this.#parts.links, this.#parts.table, this.#parts.peerStatistics, now);

@@ -8,6 +8,7 @@ import { hostOf } from "../../base/repeated-log-lines.js";
 import type { SeedOutcome } from "../core/discovery/seed-schedule.js";
 import { type CrashLoop, crashLoopText } from "../core/table/crash-history.js";
 import type { Member, MemberEvent } from "../core/table/member.js";
+import { shownEvent } from "../core/table/one-off.js";
 
 /** The rate limit on lines about rejected input. Input that is not logged is still counted. */
 const MAX_REJECTION_LINES_PER_SECOND = 10;
@@ -35,8 +36,9 @@ export class EngineLog {
     this.#logger.debug({ address: this.#address, ...fields }, message);
   }
 
-  event(event: MemberEvent): void {
+  event(actual: MemberEvent): void {
     if (this.#isSilent) return;
+    const event = shownEvent(actual);
     const { address } = event.member;
     const fields = { ...fieldsOf(event), address: this.#address };
     // `kind` is the key by which repeated log lines are throttled. It does not include an event's reason or, for a

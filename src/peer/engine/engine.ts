@@ -44,7 +44,7 @@ export type Operation<Field> = [Field] extends [(...argv: infer Argv) => infer R
 
 export const OPERATIONS = {
   self: { kind: "cached", isProperty: true },
-  listSize: { kind: "cached", isProperty: true },
+  isAlone: { kind: "cached", isProperty: true },
   whyUnlisted: { kind: "cached", isProperty: true },
   nonOwners: { kind: "cached" },
   isListComplete: { kind: "cached", isProperty: true },
@@ -138,6 +138,11 @@ export abstract class Engine {
   /** Accepts inbound links. */
   get links(): LinkService | undefined {
     return this.driver?.service;
+  }
+
+  /** Whether no other member is listed, except one-off members. */
+  get isAlone(): boolean {
+    return this.listSize === 1;
   }
 
   /**

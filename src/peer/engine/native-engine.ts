@@ -10,6 +10,7 @@ import {
   type MemberDetail,
   type MemberEvent,
 } from "../../membership/core/table/member.js";
+import { isOneOff } from "../../membership/core/table/one-off.js";
 import { NativeDriver } from "../../membership/driver/native-driver.js";
 import type { Membership } from "../../mesh/core/member-lookup.js";
 import type { CallHandler } from "../../transport/transport.js";
@@ -54,9 +55,13 @@ export class NativeEngine extends Engine {
     return this.native.liveCount + this.bridge.core.liveCount - 1;
   }
 
+  override get isAlone(): boolean {
+    return this.native.isAlone && this.bridge.core.liveCount === 1;
+  }
+
   override get isListComplete(): boolean {
-    this.#hasMatched ||= this.native.exchangeOutcomes.same > this.#matchesBefore;
-    return this.#hasMatched || (this.native.liveCount === 1 && !this.bridge.isSearching);
+    this.#hasMatched ||= this.native.matchCount > this.#matchesBefore;
+    return this.#hasMatched || (this.native.isAlone && !this.bridge.isSearching);
   }
 
   get hasLeft() {
@@ -195,7 +200,8 @@ export class NativeEngine extends Engine {
   }
 
   #onMemberEvent(event: MemberEvent): void {
-    if (event.type === "member-joined") this.#matchesBefore = this.native.exchangeOutcomes.same;
+    if (event.type === "member-joined" && !isOneOff(event.member.info))
+      this.#matchesBefore = this.native.matchCount;
     this.setup.listener.onMemberEvent(event);
     if (event.type !== "member-failed" && event.type !== "member-left") return;
     const status = event.type === "member-left" ? "left" : "failed";

@@ -1,10 +1,13 @@
-// Implements the option `aloneAfterMs`: a peer whose seeds have not answered for that long stops waiting for them.
+// Implements the option `aloneAfterMs`: a joining peer that no seed or member has answered for that long stops waiting.
 
 import { warnOnce } from "../../base/logger.js";
 import { WakeUpTimer } from "../../base/time/wake-up-timer.js";
+import type { Member } from "../../membership/core/table/member.js";
+import { isOneOff } from "../../membership/core/table/one-off.js";
 import type { Join } from "../../mesh/core/join.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { ResolvedOptions } from "../options/options.js";
+import type { MemberList } from "./member-list.js";
 import type { Seeds } from "./seeds.js";
 import { ipv6Advice } from "./seeking-advice.js";
 
@@ -18,6 +21,10 @@ interface Context {
   readonly environment: Environment;
   readonly join: Join;
   readonly seeds: Seeds;
+  readonly members: MemberList;
+  /** Whether the join is incomplete, or the peer still waits for its turn to become ready. */
+  isJoining(): boolean;
+  onGoneAlone(): void;
   /**
    * The number of handshakes that failed because of a wrong key, including handshakes with members that are not seeds.
    */
@@ -28,10 +35,7 @@ interface Context {
 export class GoingAlone {
   readonly #context: Context;
   readonly #timer: WakeUpTimer;
-  /**
-   * Since when no seed has answered. Undefined if the peer is not currently waiting to find its first member through
-   * the seeds.
-   */
+  /** Since when no seed or member has answered. Undefined if the join is not waiting for a member. */
   #absentSinceMs: number | undefined;
   #wrongKeyCount = 0;
   #isStopped = false;
@@ -52,10 +56,13 @@ export class GoingAlone {
    * whenever the peer may have started waiting for its seeds.
    */
   look(): void {
-    const { options, environment, join, seeds } = this.#context;
+    const { options, environment, join, seeds, members } = this.#context;
     const { aloneAfterMs, minMembers, logger } = options;
     if (aloneAfterMs === undefined || minMembers > 1 || this.#isStopped) return;
-    if (!join.isSeeking) {
+    // A wait that began during the join goes on after it, because the peer would otherwise stay cut off.
+    const isWaiting = this.#absentSinceMs !== undefined;
+    const isStranded = members.others === "failed" && (isWaiting || this.#context.isJoining());
+    if (!join.isSeeking && !isStranded) {
       this.#absentSinceMs = undefined;
       return;
     }
@@ -65,11 +72,26 @@ export class GoingAlone {
     this.#wrongKeyCount = wrongKeyCount;
     // Any answer restarts the timer, even a refusal, because the member that refused this peer may only be restarting.
     if (isAnswered || this.#absentSinceMs === undefined) this.#absentSinceMs = now;
-    if (isAnswered || !seeds.areAllTried || now < this.#absentSinceMs + aloneAfterMs)
+    const mayMeetSoon = !seeds.areAllTried || (isStranded && join.mayBeFound);
+    if (isAnswered || mayMeetSoon || now < this.#absentSinceMs + aloneAfterMs)
       return this.#timer.set(now + CHECK_PERIOD_MS);
-    const causes = [seeds.faults, ipv6Advice(seeds, options) ?? []].flat();
+    const causes = [
+      isStranded ? "the members that it met earlier have failed" : [],
+      seeds.faults || [],
+      ipv6Advice(seeds, options) ?? [],
+    ].flat();
     warnOnce(logger, `${GONE_ALONE} (${causes.join("; ")})`);
+    members.giveUpFailed();
     join.goAlone();
+    this.#context.onGoneAlone();
+  }
+
+  /** Restarts the wait, because the join may have depended on the member that failed. */
+  onFailed({ info }: Member): void {
+    const { options, environment } = this.#context;
+    if (options.aloneAfterMs === undefined || isOneOff(info) || this.#isStopped) return;
+    this.#absentSinceMs = undefined;
+    this.#timer.set(environment.now());
   }
 
   stop(): void {

@@ -3,6 +3,7 @@
 import { GossipError } from "../../base/core/errors.js";
 import { bracketsHint } from "../../base/core/members/address.js";
 import type { MemberDetail, MemberEvent } from "../../membership/core/table/member.js";
+import { isOneOff } from "../../membership/core/table/one-off.js";
 import { type MemberFilter, predicateOf, withDetail } from "../../membership/member-filter.js";
 import type { MemberMap } from "../../membership/member-map.js";
 import { memberMap } from "../../membership/member-map.js";
@@ -11,6 +12,8 @@ import type { EngineApi } from "../engine/engine.js";
 
 /** The members of one peer. */
 export class MemberList {
+  /** Whether the details omit this peer. A command that runs its own peer sets it. */
+  isSelfHidden = false;
   readonly #engine: EngineApi;
   readonly #callReports: CallReports;
   readonly #checkWake: () => void;
@@ -34,16 +37,28 @@ export class MemberList {
   /**
    * The state of the other members. It is `present` if another member is live, and `none` if this peer has never known
    * another member. Otherwise it is `failed` or `left`, depending on how the last other member went away. A failed
-   * member that has been forgotten counts as `left`.
+   * member that has been forgotten counts as `left`. One-off members do not count.
    */
   get others(): "none" | "present" | "failed" | "left" {
-    if (this.#engine.listSize > 1) return "present";
+    if (!this.#engine.isAlone) return "present";
     if (this.#others === "failed" && !this.#remembersFailed) return "left";
     return this.#others ?? "none";
   }
 
   get #remembersFailed(): boolean {
-    return this.#engine.details().some((member) => member.status === "failed");
+    return this.#engine
+      .details()
+      .some(({ status, info }) => status === "failed" && !isOneOff(info));
+  }
+
+  /** Stops waiting for the members that have failed, so that `others` treats them as if they had left. */
+  giveUpFailed(): void {
+    if (this.#others === "failed") this.#others = "left";
+  }
+
+  /** Whether the address belongs to a one-off member, live or dead. */
+  isOneOffAt(address: string): boolean {
+    return isOneOff(this.#engine.detail(address)?.info);
   }
 
   /** The live members, or only the live members that match the filter. */
@@ -62,16 +77,23 @@ export class MemberList {
     );
   }
 
-  /** The details of every member, including dead ones. */
+  /** The details of every member, including dead ones. One-off members that have ended are omitted. */
   details(): readonly MemberDetail[] {
     this.#checkWake();
-    return this.#engine.details().map((member) => this.#callReports.judged(member));
+    return this.#engine
+      .details()
+      .filter((member) => this.#isShown(member))
+      .map((member) => this.#callReports.judged(member));
   }
 
   detail(address: string): MemberDetail | undefined {
     this.#checkWake();
     const member = this.#engine.detail(address);
-    return member && this.#callReports.judged(member);
+    return member && this.#isShown(member) ? this.#callReports.judged(member) : undefined;
+  }
+
+  #isShown({ isSelf, status, info }: MemberDetail): boolean {
+    return isSelf ? !this.isSelfHidden : status === "live" || !isOneOff(info);
   }
 
   /**
@@ -106,8 +128,9 @@ export class MemberList {
     this.#live = undefined;
   }
 
-  onEvent({ type }: MemberEvent): void {
-    if (type === "member-joined" || this.#engine.listSize > 1) this.#others = "present";
+  onEvent({ type, member }: MemberEvent): void {
+    if (isOneOff(member.info)) return;
+    if (type === "member-joined" || !this.#engine.isAlone) this.#others = "present";
     else if (type === "member-left") this.#others = "left";
     else if (type === "member-failed") this.#others = "failed";
   }

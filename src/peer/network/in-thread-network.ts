@@ -97,7 +97,7 @@ export class InThreadNetwork implements PeerNetwork {
   /** Starts listening, and resolves with the bound port. */
   async listen(address: string): Promise<number> {
     const port = await this.environment.transport.listen(this.#listenOptions(address));
-    this.tls?.setAddress(advertisedAddress(this.#options, port));
+    this.tls?.setAddress(advertisedAddress(this.#options, port), this.#options.isOneOff);
     if (this.keys) this.keys.handshakes.address = advertisedAddress(this.#options, port);
     return port;
   }

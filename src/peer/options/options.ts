@@ -188,9 +188,10 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly ownsKeys?: OwnsKeys | undefined;
   /**
-   * If no seed has answered for this long and the peer has found no member, it logs a warning and starts working alone,
-   * while it keeps dialling its seeds. Default: never. From 0 to 2,147,483,647. The option is ignored if `minMembers`
-   * is above 1. If other members are in fact running, singletons may run twice, and deleted keys may return.
+   * If no seed has answered for this long and the peer has found no member, or only members that failed during its
+   * join, it logs a warning and starts working alone, while it keeps dialling its seeds. Default: never. From 0 to
+   * 2,147,483,647. The option is ignored if `minMembers` is above 1. If other members are in fact running, singletons
+   * may run twice, and deleted keys may return.
    */
   readonly aloneAfterMs?: number | undefined;
   /**

@@ -8,6 +8,9 @@ import { CertificateExpiry, expiredMessage } from "./certificate-expiry.js";
 import { HandshakeLog, type TlsFigures } from "./handshake-log.js";
 import { readTls, type TlsOptions, tlsWarning } from "./tls-files.js";
 
+const BOUND_TO_PORT =
+  "tls.cert is bound to a port, and a one-off process listens on a free port: give it a certificate for the whole host (gossip certs issue NAME --host HOST), in GOSSIP_TLS_CERT and GOSSIP_TLS_KEY";
+
 /** The TLS state of one peer or admin service: its certificates, their expiry, and the log of failed handshakes. */
 export class PeerTls {
   readonly transport: TransportTls;
@@ -60,7 +63,9 @@ export class PeerTls {
    * Sets the advertised address. Throws if the certificate does not cover that address, because other peers would
    * reject it.
    */
-  setAddress(address: string): void {
+  setAddress(address: string, isOneOff = false): void {
+    if (isOneOff && this.transport.own.peerIds.length > 0)
+      throw new GossipError("INVALID_TLS", BOUND_TO_PORT);
     this.#address = address;
     this.#handshakes.address = address;
     const fault = this.transport.own.claimFault(address);

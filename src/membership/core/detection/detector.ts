@@ -175,7 +175,8 @@ export class Detector implements Module {
       clear: (...cleared) => this.#clear(...cleared),
       onReachedBy: (watcher, address, now) => {
         const message = `${table.own.address} cannot reach ${address}, though ${watcher} can: check the routes and firewalls between the two`;
-        context.warnings.raise("member-unreachable", address, message, now, "may-settle");
+        if (!table.isOneOff(address))
+          context.warnings.raise("member-unreachable", address, message, now, "may-settle");
         // Close our unresponsive link to the suspected member. Messages to it are relayed through other members only
         // when there is no direct link.
         context.control.closeHung(address);
@@ -450,7 +451,7 @@ export class Detector implements Module {
    */
   #declareFailed(address: string, { cause, reason, isAgreed }: Declaration, now: number): void {
     const { table, wallClock, rumorSender, history, counters, outbox } = this.#context;
-    counters.failuresDeclared += 1;
+    if (!table.isOneOff(address)) counters.failuresDeclared += 1;
     history.add(address, { type: "declared-failed", reason }, now);
     this.#endSuspicion(address);
     const entry = table.live(address);

@@ -31,6 +31,8 @@ export interface ProberContext extends ModuleContext<"table" | "peerStatistics" 
 
 /** Probes other members, and records whether and how fast they answer. */
 export class Prober implements Module {
+  /** How many of our exchanges have found the same list at another member, other than a one-off member. */
+  matchCount = 0;
   readonly pending = new PendingProbes();
   readonly #context: ProberContext;
 
@@ -133,7 +135,9 @@ export class Prober implements Module {
     table.setUnreachable(address, false);
     // The answering member has the same member list as we do. So the members that we marked as unreachable are still
     // live, because its list would otherwise show them as failed. Clear those marks.
-    if (isExchange && answer.comparison.type === "same") {
+    // A one-off member proves nothing, because it may only have copied our list.
+    if (isExchange && answer.comparison.type === "same" && !table.isOneOff(address)) {
+      if (isTimely) this.matchCount += 1;
       table.setAllReachable();
       newcomers.onAgreed(now);
     }

@@ -67,8 +67,11 @@ export class Reconnects implements Module {
     const { table, wallClock, dials, random, timing, health, control } = this.#context;
     this.#atMs = now + timing.reconnectPeriodMs;
     table.forgetExpired(wallClock.minutes(now));
-    // Skip slow members: they still have a link, and will rejoin without being dialled.
-    const failed = table.failed().filter((address) => !control.congestion.isSlow(address));
+    // Skip slow members: they still have a link, and will rejoin without being dialled. Also skip one-off members,
+    // whose ports other programs may have taken.
+    const failed = table
+      .failed()
+      .filter((address) => !control.congestion.isSlow(address) && !table.isOneOff(address));
     // A failed member is dialled only by the peers that would be its watchers if it returned. Because the same few
     // peers always dial it, each of them can count how many of its dials have gone unanswered.
     const watched = this.#watchedOf(failed);
@@ -124,7 +127,7 @@ export class Reconnects implements Module {
 
   #dialFormerMembers(now: number): void {
     const { table, former, dials, random } = this.#context;
-    for (const address of former.take(table.liveCount <= 1, random, now)) {
+    for (const address of former.take(table.isAlone, random, now)) {
       if (address !== table.own.address && !table.live(address)) dials.suggest(address, now);
     }
   }

@@ -51,7 +51,7 @@ export class SeedLinks implements Module {
       limits: context.limits,
       schedule: context.seedSchedule,
       isKnown: (address) => (links.readyTo(address) ?? table.live(address)) !== undefined,
-      isAlone: () => table.liveCount === 1,
+      isAlone: () => table.isAlone,
       hasYielded: () => state.hasYielded,
       dialSeed: (address, seed, now) => control.open(address, { type: "seed", seed }, true, now),
       emit: (effect) => outbox.emit(effect),

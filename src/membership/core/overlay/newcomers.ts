@@ -247,7 +247,7 @@ export class Newcomers implements Module {
   #onReached(address: string, isSeed: boolean, now: number): void {
     // Start joining through this member if we are alone, or if it is the first seed that we reach. We may already list
     // other members by then, because members that were dialling our previous process can connect to us first.
-    if (this.#context.table.liveCount === 1 || (isSeed && this.#joinedBy === "")) {
+    if (this.#context.table.isAlone || (isSeed && this.#joinedBy === "")) {
       this.#joiningSinceMs = now;
       this.#joinedBy = address;
       this.#hasAgreed = false;

@@ -3,6 +3,7 @@
 
 import type { MemberRecord } from "./member-record.js";
 import type { TableChange } from "./membership-table.js";
+import { isOneOff } from "./one-off.js";
 
 /** A chain of this many crashes is a loop. */
 const LOOP_CRASHES = 3;
@@ -56,7 +57,7 @@ export class CrashHistory {
    * generation gives its start time.
    */
   onChange({ before, after }: TableChange, wallMs: number, now: number): CrashLoop | undefined {
-    if (before === undefined || after === undefined) return undefined;
+    if (before === undefined || after === undefined || isOneOff(before)) return undefined;
     const isSameProcess = after.generation === before.generation;
     if (before.status === "failed" && isSameProcess) {
       // Remove the crash that we recorded, because the member did not crash after all: it was only blocked or cut off,

@@ -1,8 +1,9 @@
 // Selects the members to persist for the next start: live members, and failed members that may return. Members that
-// left or were forgotten are not saved.
+// left or were forgotten are not saved, nor are one-off members.
 
 import type { KeptMember } from "../discovery/snapshot.js";
 import type { MembershipTable } from "./membership-table.js";
+import { isOneOff } from "./one-off.js";
 import type { WallClock } from "./wall-clock.js";
 
 const MINUTE_MS = 60_000;
@@ -15,7 +16,7 @@ export function* keptOf(
 ): Generator<KeptMember> {
   const nowMs = wallClock.wallMs(now);
   for (const { address, record } of table.entries()) {
-    if (address === table.own.address) continue;
+    if (address === table.own.address || isOneOff(record)) continue;
     const { status, expiresAt } = record;
     // A live member is kept for as long as its tombstone would last if it died now.
     const expiryMinutes = status === "live" ? wallClock.expiry(now) : expiresAt;

@@ -5,6 +5,7 @@ import type { Limits } from "../../../base/core/limits.js";
 import type { Fingerprint } from "../../../base/core/members/fingerprint.js";
 import type { MemberRecord } from "./member-record.js";
 import { mergeRecords, sameMemberRecord } from "./merge.js";
+import { isOneOff } from "./one-off.js";
 import { hashOf } from "./record-hash.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch, overlayOf } from "./rings.js";
 import type { SharedMembers } from "./shared-members.js";
@@ -58,6 +59,8 @@ export class MembershipTable {
   readonly #dead = new Tombstones();
   readonly #unreachable = new Set<string>();
   #liveCount = 0;
+  /** The other listed members that are one-off members. */
+  readonly #oneOffs = new Set<string>();
   #neighbours: Set<string> | undefined;
   /**
    * Caches our nearest neighbours on each hash ring. To decide whether a new member becomes a neighbour, we then
@@ -86,6 +89,16 @@ export class MembershipTable {
   /** The number of members that are neither dead nor unreachable, including this peer. */
   get liveCount(): number {
     return this.own.status === "live" ? this.#liveCount : this.#liveCount + 1;
+  }
+
+  /** Whether no other member is listed. One-off members do not count, because they are no evidence of a cluster. */
+  get isAlone(): boolean {
+    return this.liveCount - this.#oneOffs.size === 1;
+  }
+
+  /** Whether the address belongs to a one-off member, live or dead. */
+  isOneOff(address: string): boolean {
+    return isOneOff(this.get(address)?.record);
   }
 
   get deadCount(): number {
@@ -447,6 +460,8 @@ export class MembershipTable {
       this.#updateNeighbours(entry, listed);
     }
     const { address, record: after } = entry;
+    if (listed && isOneOff(after) && address !== this.#own) this.#oneOffs.add(address);
+    else this.#oneOffs.delete(address);
     this.#onChange({ address, before, after, wasListed, isListed: listed, reason });
   }
 

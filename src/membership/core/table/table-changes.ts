@@ -4,6 +4,7 @@ import type { FormerMembers } from "../discovery/former-members.js";
 import type { MemberRecord } from "./member-record.js";
 import { isMember } from "./member-views.js";
 import type { TableChange } from "./membership-table.js";
+import { isOneOff } from "./one-off.js";
 import type { PeerStatistics } from "./peer-statistics.js";
 import type { WallClock } from "./wall-clock.js";
 
@@ -33,6 +34,6 @@ function onForgotten(context: TableChangesContext, record: MemberRecord, now: nu
   const { address, status, expiresAt } = record;
   const remainingMs = context.wallClock.untilMinuteMs(expiresAt, now);
   const hasAnswered = context.peerStatistics.of(address).roundTripMs !== undefined;
-  if (status === "failed" && remainingMs > 0 && hasAnswered)
+  if (status === "failed" && remainingMs > 0 && hasAnswered && !isOneOff(record))
     context.former.add({ address, remainingMs }, now);
 }
