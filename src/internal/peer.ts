@@ -85,7 +85,7 @@ export { isTlsOptions, type TlsOptions } from "../peer/security/tls-files.js";
 export { PeerTls } from "../peer/security/tls-reload.js";
 export { dialPartners, roomRemedy, type SelfReport } from "../peer/self-report.js";
 export { DEPRECATED_SETTINGS } from "../peer/settings/deprecated-settings.js";
-export { isDev } from "../peer/settings/options-from-env.js";
+export { isDev, optionsFromEnv } from "../peer/settings/options-from-env.js";
 export {
   DEFAULT_LISTEN,
   givenVariable,

@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+
 // The entry point of the `gossip` command line. It runs one command, and reports a failure as one line and an exit
 // code.
 
@@ -7,6 +8,7 @@ import { GossipError } from "gossip/internal/peer.js";
 import { agentCommand } from "./agent/agent.js";
 import { CommandFailed } from "./common/command-failed.js";
 import { EXIT_FAILURE, EXIT_OK, EXIT_USAGE, type ExitCode } from "./common/exit-codes.js";
+import { cleanUp, exitAfterCleanUp } from "./common/interrupt.js";
 import { rootCommand } from "./common/root-command.js";
 
 // Remove `__proto__`, like Node's flag --disable-proto=delete. Metadata and filter keys are user input and may be
@@ -22,7 +24,7 @@ async function run(argv: readonly string[]): Promise<ExitCode> {
       argv[2] === "agent"
         ? rootCommand([agentCommand()])
         : (await import("./program.js")).program();
-    await root.parseAsync(argv);
+    await root.parseAsync(argv).finally(cleanUp);
     return EXIT_OK;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT_OK : EXIT_USAGE;
@@ -41,9 +43,9 @@ function isUsageError(error: GossipError): boolean {
 // Exit with success if the reader of standard output closes the pipe early, as `head` does. Any other write error, such
 // as a full disk, is a failure.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-  if (error.code === "EPIPE") process.exit(EXIT_OK);
+  if (error.code === "EPIPE") return exitAfterCleanUp(EXIT_OK);
   process.stderr.write(`gossip: the output cannot be written: ${error.message}\n`);
-  process.exit(EXIT_FAILURE);
+  exitAfterCleanUp(EXIT_FAILURE);
 });
 
 // Ignore write errors on standard error. The exit code still reports a failed command.

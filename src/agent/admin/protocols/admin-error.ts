@@ -1,7 +1,7 @@
 // Converts failures to gRPC and Connect errors: a code for programs, and a message for people.
 
-import { Code, ConnectError } from "@connectrpc/connect";
-import { GossipError, type GossipErrorCode } from "gossip/internal/peer.js";
+import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
+import { GossipError, type GossipErrorCode, type Logger } from "gossip/internal/peer.js";
 
 const CODES: Readonly<Record<GossipErrorCode, Code>> = {
   INVALID_OPTION: Code.InvalidArgument,
@@ -42,4 +42,44 @@ export function adminError(error: unknown): ConnectError {
   if (error instanceof ConnectError) return error;
   if (error instanceof GossipError) return new ConnectError(error.message, CODES[error.code]);
   return new ConnectError("the agent failed: see its log", Code.Internal);
+}
+
+/** Converts the failures of admin calls to gRPC and Connect errors, and logs unexpected failures. */
+export function errorInterceptor(logger: Logger): Interceptor {
+  const told = (error: unknown, method: string): ConnectError => {
+    const failure = adminError(error);
+    if (failure.code === Code.Internal) logger.error({ error, method }, "an admin call failed");
+    return failure;
+  };
+  return (next) => async (request) => {
+    const method = request.method.name;
+    try {
+      const response = await next(request);
+      if (!response.stream) return response;
+      return {
+        ...response,
+        message: withConvertedErrors(response.message, (e) => told(e, method)),
+      };
+    } catch (error) {
+      throw told(error, method);
+    }
+  };
+}
+
+async function* withConvertedErrors<T>(
+  stream: AsyncIterable<T>,
+  told: (error: unknown) => ConnectError,
+): AsyncGenerator<T> {
+  let isSending = false;
+  try {
+    for await (const message of stream) {
+      isSending = true;
+      yield message;
+      isSending = false;
+    }
+  } catch (error) {
+    // Rethrow the error unchanged if it occurred while sending, because it then only means that the client has
+    // disconnected.
+    throw isSending ? error : told(error);
+  }
 }

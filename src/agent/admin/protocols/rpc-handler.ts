@@ -2,7 +2,7 @@
 
 import type { DescMethod } from "@bufbuild/protobuf";
 import { MethodOptions_IdempotencyLevel } from "@bufbuild/protobuf/wkt";
-import { Code, ConnectError, createConnectRouter, type Interceptor } from "@connectrpc/connect";
+import { ConnectError, createConnectRouter } from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import {
   compressionGzip,
@@ -22,7 +22,7 @@ import { RequestBodies } from "../http/request-bodies.js";
 import { sendText } from "../http/responses.js";
 import { MAX_LINE_BYTES } from "../stores/store-lines.js";
 import type { ActionGuard } from "./action-guard.js";
-import { adminError } from "./admin-error.js";
+import { errorInterceptor } from "./admin-error.js";
 import { refuseCaller } from "./rpc-refusal.js";
 import { addToolServices } from "./tool-services.js";
 
@@ -160,46 +160,6 @@ function contentTypeAdvice({ method }: UniversalHandler): string {
  */
 function isAction({ parent, idempotency }: DescMethod): boolean {
   return parent === AdminService && idempotency !== MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
-}
-
-/** Converts the failures of admin calls to gRPC and Connect errors, and logs unexpected failures. */
-function errorInterceptor(logger: Logger): Interceptor {
-  const told = (error: unknown, method: string): ConnectError => {
-    const failure = adminError(error);
-    if (failure.code === Code.Internal) logger.error({ error, method }, "an admin call failed");
-    return failure;
-  };
-  return (next) => async (request) => {
-    const method = request.method.name;
-    try {
-      const response = await next(request);
-      if (!response.stream) return response;
-      return {
-        ...response,
-        message: withConvertedErrors(response.message, (e) => told(e, method)),
-      };
-    } catch (error) {
-      throw told(error, method);
-    }
-  };
-}
-
-async function* withConvertedErrors<T>(
-  stream: AsyncIterable<T>,
-  told: (error: unknown) => ConnectError,
-): AsyncGenerator<T> {
-  let isSending = false;
-  try {
-    for await (const message of stream) {
-      isSending = true;
-      yield message;
-      isSending = false;
-    }
-  } catch (error) {
-    // Rethrow the error unchanged if it occurred while sending, because it then only means that the client has
-    // disconnected.
-    throw isSending ? error : told(error);
-  }
 }
 
 /** Whether the method takes a single request message that contains an application value. */

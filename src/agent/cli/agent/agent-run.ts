@@ -152,7 +152,10 @@ async function run(
   const reload = new AgentReload({ peer, admin, check, logger, settings, config });
   hangups.handle(() => void reload.reload());
   const { dataDir } = settings;
-  const keeping = dataDir === undefined ? undefined : keepInfo({ peer, dataDir, reload, logger });
+  const keeping =
+    dataDir === undefined || settings.oneOff
+      ? undefined
+      : keepInfo({ peer, dataDir, reload, logger });
   const running = { peer, admin, check, keeping, listening, outOfTime, settings, logger, signals };
   const signal = await Promise.race([signals.first, admin?.left ?? new Promise<void>(() => {})]);
   const reason = signal ?? "a request to the admin service";

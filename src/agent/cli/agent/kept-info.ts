@@ -56,8 +56,8 @@ export async function readKeptInfo(
   settings: FullSettings,
   tell: (fault: string) => void,
 ): Promise<KeptInfo | undefined> {
-  const { dataDir, forgetInfo } = settings;
-  if (dataDir === undefined || forgetInfo) return undefined;
+  const { dataDir, forgetInfo, oneOff } = settings;
+  if (dataDir === undefined || forgetInfo || oneOff) return undefined;
   const file = fileIn(dataDir);
   try {
     const found = await readRegularFile(file, { maxBytes: MAX_BYTES, followsLinks: false });

@@ -10,7 +10,7 @@ import { printAnswer } from "../output/answer-output.js";
 const READY_TIMEOUT_MS = 10_000;
 
 export function cordonCommand(): Command {
-  const command = clientCommand("cordon")
+  const command = clientCommand("cordon", { needsAgent: true })
     .description("stop the agent from taking new work; it stays a member")
     .argument("[reason]", "the reason, which all members see")
     .action(async (reason: string | undefined, flags: ClientFlags) => {
@@ -30,7 +30,7 @@ export function cordonCommand(): Command {
 }
 
 export function uncordonCommand(): Command {
-  const command = clientCommand("uncordon")
+  const command = clientCommand("uncordon", { needsAgent: true })
     .description("let the agent take work again")
     .action(async (flags: ClientFlags) => {
       const answer = await ask(flags, (client, options) => client.uncordon({}, options));
@@ -44,7 +44,7 @@ export function uncordonCommand(): Command {
 }
 
 export function readyCommand(): Command {
-  const command = clientCommand("ready", { timeoutMs: READY_TIMEOUT_MS })
+  const command = clientCommand("ready", { timeoutMs: READY_TIMEOUT_MS, needsAgent: true })
     .description("mark the agent's service as ready, and wait until its peer takes work")
     .action(async (flags: ClientFlags) => {
       const timeout = durationOf(flags.timeout);

@@ -34,7 +34,7 @@ export function infoCommand(): Command {
 }
 
 function getCommand(): Command {
-  const command = clientCommand("get")
+  const command = clientCommand("get", { needsAgent: true })
     .description("print the name and the metadata, or the value of one key")
     .argument("[key]", "a key of the metadata")
     .action(getInfo);
@@ -48,7 +48,7 @@ function getCommand(): Command {
 }
 
 function setCommand(): Command {
-  const command = clientCommand("set")
+  const command = clientCommand("set", { needsAgent: true })
     .description("set metadata keys or the name; other keys stay")
     .argument("[key=value...]", "what to set", collectPair, {})
     .option("--name <name>", "the new name")
@@ -63,7 +63,7 @@ function setCommand(): Command {
 }
 
 function unsetCommand(): Command {
-  const command = clientCommand("unset")
+  const command = clientCommand("unset", { needsAgent: true })
     .description("remove keys from the metadata")
     .argument("<key...>", "the keys")
     .action((removedKeys: string[], flags: ClientFlags) => changeInfo({ removedKeys }, flags));

@@ -16,7 +16,7 @@ import { plainTable } from "../output/table.js";
 const JOIN_TIMEOUT_MS = 15_000;
 
 export function joinCommand(): Command {
-  const command = clientCommand("join", { timeoutMs: JOIN_TIMEOUT_MS })
+  const command = clientCommand("join", { timeoutMs: JOIN_TIMEOUT_MS, needsAgent: true })
     .description("add seeds, and wait until each has answered or failed")
     .argument("<host:port...>", "addresses of peers of the cluster", collectAddress)
     .action(async (addresses: readonly string[], flags: ClientFlags) => {

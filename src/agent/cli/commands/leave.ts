@@ -11,7 +11,7 @@ const LEAVE_TIMEOUT_MS = 15_000;
 const HEALTH_PERIOD_MS = 2_000;
 
 export function leaveCommand(): Command {
-  const command: Command = clientCommand("leave", { timeoutMs: LEAVE_TIMEOUT_MS })
+  const command: Command = clientCommand("leave", { timeoutMs: LEAVE_TIMEOUT_MS, needsAgent: true })
     .description("make the agent leave the cluster and exit")
     .action(async (flags: ClientFlags) => {
       const hasDeadline = command.getOptionValueSource("timeout") !== "default";

@@ -12,7 +12,7 @@ interface StatsFlags extends ClientFlags {
 }
 
 export function statsCommand(): Command {
-  const command = clientCommand("stats")
+  const command = clientCommand("stats", { needsAgent: true })
     .description("print the agent's counters and queue lengths")
     .option("--filter <text>", "only figures whose name contains the text")
     .action(async (flags: StatsFlags) => {

@@ -35,7 +35,7 @@ const KEPT_EVENTS = 50;
 const PLAIN_SIZE = { columns: 160, rows: 60 };
 
 export function topCommand(): Command {
-  const command = clientCommand("top")
+  const command = clientCommand("top", { needsAgent: true })
     .description("watch the members, the agent's figures and the events, live")
     .option("--interval <duration>", "time between two refreshes (default: 1s)", parseDuration)
     .option("--once", "print once and exit; the default without a terminal")

@@ -21,6 +21,7 @@ import { parseAdminAddress, parseDuration } from "./arguments.js";
 import type { CommandFailed } from "./command-failed.js";
 import { directConnection } from "./direct-connection.js";
 import { readText } from "./file-text.js";
+import { addJoinFlag, type JoinFlags } from "./join-flag.js";
 import { usage } from "./usage.js";
 
 /**
@@ -33,7 +34,7 @@ export const AGENT_GRACE_MS = 2_000;
 const DEFAULT_TIMEOUT_MS = 5_000;
 
 /** The flags that select an agent and say how to connect to it. */
-export interface ConnectionFlags {
+export interface ConnectionFlags extends JoinFlags {
   readonly admin: string;
   readonly timeout: number;
   readonly tlsCa?: string;
@@ -50,7 +51,7 @@ export type AdminClient = Client<typeof AdminService>;
 /** Creates a command that calls an agent, with the flags that such commands share. */
 export function clientCommand(
   name: string,
-  { timeoutMs = DEFAULT_TIMEOUT_MS, hasFormats = true } = {},
+  { timeoutMs = DEFAULT_TIMEOUT_MS, hasFormats = true, needsAgent = false } = {},
 ): Command {
   const command = new Command(name)
     .addOption(
@@ -71,6 +72,7 @@ export function clientCommand(
     .addOption(
       fileFlag("--admin-token-file <file>", "a file with the token that actions of the agent need"),
     );
+  addJoinFlag(command, needsAgent);
   return hasFormats ? withOutputFlags(command) : command;
 }
 
@@ -86,6 +88,8 @@ export async function ask<T>(
   call: (client: AdminClient, options: CallOptions) => Promise<T>,
   graceMs = 0,
 ): Promise<T> {
+  // A peer that fails to start has its own error, which is not the failure of a call.
+  if (flags.join) await clientFor(flags);
   try {
     return await call(await clientFor(flags), { timeoutMs: flags.timeout + graceMs });
   } catch (error) {
@@ -177,6 +181,10 @@ function clientFor(flags: ConnectionFlags): Promise<AdminClient> {
 }
 
 async function newClient(flags: ConnectionFlags): Promise<AdminClient> {
+  if (flags.join) {
+    const { joinedTransport } = await import("./joined-peer.js");
+    return createClient(AdminService, await joinedTransport(flags));
+  }
   const { admin, adminTokenFile } = flags;
   const tls = await tlsOf(flags);
   const token = adminTokenFile === undefined ? undefined : await readToken(adminTokenFile);

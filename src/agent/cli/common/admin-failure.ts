@@ -5,6 +5,7 @@ import { printable, thrownCause, thrownCode, thrownTogether } from "gossip/inter
 import { formatDuration } from "../output/output.js";
 import { CommandFailed } from "./command-failed.js";
 import { EXIT_FAILURE, EXIT_NO_AGENT, EXIT_REFUSED } from "./exit-codes.js";
+import { commandWithJoin, type JoinFlags } from "./join-flag.js";
 
 /** The agent answered, and refused the call. */
 export class AdminRefusal extends CommandFailed {
@@ -30,16 +31,25 @@ const REFUSALS: ReadonlySet<Code> = new Set([
 /** Converts the error of a call to the agent at `admin` into a command failure with a suitable exit code. */
 export function adminFailure(
   error: unknown,
-  { admin, timeout }: { readonly admin: string; readonly timeout: number },
+  {
+    admin,
+    timeout,
+    join,
+    mayJoin,
+  }: JoinFlags & { readonly admin: string; readonly timeout: number },
 ): CommandFailed {
   if (error instanceof CommandFailed) return error;
+  if (join) return joinedFailure(ConnectError.from(error), timeout);
   const { code, cause, rawMessage, metadata } = ConnectError.from(error);
   const absent = (message: string) =>
     new CommandFailed(message, { exitCode: EXIT_NO_AGENT, cause: error });
   const systemCode = systemCodeOf(cause);
   if (systemCode !== undefined && UNREACHABLE.has(systemCode)) {
+    const hint = mayJoin
+      ? `. Beside a replica, run: ${commandWithJoin(process.argv.slice(2))}`
+      : "";
     return absent(
-      `no agent answers at ${admin} (${systemCode}): start one with gossip agent, or name its admin address with --admin`,
+      `no agent answers at ${admin} (${systemCode}): start one with gossip agent, or name its admin address with --admin${hint}`,
     );
   }
   if (code === Code.DeadlineExceeded) {
@@ -73,6 +83,17 @@ export function adminFailure(
   return absent(
     `what listens at ${admin} is not the admin port of an agent (${found}): check --admin, since the port of the peer itself is another one, and give --tls-ca if it speaks TLS`,
   );
+}
+
+/** Converts the error of a call to the command's own peer. The exit codes are the same as with an agent. */
+function joinedFailure(cause: ConnectError, timeoutMs: number): CommandFailed {
+  if (cause.code === Code.DeadlineExceeded) {
+    const message = `the cluster did not answer within ${formatDuration(timeoutMs)}: see gossip doctor --join, or allow more with --timeout`;
+    return new CommandFailed(message, { exitCode: EXIT_NO_AGENT, cause });
+  }
+  const message = printable(cause.rawMessage);
+  if (REFUSALS.has(cause.code)) return new AdminRefusal(message, cause);
+  return new CommandFailed(message, { cause });
 }
 
 /** Advice for a failed TLS handshake; undefined for other errors. */

@@ -26,7 +26,7 @@ export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   [EXIT_OK]: "success",
   [EXIT_FAILURE]: "the command failed",
   [EXIT_USAGE]: "a flag, an argument, a variable or the config file is wrong",
-  [EXIT_NO_AGENT]: "no agent answers at the address of --admin",
+  [EXIT_NO_AGENT]: "no agent answers at the address of --admin, or no member with --join",
   [EXIT_REFUSED]: "the agent refused: an unknown member, a read-only agent, a value over a limit",
   [EXIT_CRITICAL]: "doctor found a critical fault",
 };
