@@ -6,6 +6,8 @@ type Signals = readonly NodeJS.Signals[];
 
 /** The signal listeners of all `shutDownOnSignal` calls in this process. */
 export class SignalListeners {
+  /** Callbacks that run when SIGINT reaches the calls without the option `signals`. */
+  readonly beforeInterrupt = new Set<() => void>();
   readonly #listeners = new Map<NodeJS.Signals, SharedListener>();
   /** The option `signals` of each call. */
   readonly #signals = new Map<Handler, Signals | undefined>();
@@ -13,7 +15,15 @@ export class SignalListeners {
    * The SIGINT listener of the calls without the option `signals`. If it must yield when the signal arrives, it removes
    * itself and starts no shutdown. It runs first, so the other listeners behave as if it had never been installed.
    */
-  readonly #defaultInterrupt = new SharedListener("SIGINT", () => this.#mustYield);
+  readonly #defaultInterrupt = new SharedListener("SIGINT", () => {
+    for (const callback of this.beforeInterrupt) callback();
+    return this.#mustYield;
+  });
+
+  /** Whether another listener keeps SIGINT from starting any shutdown. */
+  get isInterruptLost(): boolean {
+    return this.#mustYield && !this.#hasCallFor("SIGINT");
+  }
 
   add(handler: Handler, signals: Signals | undefined): void {
     this.#signals.set(handler, signals);

@@ -10,6 +10,7 @@ import { checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
 import { exitWatch } from "./early-exit.js";
 import { Lockstep } from "./lockstep.js";
+import { watchInterrupt } from "./lost-interrupt.js";
 import { processWide } from "./process-wide.js";
 import { RunningRequests } from "./running-requests.js";
 import type { AnyServer } from "./server-closer.js";
@@ -86,7 +87,9 @@ export function shutDownOnSignal(
   };
   listeners.add(onSignal, options.signals);
   requests?.retain(shutdown);
+  const unwatch = options.signals === undefined ? watchInterrupt(shutdown, listeners) : undefined;
   const remove = (): void => {
+    unwatch?.();
     listeners.delete(onSignal);
     if (!hasBegun) requests?.release(shutdown);
   };

@@ -437,3 +437,35 @@ test("a crash during a shutdown is not blamed on process.exit", { tags: "slow" }
   expect(stderr).toContain("crash is not defined");
   expect(stderr).not.toContain("GossipWarning");
 });
+
+const LOST_SIGNAL = /^GossipWarning: check lost-signal: .*SIGINT.*\n$/;
+
+testEach({
+  quick: [["warns at the signal under PM2", "", { pm_id: "0" }, LOST_SIGNAL]],
+  slow: [
+    [
+      "warns before the signal under PM2",
+      'await new Promise((resolve) => process.once("warning", resolve))',
+      { pm_id: "0" },
+      /^\(node:\d+\) GossipWarning: check lost-signal(?!.*lost-signal)/s,
+    ],
+    [
+      "is silent if a call names SIGINT",
+      'shutDownOnSignal(peer, { noticeMs: 0, signals: ["SIGINT"] })',
+      { pm_id: "0" },
+      /^$/,
+    ],
+    ["is silent without PM2", "", {}, /^$/],
+  ],
+})(
+  "beside a SIGINT listener like signal-exit's, shutDownOnSignal %s",
+  async (_, more, env, said) => {
+    const code = `
+    shutDownOnSignal(peer);
+    process.on("SIGINT", function tidy() {
+      if (process.listenerCount("SIGINT") === 1) process.off("SIGINT", tidy).kill(process.pid, "SIGINT");
+    });
+    ${more}`;
+    expect((await endOf(code, "SIGINT", env)).stderr).toMatch(said);
+  },
+);
