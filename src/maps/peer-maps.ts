@@ -111,7 +111,7 @@ export class PeerMaps implements Feature {
     const lifetimeMs = options.expireAfterMs ?? 0;
     const opened = this.#openedLifetimes.get(name) ?? lifetimeMs;
     if (opened !== lifetimeMs) {
-      const message = `the map "${name}" is open with expireAfterMs ${opened || undefined}: use the same value everywhere, or another name`;
+      const message = `the map "${name}" is open with expireAfterMs ${opened || undefined}: use the same value everywhere, or another name. If you changed the option before a hot reload, restart the process`;
       throw new GossipError("INVALID_OPTION", message);
     }
     setLatest(this.#openedLifetimes, name, lifetimeMs, MAX_REMEMBERED_NAMES);

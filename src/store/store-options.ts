@@ -63,7 +63,7 @@ function checkUnchanged(given: GivenSettings, earlier: StoreRules): void {
   for (const name of Object.keys(earlier) as (keyof StoreRules)[]) {
     if (name === "ttlMs" || (given[name] ?? earlier[name]) === earlier[name]) continue;
     throw invalidOption(
-      `the store is open with ${name} ${earlier[name] ?? "at its default"}: give the same, or use another name`,
+      `the store is open with ${name} ${earlier[name] ?? "at its default"}: give the same, or use another name. If you changed the option before a hot reload, restart the process`,
     );
   }
 }

@@ -158,7 +158,7 @@ test("a store call with invalid input fails with an error that names the problem
     [store.set("k", 1, { ifVersion: -1 }), /ifVersion is -1/],
   ];
   for (const [call, message] of calls) await expect(run(call)).rejects.toThrow(message);
-  expect(() => open(sim.peer(0), { maxBytes: 5 })).toThrow(/is open with maxBytes/);
+  expect(() => open(sim.peer(0), { maxBytes: 5 })).toThrow(/is open with maxBytes.*restart/);
   expect(await run(store.get("k"))).toBe("text");
   const unheld = sim.peer(0).peer.store("other", { hold: false, timeoutMs: 100 });
   await expect(run(unheld.get("k"))).rejects.toThrow(/no member holds it/);
