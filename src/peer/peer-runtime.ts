@@ -390,6 +390,7 @@ export class PeerRuntime {
     this.setup.observer?.onMemberEvent(event);
     this.setup.keeper?.onChange();
     this.members.onEvent(event);
+    this.features.shards.cutShutdowns.onMemberEvent(event, this.setup.environment.now());
     const { address, status, reason } = event.member;
     this.mesh.setBlocked(address, status === "live" && reason === BLOCKED_REASON);
     const judgedAnew = this.callReports.onMemberEvent(event);

@@ -17,6 +17,7 @@ import { checkTimeout, type Requests } from "../requests/requests.js";
 import type { Standing } from "./core/shard-candidate.js";
 import { ShardDirectory } from "./core/shard-directory.js";
 import type { GroupId } from "./core/shard-entries.js";
+import { CutShutdowns } from "./cut-shutdowns.js";
 import { FailedMembers } from "./failed-members.js";
 import { PIECE_REQUEST, PIECE_SCHEMA, type PieceRequest } from "./hand-over.js";
 import { ReplaceableGroup } from "./replaceable-group.js";
@@ -101,6 +102,9 @@ export class ShardGroups implements Feature, Service {
    * those requests to complete.
    */
   readonly waits: Waits;
+  readonly cutShutdowns: CutShutdowns = new CutShutdowns((address) =>
+    this.context.mesh.context.membership.statusOf(address),
+  );
   readonly #failed: FailedMembers;
   readonly #hosts = new Map<GroupId, ShardHost>();
   /**
@@ -339,7 +343,12 @@ export class ShardGroups implements Feature, Service {
   }
 
   #newHost(hosted: HostedGroup<unknown>): ShardHost {
-    const context = { ...this.context, directory: this.directory, failed: this.#failed };
+    const context = {
+      ...this.context,
+      directory: this.directory,
+      cutShutdowns: this.cutShutdowns,
+      failed: this.#failed,
+    };
     if (!this.mayReplace || hosted.isInternal) return new ShardHost(context, hosted);
     const replaceable = new ReplaceableGroup(hosted);
     const host = new ShardHost(context, replaceable.hosted);

@@ -19,6 +19,7 @@ import type { GroupId, Origin } from "./core/shard-entries.js";
 import { CANDIDATES_TABLE } from "./core/shard-entries.js";
 import type { CloseReason, Parcel } from "./core/shard-slot.js";
 import { StepAside } from "./core/step-aside.js";
+import type { CutShutdowns } from "./cut-shutdowns.js";
 import type { FailedMembers } from "./failed-members.js";
 import { fetchParcel, type PieceRequest, pieceOf } from "./hand-over.js";
 import { OpenShards, type ShardLifecycle } from "./open-shards.js";
@@ -42,6 +43,7 @@ const QUIET_MS = 10_000;
 export interface HostContext extends FeatureContext {
   readonly registry: PeerRegistry;
   readonly directory: ShardDirectory;
+  readonly cutShutdowns: CutShutdowns;
   readonly failed: FailedMembers;
   readonly requests: Requests;
   /** A stall shorter than this cannot make other members declare this peer failed. */
@@ -149,11 +151,12 @@ export class ShardHost<State = unknown> {
         this.#later(() => this.#fetch(from, { shard, claimId }, controller.signal));
         return () => controller.abort(FETCH_ENDED);
       },
-      onStateLost: (shard, cause) => {
+      onStateLost: (shard, cause, holder) => {
         // Report the loss only for the application's own shards. A library feature that uses shards internally, such as
         // a store, moves its state and reports its losses itself.
-        if (hosted.isInternal !== true)
-          this.faults.add("STATE_LOST", `the state is lost, because ${cause}`, shard);
+        if (hosted.isInternal === true) return;
+        const explained = context.cutShutdowns.explain(cause, [holder], environment.now());
+        this.faults.add("STATE_LOST", `the state is lost, because ${explained}`, shard);
       },
       onCountMismatch: (other, otherCount) => {
         const what = `count is ${count} here and ${otherCount} at ${other}, so this member holds no shard: use one count, or a new name`;

@@ -406,6 +406,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     registry.linger(COPIES_TABLE);
     registry.linger(NOTICES_TABLE);
     registry.observe(HOLDERS_TABLE, (name, owner, value, now) => {
+      this.#context.shards.cutShutdowns.onHolderChanged(owner, value !== undefined, now);
       if (value === undefined) this.members.get(name)?.onUnlisted(owner, now);
       this.members.get(name)?.onHoldersChanged();
     });

@@ -102,7 +102,8 @@ export class StoreMember implements StoreState {
       mayInherit: () => this.role === "heir" && this.stage === "running",
       hasUrgentMove: context.hasUrgentMove,
       afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
-      report: (code, message) => this.faults.reportLater(code, message),
+      report: (code, message) =>
+        this.faults.reportLater(code, code === "STATE_LOST" ? this.#explainLoss(message) : message),
     };
     this.core = new StoreCore(host, context.leasePrefetch);
     this.caller = new StoreCaller(context, this);
@@ -339,6 +340,12 @@ export class StoreMember implements StoreState {
         confirm: (onDone, now) => succession.confirm(onDone, now),
       },
     );
+  }
+
+  #explainLoss(report: string): string {
+    const now = this.#context.environment.now();
+    const missing = this.core.missing.list(now).map(({ address }) => address);
+    return this.#context.shards.cutShutdowns.explain(report, missing, now);
   }
 
   #announce(write: () => void): void {

@@ -24,7 +24,10 @@ export const MAX_UNOPENED_STORES = 256;
 export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, "members"> {
   readonly registry: PeerRegistry;
   readonly requests: Requests;
-  readonly shards: Pick<ShardGroups, "directory" | "groupOf" | "host" | "isLeaving" | "report">;
+  readonly shards: Pick<
+    ShardGroups,
+    "cutShutdowns" | "directory" | "groupOf" | "host" | "isLeaving" | "report"
+  >;
   readonly storeFolder: StoreFolder | undefined;
   /** Other members cannot declare this peer failed if it stalls for less than this time. */
   readonly stallMs: number;

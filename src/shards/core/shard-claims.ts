@@ -375,7 +375,8 @@ export class ShardClaims {
       this.#slots.awaitingRound.add(shard);
       return;
     }
-    if (slot.source !== undefined) onStateLost(shard, "its holder went away during the hand-over");
+    if (slot.source !== undefined)
+      onStateLost(shard, "its holder went away during the hand-over", slot.source.address);
     const { atMs, isMajority } = this.#context.origin(now, shard);
     slot.origin = { atMs: Math.max(atMs, (last?.origin?.atMs ?? 0) + 1), isMajority };
     this.#openWith(slot, undefined, now);

@@ -40,7 +40,7 @@ export interface ClaimsContext extends CandidateContext {
    * shards.
    */
   graceEndMs(address: string, now: number): number;
-  onStateLost(shard: number, cause: string): void;
+  onStateLost(shard: number, cause: string, holder?: string): void;
 }
 
 /** This member's claims in one group of shards. The local state of each claim is a `Slot`. */

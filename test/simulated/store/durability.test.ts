@@ -716,3 +716,24 @@ describe("a store without a data directory", () => {
     expect([shareOf(1).bytes, errors]).toEqual([0, [expect.stringMatching(/are lost/)]]);
   });
 });
+
+test.each([
+  ["had announced their shutdown", true, (peer) => peer.cordon(SHUTDOWN_REASON)],
+  ["had begun to leave", true, (peer) => peer.leave()],
+  ["were only cordoned", false, (peer) => peer.cordon("repairs")],
+])(
+  "if killed holders %s, the report of the loss names the grace period: %s",
+  async (_, isNamed, begin) => {
+    const { sim, errors } = await cluster(3, { dataDir: "" });
+    const killed = [sim.peer(0), sim.peer(1)];
+    const { peer } = sim.peer(2);
+    const hasHeard = ({ address }) =>
+      peer.detail(address).phase === "cordoned" || !peer.storeStats()[0].holders.includes(address);
+    for (const each of killed) void begin(each.peer);
+    sim.runUntil(() => killed.some(hasHeard), { withinMs: 1_000 });
+    for (const each of killed) sim.crash(each);
+    await sim.runForAsync(15_000);
+    expect(errors.join()).toContain("opened empty");
+    expect(/failed while it was shutting down.*grace period/.test(errors.join())).toBe(isNamed);
+  },
+);
