@@ -58,6 +58,7 @@ export { MANY_KEYS } from "../membership/core/table/member-record.js";
 export { isOneOff } from "../membership/core/table/one-off.js";
 export { type AskedMember, predicateOf } from "../membership/member-filter.js";
 export { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
+export { SHARED_MACHINE } from "../peer/checks/check-table.js";
 export type { ExplainedStep } from "../peer/engine/explained-step.js";
 export { flatFigures } from "../peer/engine/flat-stats.js";
 export type { PeerStats } from "../peer/engine/stats.js";
@@ -113,6 +114,7 @@ export {
   wholeNumberOf,
 } from "../peer/settings/setting-types.js";
 export { hasStrayCharacters, strayCharacterHints } from "../peer/settings/stray-characters.js";
+export type { SetupReport } from "../peer/setup-checks.js";
 export { checkStart } from "../peer/start.js";
 export { projectDataDir } from "../peer/storage/project-folders.js";
 export { DIAGNOSIS_QUESTION, STORES_QUESTION } from "../requests/core/message.js";
@@ -120,6 +122,7 @@ export type { RequestContext, RequestHandler } from "../requests/handlers.js";
 export type { QuestionReply } from "../requests/requests.js";
 export { BLOCKED_REASON } from "../routing/core/working-members.js";
 export { stoppedShards } from "../shards/shard-stats.js";
+export { machineOf } from "../store/core/model/site.js";
 export { MAX_VALUE_BYTES } from "../store/core/model/store-frames.js";
 export { ITEM_BYTES } from "../store/core/model/store-record.js";
 export type { Subscription, TopicEvent, TopicSubscription } from "../topics/subscription.js";

@@ -7,21 +7,22 @@ import { parseAddress, parseListenAddress } from "../base/core/members/address.j
 import { monotonicMs, pause } from "../base/platform-timers.js";
 import { VERSION } from "../gen/version.js";
 import type { CrashLoop } from "../membership/core/table/crash-history.js";
+import { isOneOff } from "../membership/core/table/one-off.js";
 import { DIAGNOSIS_QUESTION } from "../requests/core/message.js";
 import type { Requests } from "../requests/requests.js";
 import { AddressFilter } from "../transport/connections/address-filter.js";
 import { PortProbe } from "../transport/connections/port-probe.js";
 import { sourcesOf } from "../transport/dns/custom-lookup.js";
 import { NameResolver } from "../transport/dns/name-resolver.js";
-import type { EngineApi } from "./engine/engine.js";
 import type { PeerStats } from "./engine/stats.js";
 import type { Blocks, EventLoopWatch } from "./event-loop-watch.js";
 import type { Features } from "./features.js";
-import type { MemberList } from "./members/member-list.js";
-import type { Seeds } from "./members/seeds.js";
+import type { HealthSources } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
 import { isUnspecified } from "./options/options.js";
 import { isPrivateIp } from "./options/own-address.js";
+import type { SetupChecks, SetupReport } from "./setup-checks.js";
+import { seekingText } from "./start-warning.js";
 
 const WATCH_MS = 3_000;
 const TICK_MS = 50;
@@ -63,14 +64,15 @@ export interface SelfReport {
   readonly warnings: readonly string[];
   /** The member's latest reports of lost shard state, from the last hour. */
   readonly losses?: readonly { readonly message: string; readonly at: number }[] | undefined;
+  /** Why the member still waits for its seeds, if it does. */
+  readonly seeking?: string | undefined;
+  readonly setup?: SetupReport | undefined;
 }
 
-interface Reporter {
+interface Reporter extends HealthSources {
   readonly setup: PeerSetup;
-  readonly engine: EngineApi;
   readonly eventLoop: EventLoopWatch;
-  readonly members: MemberList;
-  readonly seeds: Seeds;
+  readonly checks: SetupChecks;
   readonly features: Features;
   stats(): PeerStats;
 }
@@ -106,6 +108,8 @@ async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfRepo
     .map(({ message, at }) => ({ message: message.slice(0, MAX_TEXT_LENGTH), at }));
   return {
     losses,
+    seeking: peer.join.isSeeking ? seekingText(peer).slice(0, MAX_TEXT_LENGTH) : undefined,
+    setup: peer.checks.report(),
     recentBlocks: peer.eventLoop.recentBlocks,
     crashLoops: peer.engine.crashLoops().map(({ name: _name, ...loop }) => loop),
     keyIds,
@@ -183,7 +187,8 @@ async function unreachableMembers(
       );
       return () => probe.cancel();
     });
-  const near = dialPartners(engine.address, [...members.live().keys()].sort());
+  const lasting = [...members.live().values()].filter(({ info }) => !isOneOff(info));
+  const near = dialPartners(engine.address, lasting.map(({ address }) => address).sort());
   const results = near.map(async (address, index) => {
     await untilAborted<void>(signal, undefined, (resolve) =>
       setup.environment.setTimer(resolve, index * DIAL_SPACING_MS),

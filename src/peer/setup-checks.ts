@@ -11,8 +11,10 @@ import {
   type HeldStore,
   LOST_INTERRUPT,
   type SetupFacts,
+  SHARED_MACHINE,
 } from "./checks/check-table.js";
 import { findLauncher } from "./checks/launcher.js";
+import { machineId } from "./checks/machine-id.js";
 import type { Features } from "./features.js";
 import type { MemberList } from "./members/member-list.js";
 import type { Seeds } from "./members/seeds.js";
@@ -20,11 +22,29 @@ import type { PeerSetup } from "./network/peer-setup.js";
 
 /** Durations are counted in these periods, so that a long block of the event loop counts as a single period. */
 const PERIOD_MS = 1_000;
+const MAX_REPORTED = 100;
+
+/** What a member tells `gossip doctor` about its set-up. */
+export interface SetupReport {
+  readonly isChecked: boolean;
+  readonly isAgent: boolean;
+  /**
+   * The checks that fail now, including those of which the member has not warned yet. Otherwise a pipeline that runs
+   * `gossip doctor --strict` right after a deploy would pass.
+   */
+  readonly failedChecks: readonly Pick<FailedCheck, "check" | "problem" | "remedy">[];
+  readonly machineId?: string | undefined;
+  readonly hasSeeds: boolean;
+  readonly hasGoneAlone: boolean;
+  readonly hasDataDir: boolean;
+  readonly backedStores: readonly string[];
+}
 
 interface Checked {
   readonly setup: PeerSetup;
   readonly engine: { readonly address: string };
   readonly members: MemberList;
+  readonly join: { readonly hasGoneAlone: boolean };
   readonly seeds: Seeds;
   readonly features: Features;
   readonly shutdown: AbortSignal;
@@ -33,6 +53,8 @@ interface Checked {
 export class SetupChecks {
   /** The names of the stores whose keys an adapter also keeps in a backing store. */
   readonly backedStores = new Set<string>();
+  /** An agent runs no checks, and the doctor expects none of it. */
+  isAgent = false;
   readonly #peer: Checked;
   readonly #warned = new Set<string>();
   /** How long each current mistake has lasted. */
@@ -46,12 +68,12 @@ export class SetupChecks {
     this.#peer = peer;
   }
 
-  get isEnabled(): boolean {
+  get #isEnabled(): boolean {
     return this.#peer.setup.checks?.isEnabled === true;
   }
 
   begin(): void {
-    if (!this.isEnabled) return;
+    if (!this.#isEnabled) return;
     this.#launcher = findLauncher();
     this.#check();
   }
@@ -60,26 +82,43 @@ export class SetupChecks {
     this.#cancel?.();
   }
 
-  /**
-   * Returns the checks that fail now, including those of which the peer has not warned yet. Otherwise a pipeline that
-   * runs `gossip doctor --strict` right after a deploy would pass.
-   */
-  failed(): FailedCheck[] {
-    const { setup, shutdown } = this.#peer;
-    // A shutdown removes signal listeners and holders, which is no mistake.
-    if (setup.checks === undefined || shutdown.aborted) return [];
-    const failed = this.isEnabled ? failedChecks(this.#facts()) : [];
-    if (this.#isInterruptLost) failed.push(LOST_INTERRUPT);
-    return failed.filter(({ check }) => !setup.checks?.ignored.includes(check));
+  report(): SetupReport {
+    const { hasSeeds, hasDataDir } = this.#facts();
+    return {
+      isChecked: this.#isEnabled,
+      isAgent: this.isAgent,
+      failedChecks: this.#failed().slice(0, MAX_REPORTED),
+      machineId: this.#isIgnored(SHARED_MACHINE) ? undefined : machineId(),
+      hasSeeds,
+      hasGoneAlone: this.#peer.join.hasGoneAlone,
+      hasDataDir,
+      backedStores: [...this.backedStores].slice(0, MAX_REPORTED),
+    };
   }
 
   /** Records that PM2's SIGINT starts no shutdown. `print` replaces the usual way to warn. */
   onInterruptLost(print?: (message: string) => void): void {
     this.#isInterruptLost = true;
-    if (this.failed().includes(LOST_INTERRUPT)) this.#warn(LOST_INTERRUPT, print);
+    if (this.#failed().includes(LOST_INTERRUPT)) this.#warn(LOST_INTERRUPT, print);
   }
 
-  heldStores(): HeldStore[] {
+  #failed(): FailedCheck[] {
+    // A shutdown removes signal listeners and holders, which is no mistake.
+    if (this.#peer.shutdown.aborted) return [];
+    const failed = this.#isInterruptLost ? [LOST_INTERRUPT] : [];
+    try {
+      if (this.#isEnabled) failed.push(...failedChecks(this.#facts()));
+    } catch {
+      // Reading the members throws if the thread of `detector: "worker"` has died, which stops the peer too.
+    }
+    return failed.filter(({ check }) => !this.#isIgnored(check));
+  }
+
+  #isIgnored(check: string): boolean {
+    return this.#peer.setup.checks?.ignored.includes(check) ?? true;
+  }
+
+  #heldStores(): HeldStore[] {
     const { features, engine } = this.#peer;
     const held = [...features.stores.members.values()].filter(({ role }) => role === "holder");
     return held.map(({ name, core, rules, directory: { holders } }) => ({
@@ -95,7 +134,7 @@ export class SetupChecks {
     this.#cancel = this.#peer.setup.environment.setTimer(() => this.#check(), PERIOD_MS);
     const earlier = this.#lastedMs;
     this.#lastedMs = new Map();
-    for (const failure of this.failed()) {
+    for (const failure of this.#failed()) {
       const lastedMs = earlier.get(kindOf(failure)) ?? 0;
       this.#lastedMs.set(kindOf(failure), lastedMs + PERIOD_MS);
       if (lastedMs >= (failure.toleratedMs ?? 0)) this.#warn(failure);
@@ -126,7 +165,7 @@ export class SetupChecks {
       // A worker thread cannot see the listeners of the main thread, which receives the signals.
       isSigtermUnhandled: isMainThread && process.listenerCount("SIGTERM") === 0,
       launcher: this.#launcher,
-      stores: this.heldStores(),
+      stores: this.#heldStores(),
     };
   }
 }

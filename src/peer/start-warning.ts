@@ -65,14 +65,18 @@ export class StartWarning {
   }
 }
 
+/** Describes why a peer still waits for its seeds, and how to fix it. */
+export function seekingText(peer: HealthSources): string {
+  const { latest, faults } = peer.seeds;
+  const names = latest.map(({ seed }) => seed).join(", ");
+  return `${faults || `no member has answered at ${names}`}. So ${whyNotJoined(peer)}`;
+}
+
 /** Describes what the peer is waiting for and how to fix it. Returns undefined if there is nothing to warn about. */
 function obstacleOf(peer: Watched): string | undefined {
-  const { setup, join, seeds, members, ownership, readiness } = peer;
+  const { setup, join, members, ownership, readiness } = peer;
+  if (join.isSeeking) return seekingText(peer);
   const reason = whyNotJoined(peer);
-  if (join.isSeeking) {
-    const names = seeds.latest.map(({ seed }) => seed).join(", ");
-    return `${seeds.faults || `no member has answered at ${names}`}. So ${reason}`;
-  }
   if (reason !== undefined) return reason;
   if (join.stage === "met")
     return "its member list matches no other member's: check that the members can dial each other's advertised addresses, and have enough CPU time";

@@ -110,7 +110,10 @@ export const LOST_INTERRUPT: FailedCheck = {
   remedy: 'pass signals: ["SIGTERM", "SIGINT"] to shutDownOnSignal',
 };
 
-export const CHECK_NAMES: readonly string[] = Object.keys(CHECKS);
+/** The check that only `gossip doctor` can run, because it compares the members. */
+export const SHARED_MACHINE = "shared-machine";
+
+export const CHECK_NAMES: readonly string[] = [...Object.keys(CHECKS), SHARED_MACHINE];
 
 export function failedChecks(facts: SetupFacts): FailedCheck[] {
   return Object.entries(CHECKS).flatMap(([check, mistakesIn]) =>

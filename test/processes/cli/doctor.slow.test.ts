@@ -2,7 +2,7 @@
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import type { Peer } from "gossip";
+import { optionsFromEnv, type Peer } from "gossip";
 import { expect, onTestFinished, test } from "vitest";
 import { serve } from "../../sockets/admin/clients.js";
 import { TestAuthority } from "../../support/certificates.js";
@@ -10,17 +10,24 @@ import { startNode } from "../../support/child.js";
 import { gossip } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
 import { testFolder } from "../../support/folder.js";
+import { freePorts } from "../../support/hosts.js";
 import { expectAllSeeAll, startCluster, startPeer } from "../../support/peers.js";
 import { SMALL_MAPS, sicken } from "../../support/sick-application.js";
 
 const LIBRARY = new URL("../../../dist/index.js", import.meta.url).href;
 
-async function doctor(peer: Peer) {
+async function doctor(peer: Peer, ...flags: string[]) {
   const admin = await serve(peer, { isReadOnly: true });
-  const { code, stdout } = await gossip(["doctor", "--json", "--admin", new URL(admin.url).host]);
-  const { findings, examined } = JSON.parse(stdout);
+  const { code, stdout } = await gossip([
+    "doctor",
+    "--json",
+    ...flags,
+    "--admin",
+    new URL(admin.url).host,
+  ]);
+  const { findings, examined, setup } = JSON.parse(stdout);
   const found = findings.map(({ severity, check, name }) => `${severity} ${check} ${name}`);
-  return { code, examined, found, findings };
+  return { code, examined, found, findings, setup };
 }
 
 function startProcess(name: string, seed: Peer, prelude: string): void {
@@ -152,4 +159,23 @@ test("`gossip doctor` warns about a member that lacks the new shared key during 
     "warning keys late",
     "warning seeds late",
   ]);
+});
+
+test("`gossip doctor` counts a failed check only with --strict, and expects no backup of a single process with a disk", async () => {
+  const [port] = await freePorts(1);
+  const variables = {
+    NODE_ENV: "production",
+    GOSSIP_LISTEN: `0.0.0.0:${port}`,
+    GOSSIP_ADVERTISE: "127.0.0.1",
+    GOSSIP_DATA_DIR: testFolder(),
+    GOSSIP_NAME: "single",
+  };
+  const peer = await startPeer(optionsFromEnv(variables));
+  await peer.store("sessions").set("ada", 1);
+  const [plain, strict] = [await doctor(peer), await doctor(peer, "--strict")];
+  expect(plain.found.join()).not.toMatch(/no-keys|store/);
+  expect(plain.setup.notes[0]).toMatchObject({ severity: "note", check: "no-keys" });
+  expect(plain.setup.survivals).toEqual([{ store: "sessions", oneCrash: true, stopOfAll: true }]);
+  expect(strict.found).toContain("warning no-keys single");
+  expect(strict.code).not.toBe(0);
 });

@@ -1,7 +1,6 @@
-// Checks two process warnings of a program without a logger: that the last holder of a store exits and loses its keys,
-// and that the peer listens only on loopback in production because its environment variables are missing.
+// Checks the warning that the last holder of a store exits and loses its keys.
 
-import { optionsFromEnv, type Peer } from "gossip";
+import type { Peer } from "gossip";
 import { shutDown } from "gossip/http";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { testFolder } from "../../support/folder.js";
@@ -107,20 +106,5 @@ describe("three holders", () => {
     await Promise.all((await startHolders()).map(ENDS.shutDown));
     const counts = warnings.map((warning) => Number(/(\d+) keys? (is|are) lost/.exec(warning)[1]));
     expect(counts.reduce((sum, count) => sum + count, 0)).toBeGreaterThanOrEqual(25);
-  });
-});
-
-describe("a peer from optionsFromEnv", () => {
-  const variables = { NODE_ENV: "production", GOSSIP_LISTEN: "127.0.0.1:0" };
-
-  test("peers configured by optionsFromEnv warn once if they listen on loopback in production, unless they have seeds or a dataDir", async () => {
-    await startPeer(optionsFromEnv({ ...variables, NODE_ENV: "test" }));
-    const seed = await startPeer({ ...optionsFromEnv(variables), dataDir: testFolder() });
-    await startPeer({ ...optionsFromEnv(variables), seeds: [seed.address] });
-    await startPeer(optionsFromEnv({ ...variables, GOSSIP_SEEDS: seed.address }));
-    expect(warnings).toEqual([]);
-    await startPeer(optionsFromEnv(variables));
-    await startPeer(optionsFromEnv(variables));
-    expect(warnings).toEqual([expect.stringMatching(/loopback.*GOSSIP_SEEDS/)]);
   });
 });

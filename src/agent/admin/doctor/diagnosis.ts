@@ -4,6 +4,7 @@ import { create } from "@bufbuild/protobuf";
 import {
   DIAGNOSIS_QUESTION,
   GossipError,
+  isOneOff,
   type MemberDetail,
   type Peer,
   thrownText,
@@ -16,6 +17,7 @@ import {
 import { isWithoutHandler, MAX_EXAMINED, NUMBER } from "../cluster/member-reports.js";
 import { listStores } from "../stores/store-list.js";
 import { type Examination, findingsOf } from "./findings.js";
+import { isSingleProcess, type ReportingMember, setupNotes, survivalOf } from "./setup-notes.js";
 import { capacityFindings, memoryLimitsOf, workFindings } from "./work-findings.js";
 
 const MAX_AT_ONCE = 128;
@@ -23,6 +25,18 @@ const TIMEOUT_MS = 12_000;
 
 const TEXT = v.pipe(v.string(), v.maxLength(1_000));
 const TEXTS = v.pipe(v.array(TEXT), v.maxLength(1_000));
+const SETUP = v.object({
+  ...v.entriesFromList(
+    ["isChecked", "isAgent", "hasSeeds", "hasGoneAlone", "hasDataDir"],
+    v.boolean(),
+  ),
+  failedChecks: v.pipe(
+    v.array(v.object({ check: TEXT, problem: TEXT, remedy: TEXT })),
+    v.maxLength(100),
+  ),
+  machineId: v.optional(TEXT),
+  backedStores: TEXTS,
+});
 const REPORT = v.object({
   version: TEXT,
   askedAt: NUMBER,
@@ -42,6 +56,8 @@ const REPORT = v.object({
   sourceFaults: v.optional(TEXTS),
   queues: v.record(TEXT, v.object({ length: v.number(), limit: v.number() })),
   warnings: TEXTS,
+  seeking: v.optional(TEXT),
+  setup: v.optional(SETUP),
   losses: v.optional(v.pipe(v.array(v.object({ message: TEXT, at: NUMBER })), v.maxLength(100))),
 });
 
@@ -83,7 +99,9 @@ export class Diagnosis {
       holders: new Set(stores.flatMap(({ holders }) => holders)),
       failureReasonOf: (address) => this.#failureReasonOf(address),
     });
-    for (const [subject, finding] of workFindings(this.#peer))
+    const reporting = this.#reportingMembers(examined);
+    const isSingle = (holders: readonly string[]): boolean => isSingleProcess(holders, reporting);
+    for (const [subject, finding] of workFindings(this.#peer, isSingle))
       if (before.has(subject)) findings.push(finding);
     findings.push(...capacityFindings(this.#peer, stores));
     findings.sort((a, b) => a.severity.localeCompare(b.severity));
@@ -92,11 +110,25 @@ export class Diagnosis {
       members: new Set([...incarnations.keys(), ...examined.keys()]).size,
       examined: examined.size,
       memoryLimits: memoryLimitsOf(stores),
+      setup: {
+        notes: setupNotes(reporting, stores),
+        survivals: stores.map((store) => survivalOf(store, reporting)),
+      },
     });
   }
 
   #liveMembers(): MemberDetail[] {
-    return this.#peer.details().filter(({ status }) => status === "live");
+    return this.#peer.details().filter(({ status, info }) => status === "live" && !isOneOff(info));
+  }
+
+  #reportingMembers(examined: ReadonlyMap<string, Examination>): Map<string, ReportingMember> {
+    const reporting = new Map<string, ReportingMember>();
+    for (const member of this.#liveMembers()) {
+      const examination = examined.get(member.address);
+      if (examination?.type === "reported")
+        reporting.set(member.address, { ...member, setup: examination.report.setup });
+    }
+    return reporting;
   }
 
   async #examineEach(members: MemberDetail[], examined: Map<string, Examination>): Promise<void> {

@@ -43,6 +43,7 @@ test.each([
   ["warning health", { member: { health: "not-serving" } }],
   ["critical event-loop", { member: { health: "not-serving", reason: BLOCKED_REASON } }],
   ["critical joined", { member: { isSelf: true }, notJoined: "it has met no member" }],
+  ["critical joined", { report: { seeking: "no member has answered" } }],
   ["critical no-answer", { examination: { type: "silent", reason: "timed out" } }],
   ["warning version", { examination: { type: "older" } }],
   ["warning version", { report: { version: "2" } }],
@@ -112,4 +113,11 @@ test("gossip doctor reports a critical finding for store holders that cannot dia
 test("gossip doctor reports a critical finding for a member that can neither dial nor be dialled", () => {
   const [report, other] = [{ unreachable: ["b:1", "c:1"] }, { unreachable: ["a:1"] }];
   expect(found({ report, other, third: other })).toEqual(["a:1 critical cut", "a:1 critical cut"]);
+});
+
+test.each(["live", "failed"])("a %s one-off member causes no finding", (status) => {
+  const member = { status, isSelf: true, info: { name: "gossip/one-off" } };
+  const warnings = ["b:1 cannot reach a:1, though others can: check the network"];
+  const other = { unreachable: ["a:1"], crashLoops: [LOOP], warnings };
+  expect(found({ member, other, notJoined: "it has met no member" })).toEqual([]);
 });

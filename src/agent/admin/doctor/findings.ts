@@ -6,6 +6,7 @@ import {
   BLOCKED_REASON,
   crashLoopText,
   dialPartners,
+  isOneOff,
   type MemberDetail,
   NOTABLE_BLOCKS_MS,
   RECENT_BLOCKS_MS,
@@ -75,11 +76,11 @@ interface AgentView {
 }
 
 /**
- * Returns the findings for all members. If the agent's own peer has not joined a cluster, pass the reason as
- * `notJoined`.
+ * Returns the findings for all members but the one-off members. If the agent's own peer has not joined a cluster, pass
+ * the reason as `notJoined`.
  */
 export function findingsOf(
-  members: readonly MemberDetail[],
+  listed: readonly MemberDetail[],
   examined: ReadonlyMap<string, Examination>,
   notJoined?: string,
   { holders, failureReasonOf }: AgentView = {
@@ -87,6 +88,8 @@ export function findingsOf(
     failureReasonOf: () => undefined,
   },
 ): Finding[] {
+  const members = listed.filter(({ info }) => !isOneOff(info));
+  const oneOffs = listed.filter(({ info }) => isOneOff(info)).map(({ address }) => address);
   const reports = new Map<string, Reported>();
   for (const [address, each] of examined) if (each.type === "reported") reports.set(address, each);
   const live = new Map(
@@ -98,6 +101,7 @@ export function findingsOf(
   const loops = longestCrashLoops(reports);
   const outboundOnly = outboundOnlyMembers(reports, [...live.keys()].sort(), holders);
   const dialable = new Map([...live].filter(([address]) => !outboundOnly.has(address)));
+  const undialled = new Set([...outboundOnly, ...oneOffs]);
   return members.flatMap((member) => {
     const { address, info, isSelf } = member;
     const examination = live.has(address) ? examined.get(address) : undefined;
@@ -108,6 +112,9 @@ export function findingsOf(
     if (outboundOnly.has(address)) problems.push(OUTBOUND_ONLY);
     if (isSelf && notJoined !== undefined) {
       problems.push(["joined", "critical", notJoined, "see gossip members for each seed's answer"]);
+    } else if (examination?.type === "reported" && examination.report.seeking !== undefined) {
+      const problem = `it cannot reach its seeds, and still waits: ${examination.report.seeking}`;
+      problems.push(["joined", "critical", problem, "check its seeds, its keys and the network"]);
     }
     if (examination?.type === "reported") {
       problems.push(
@@ -115,7 +122,7 @@ export function findingsOf(
         ...clockProblems(examination, clock),
         ...blockProblems(examination.report),
         ...ownProblems(examination.report),
-        ...warningProblems(examination.report, outboundOnly),
+        ...warningProblems(examination.report, undialled),
         ...settingProblems(examination.report, keys),
       );
     }
@@ -312,15 +319,12 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
   }
 }
 
-function* warningProblems(
-  report: SelfReport,
-  outboundOnly: ReadonlySet<string>,
-): Generator<Problem> {
+function* warningProblems(report: SelfReport, undialled: ReadonlySet<string>): Generator<Problem> {
   for (const warning of report.warnings) {
     // Skip warnings about a member that can dial out but cannot be dialled, because that member already has its own
-    // finding.
+    // finding. A one-off member need not be dialled at all.
     const [, unreachable = ""] = /^\S+ cannot reach (\S+), though /.exec(warning) ?? [];
-    if (outboundOnly.has(unreachable)) continue;
+    if (undialled.has(unreachable)) continue;
     // A peer's warning has the form "problem: remedy". Split it at the last colon.
     const [, problem = warning, remedy = "see its log"] = /^(.*): (.*)$/s.exec(warning) ?? [];
     yield ["warning", "warning", problem, remedy];

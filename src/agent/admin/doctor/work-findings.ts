@@ -11,9 +11,12 @@ const SEE_LOG = "see the log of its members, and whether one of them is ready an
 /**
  * Returns findings about shards, singletons and stores that are not running, and about stores that lack backups. The
  * map is keyed by the affected shard set, singleton or store. The caller compares the results of two calls to tell a
- * lasting problem from a move in progress.
+ * lasting problem from a move in progress. `isSingle` says whether a store's only holder is meant to run alone.
  */
-export function workFindings(peer: Peer): Map<string, Finding> {
+export function workFindings(
+  peer: Peer,
+  isSingle: (holders: readonly string[]) => boolean = () => false,
+): Map<string, Finding> {
   const findings = new Map<string, Finding>();
   const add = (subject: string, { address, problem, ...rest }: Omit<Finding, "name">): void => {
     const name = peer.detail(address)?.info.name ?? "";
@@ -34,7 +37,7 @@ export function workFindings(peer: Peer): Map<string, Finding> {
     if (closedShards > 0) {
       const problem = `${closedShards} of ${shards} shards are not open`;
       add(subject, { severity: "critical", check: "store", address, problem, remedy: SEE_LOG });
-    } else if (shardsWithoutBackup > 0) {
+    } else if (shardsWithoutBackup > 0 && !isSingle(holders)) {
       const problem = `${shardsWithoutBackup} of ${shards} shards have no backup`;
       const remedy =
         holders.length > 1

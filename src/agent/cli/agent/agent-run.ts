@@ -133,6 +133,7 @@ async function run(
   { peer, settings, logger }: Started,
   { config, signals, hangups }: AgentInputs,
 ): Promise<void> {
+  peer.runtime.checks.isAgent = true;
   for (const [name, options] of Object.entries(settings.stores)) peer.store(name, options);
   // Collapse repeated log lines, because external programs and checks may fail in the same way many times.
   const repeating = collapsed(logger, monotonicMs);

@@ -2,20 +2,30 @@
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import type { DiagnoseResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
+import type {
+  DiagnoseResponse,
+  Finding,
+  StoreSurvival,
+} from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { EXIT_CRITICAL, EXIT_FAILURE } from "../common/exit-codes.js";
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
+const OLD_AGENT = "this agent is too old to check the set-up: upgrade it, or use --join";
+
 export function doctorCommand(): Command {
   const command = clientCommand("doctor", { timeoutMs: 60_000 })
     .description("examine the cluster, and print each fault with its member and its remedy")
-    .action(async (flags: ClientFlags) => {
+    .option("--strict", "count each note about the set-up as a warning")
+    .action(async (flags: ClientFlags & { readonly strict?: boolean }) => {
       const answer = await ask(flags, (client, options) => client.diagnose({}, options));
+      if (flags.strict) countNotes(answer);
       printAnswer("doctor", answer, flags, () => show(answer, flags));
       const { length } = answer.findings;
+      if (length === 0 && flags.strict && answer.setup === undefined)
+        throw new CommandFailed(OLD_AGENT);
       if (length === 0) return;
       const critical = answer.findings.filter(({ severity }) => severity === "critical").length;
       throw new CommandFailed(
@@ -28,26 +38,47 @@ export function doctorCommand(): Command {
   return addHelp(command, {
     examples: [
       ["gossip doctor", "takes about three seconds"],
+      ["gossip doctor --strict", "also fails for a mistake in the set-up"],
       ["gossip doctor --format jsonl", "a line of JSON for each finding"],
     ],
     text: `It finds one-way and cut pairs, clock skew, crash loops, blocked event loops, mixed versions,
 certificates near expiry, limits nearly reached, plain text on a public address, members that failed or do
-not serve, and shards, singletons, stores and maps that have stopped, are full or have lost state.`,
+not serve, and shards, singletons, stores and maps that have stopped, are full or have lost state.
+Its notes name mistakes in the set-up, and it says what each store survives.`,
     failure: `the worst finding is a warning; ${EXIT_CRITICAL} if it is critical`,
   });
 }
 
+/** Moves the notes to the findings, as warnings. */
+function countNotes({ findings, setup }: DiagnoseResponse): void {
+  for (const note of setup?.notes.splice(0) ?? []) findings.push({ ...note, severity: "warning" });
+}
+
 function show(
-  { findings, members, examined, memoryLimits }: DiagnoseResponse,
+  { findings, members, examined, memoryLimits, setup }: DiagnoseResponse,
   { header }: ClientFlags,
 ): void {
-  for (const { severity, check, address, name, problem, remedy } of findings) {
-    const who = name === "" ? address : `${address} (${name})`;
-    console.log(printable(`${severity.padEnd(8)}  ${check}  ${who}: ${problem}`));
-    console.log(printable(`          remedy: ${remedy}`));
-  }
+  const { notes = [], survivals = [] } = setup ?? {};
+  for (const finding of findings) showFinding(finding);
   if (!header) return;
+  for (const note of notes) showFinding(note);
+  for (const each of survivals)
+    console.log(printable(`store "${each.store}" survives ${survivalText(each)}`));
   for (const limit of memoryLimits) console.log(printable(`memory limit: ${limit}`));
-  const verdict = findings.length === 0 ? ", and found nothing" : "";
+  const exception = notes.length === 0 ? "" : " but notes, for which --strict would fail";
+  const verdict = findings.length === 0 ? `, and found nothing${exception}` : "";
   console.log(`examined ${examined} of ${members} live members${verdict}`);
+}
+
+function showFinding({ severity, check, address, name, problem, remedy }: Finding): void {
+  const who = name === "" ? address : `${address} (${name})`;
+  console.log(printable(`${severity.padEnd(8)}  ${check}  ${who}: ${problem}`));
+  console.log(printable(`          remedy: ${remedy}`));
+}
+
+function survivalText({ oneCrash, stopOfAll }: StoreSurvival): string {
+  if (oneCrash) return `one crash, ${stopOfAll ? "and" : "but not"} a stop of all its holders`;
+  return stopOfAll
+    ? "a graceful stop of all its holders, but not a crash"
+    : "neither a crash nor a stop of all its holders";
 }

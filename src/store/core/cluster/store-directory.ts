@@ -10,6 +10,7 @@ import type { Dialect } from "../compat/dialect.js";
 import { PROBATION_TABLE } from "../compat/hashed-probation.js";
 import type { HolderNotice } from "../model/holder-notice.js";
 import { NO_NOTICE, noticeIn } from "../model/holder-notice.js";
+import { machineOf } from "../model/site.js";
 import type { Exclusion } from "./exclusion.js";
 import { NO_EXCLUSION } from "./exclusion.js";
 
@@ -374,7 +375,7 @@ export class StoreDirectory {
 
   placeOf(address: string): { zone: string | undefined; machine: string } {
     const { metadataOf } = this.#sources;
-    const machine = metadataOf(address, "machine") || address.slice(0, address.lastIndexOf(":"));
+    const machine = machineOf(address, metadataOf(address, "machine"));
     return { zone: metadataOf(address, "zone"), machine };
   }
 

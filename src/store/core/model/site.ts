@@ -33,3 +33,8 @@ export interface Site {
   readonly refusesCopies: boolean;
   readonly room: Room;
 }
+
+/** A member's machine: the value of its metadata key `machine`, or else the host in its address. */
+export function machineOf(address: string, stated: string | undefined): string {
+  return stated || address.slice(0, address.lastIndexOf(":"));
+}

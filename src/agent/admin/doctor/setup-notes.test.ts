@@ -1,0 +1,50 @@
+import { expect, test } from "vitest";
+import { setupNotes, survivalOf } from "./setup-notes.js";
+
+const SETUP = { isChecked: true, isAgent: false, failedChecks: [], backedStores: [] };
+const member = (setup = {}, metadata = {}) => ({
+  setup: { ...SETUP, ...setup },
+  info: { metadata },
+});
+const on = (machineId, machine?) => member({ machineId }, { machine });
+const byAddress = (members) =>
+  new Map(members.map((each, index) => [`h${index}:1`, { ...each, address: `h${index}:1` }]));
+const STORE = { name: "s", holders: ["h0:1", "h1:1", "h2:1"] };
+
+test.each([
+  ["an unchecked holder", ["no-checks"], [member({ isChecked: false })]],
+  ["an older holder", ["no-checks"], [{ info: {} }]],
+  ["an unchecked caller", [], [member(), member(), member(), member({ isChecked: false })]],
+  ["agents", [], [member({ isChecked: false, isAgent: true }), { info: {}, ownsKeys: "auto" }]],
+  ["a member that has gone on alone", ["alone"], [member({ hasGoneAlone: true })]],
+  [
+    "holders that share a machine",
+    ["shared-machine", "shared-machine"],
+    [on("a"), on("a"), on("b")],
+  ],
+  ["holders that say so", [], [on("a", "one"), on("a", "one"), on("b")]],
+  ["holders on the only known machine", [], [on("a"), on("a"), on(undefined)]],
+])("the notes for %s are %j", (_, checks, members) => {
+  expect(setupNotes(byAddress(members), [STORE]).map(({ check }) => check)).toEqual(checks);
+});
+
+test.each([
+  ["backups", true, false, { shardsWithoutBackup: 0 }],
+  ["one copy in memory", false, false, {}],
+  ["a journal", true, true, { journal: "working" }],
+  ["a failing disk", false, false, { journal: "stale", hasDataDir: true }],
+  ["a disk but no journal", false, true, { hasDataDir: true }],
+  ["a backing store", true, true, { backedStores: ["s"] }],
+])(
+  "a store with %s survives one crash: %s, and a stop of all: %s",
+  (_, oneCrash, stopOfAll, facts) => {
+    const { journal = "off", shardsWithoutBackup = 64, ...setup } = facts;
+    const shares = [{ address: "h0:1", journal }];
+    const store = { name: "s", holders: ["h0:1"], shares, shardsWithoutBackup };
+    expect(survivalOf(store, byAddress([member(setup)]))).toEqual({
+      store: "s",
+      oneCrash,
+      stopOfAll,
+    });
+  },
+);

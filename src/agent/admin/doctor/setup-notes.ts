@@ -1,0 +1,104 @@
+// Judges the cluster's set-up from the members' reports. The results are notes, which only `gossip doctor --strict`
+// counts as warnings.
+
+import {
+  type MemberDetail,
+  machineOf,
+  type SetupReport,
+  SHARED_MACHINE,
+} from "gossip/internal/peer.js";
+import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
+import type { Finding } from "./findings.js";
+
+/** A member that has given a report. Releases up to 0.8.0 report no set-up. */
+export interface ReportingMember extends Pick<MemberDetail, "address" | "info" | "ownsKeys"> {
+  readonly setup: SetupReport | undefined;
+}
+
+type Members = ReadonlyMap<string, ReportingMember>;
+type Mistake = SetupReport["failedChecks"][number];
+type Note = Omit<Finding, "severity"> & { readonly severity: "note" };
+
+const GONE_ALONE: Mistake = {
+  check: "alone",
+  problem: "it cannot reach its seeds, and has gone on alone",
+  remedy: "check GOSSIP_SEEDS and the network, if other members should be running",
+};
+
+export function setupNotes(members: Members, stores: readonly StoreSummary[]): Note[] {
+  return [...members.values()].flatMap((member) => {
+    const { address, info, setup } = member;
+    const held = stores.filter(({ holders }) => holders.includes(address));
+    const mistakes = [
+      ...(setup?.failedChecks ?? []),
+      ...(setup?.hasGoneAlone ? [GONE_ALONE] : []),
+      ...(held.length > 0 ? missingChecks(member) : []),
+      ...sharedMachine(member, held, members),
+    ];
+    return mistakes.map((mistake) => ({ ...mistake, severity: "note", address, name: info.name }));
+  });
+}
+
+function* missingChecks({ setup, ownsKeys }: ReportingMember): Generator<Mistake> {
+  // An older agent shows only by its default for `ownsKeys`.
+  const isAgent = setup?.isAgent ?? ownsKeys === "auto";
+  if (isAgent || setup?.isChecked) return;
+  yield {
+    check: "no-checks",
+    problem: "it holds a store, and ran no checks of its set-up",
+    remedy:
+      setup === undefined
+        ? "upgrade it"
+        : "in production, start it with NODE_ENV=production and optionsFromEnv(), without GOSSIP_DEV or an address set in code",
+  };
+}
+
+function* sharedMachine(
+  member: ReportingMember,
+  held: readonly StoreSummary[],
+  members: Members,
+): Generator<Mistake> {
+  const ownId = member.setup?.machineId;
+  if (ownId === undefined) return;
+  for (const store of held) {
+    const holders = store.holders.flatMap((address) => members.get(address) ?? []);
+    const hasOtherMachine = holders.some(({ setup }) => (setup?.machineId ?? ownId) !== ownId);
+    const neighbour = holders.find(
+      (other) => other.setup?.machineId === ownId && statedMachine(other) !== statedMachine(member),
+    );
+    if (!hasOtherMachine || neighbour === undefined) continue;
+    yield {
+      check: SHARED_MACHINE,
+      problem: `it shares a machine with the holder ${neighbour.address} without saying so, and both copies of a key may be on that machine`,
+      remedy: "set GOSSIP_METADATA=machine=NAME_OF_HOST at every holder",
+    };
+    return;
+  }
+}
+
+function statedMachine({ address, info }: ReportingMember): string {
+  return machineOf(address, info.metadata?.["machine"]?.toString());
+}
+
+/** Says whether a store's keys would now survive the crash of one holder, and a graceful stop of all holders. */
+export function survivalOf(store: StoreSummary, members: Members) {
+  const { name, holders, shares, shardsWithoutBackup } = store;
+  const atAll = (test: (address: string) => unknown) => holders.length > 0 && holders.every(test);
+  const journalAt = (holder: string) => shares.find(({ address }) => address === holder)?.journal;
+  const isBacked = [...members.values()].some(({ setup }) => setup?.backedStores.includes(name));
+  const isDurable = isBacked || atAll((holder) => journalAt(holder) === "working");
+  const isSavedAtStop = atAll(
+    (holder) => members.get(holder)?.setup?.hasDataDir && journalAt(holder) !== "stale",
+  );
+  return {
+    store: name,
+    oneCrash: isDurable || shardsWithoutBackup === 0,
+    stopOfAll: isDurable || isSavedAtStop,
+  };
+}
+
+/** Whether a store's only holder is set up as a single process with a disk, and so is not meant to have a backup. */
+export function isSingleProcess(holders: readonly string[], members: Members): boolean {
+  const setup = holders.length === 1 ? members.get(holders[0] ?? "")?.setup : undefined;
+  return setup?.isChecked === true && setup.hasDataDir && !setup.hasSeeds;
+}
