@@ -9,6 +9,8 @@ x-peer: &peer
   GOSSIP_SEEDS: store-1:7946,store-2:7946,store-3:7946
   # Choose a unique name for a new cluster. Keep it afterwards, because a renamed cluster starts empty.
   GOSSIP_CLUSTER: shop
+  # Without a value, Compose takes it from your environment. Make it with "gossip keys generate".
+  GOSSIP_KEYS:
 
 x-agent: &agent
   build:

@@ -86,7 +86,12 @@ peer.singleton("offers", async ({ signal }) => {
   console.log(`offers end in process ${process.pid}`);
 });
 
-shutDownOnSignal(peer, { servers: [server], onShutdown: () => io.close() });
+// PM2 stops a worker with SIGINT. Naming it keeps the shutdown even if a dependency listens for that signal too.
+shutDownOnSignal(peer, {
+  servers: [server],
+  signals: ["SIGTERM", "SIGINT"],
+  onShutdown: () => io.close(),
+});
 await sessions.ready();
 server.listen(Number(PORT), process.env.HOST, () => {
   console.log(`listening on port ${server.address().port}, as the member ${peer.address}`);

@@ -253,6 +253,9 @@ test("deploy/compose.yaml makes the agents, not the example shop, hold the sessi
 }, async () => {
   const { services, configs, volumes } = parse(read("deploy/compose.yaml"), { merge: true });
   const { shop, ...agents } = services;
+  const key = Buffer.alloc(32, 1).toString("base64");
+  // Compose passes a variable without a value through from its own environment.
+  for (const { environment } of Object.values(services)) expect(environment.GOSSIP_KEYS).toBeNull();
   const config = join(testFolder(), "gossip.yaml");
   writeFileSync(config, configs.agent.content.replace("/data", testFolder().replaceAll("\\", "/")));
   expect(shop.environment.HOLD_STORES).toBe("false");
@@ -264,7 +267,12 @@ test("deploy/compose.yaml makes the agents, not the example shop, hold the sessi
     expect(agent.configs).toEqual([{ source: "agent", target: agent.environment.GOSSIP_CONFIG }]);
     // Set GOSSIP_ADVERTISE, because otherwise the agent would try to detect its address from the test machine's network
     // interfaces.
-    const env = { ...agent.environment, GOSSIP_CONFIG: config, GOSSIP_ADVERTISE: "10.1.2.3:7946" };
+    const env = {
+      ...agent.environment,
+      GOSSIP_KEYS: key,
+      GOSSIP_CONFIG: config,
+      GOSSIP_ADVERTISE: "10.1.2.3:7946",
+    };
     expect(await settingsOf(["agent"], { env })).toMatchObject({
       cluster: { value: shop.environment.GOSSIP_CLUSTER },
       seeds: { value: Object.keys(agents).map((each) => `${each}:7946`) },

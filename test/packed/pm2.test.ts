@@ -23,7 +23,7 @@ test("a reload, scaling and kill -9 of one or all PM2 workers lose no session, a
     Object.assign(app, { cwd: "${ROOT}", log_file: "${log}", merge_logs: true, disable_source_map_support: true });
     app.log_date_format = "YYYY-MM-DDTHH:mm:ss.SSS";
     Object.assign(app.env, { GOSSIP_LISTEN: "127.0.0.1:${first}", GOSSIP_SEEDS: "127.0.0.1:${first}" });
-    Object.assign(app.env, { GOSSIP_PROFILE: "wan", NODE_ENV: "production", HOST: "127.0.0.1", PORT: ${port}, RATE_LIMIT: 1e9 });
+    Object.assign(app.env, { GOSSIP_PROFILE: "wan", HOST: "127.0.0.1", PORT: ${port}, RATE_LIMIT: 1e9 });
     app.env.GOSSIP_DATA_DIR = "${join(cwd, "data")}";`;
   writeFileSync(join(cwd, "shop.config.cjs"), config);
   const pm2 = (words) => startPm2(cwd, words);
