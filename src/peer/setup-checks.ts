@@ -4,7 +4,6 @@ import { isMainThread } from "node:worker_threads";
 import { isLoopback, parseListenAddress } from "../base/core/members/address.js";
 import { warnOnce } from "../base/logger.js";
 import { printable } from "../base/printable-text.js";
-import { isOneOff } from "../membership/core/table/one-off.js";
 import {
   type FailedCheck,
   failedChecks,
@@ -60,7 +59,6 @@ export class SetupChecks {
   /** How long each current mistake has lasted. */
   #lastedMs = new Map<string, number>();
   #launcher: string | undefined;
-  #hasMetMember = false;
   #isInterruptLost = false;
   #cancel: (() => void) | undefined;
 
@@ -153,15 +151,14 @@ export class SetupChecks {
   #facts(): SetupFacts {
     const { setup, members, seeds } = this.#peer;
     const { options } = setup;
-    const isAlone = [...members.live().values()].filter(({ info }) => !isOneOff(info)).length <= 1;
-    this.#hasMetMember ||= !isAlone;
+    const { others } = members;
     return {
       isOnLoopback: isLoopback(parseListenAddress(options.address)?.host ?? ""),
       isEncrypted: (options.keys ?? options.tls) !== undefined,
       hasSeeds: options.seeds.length + options.seedSources.length > 0 || seeds.latest.length > 0,
       hasDataDir: options.dataDir !== undefined,
-      isAlone,
-      hasMetMember: this.#hasMetMember,
+      isAlone: others !== "present",
+      hasMetMember: others !== "none",
       // A worker thread cannot see the listeners of the main thread, which receives the signals.
       isSigtermUnhandled: isMainThread && process.listenerCount("SIGTERM") === 0,
       launcher: this.#launcher,

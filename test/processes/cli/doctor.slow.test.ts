@@ -86,7 +86,7 @@ test("`gossip doctor` reports a certificate that is about to expire, and unencry
   // This peer advertises a public address, but it has no seeds and no other members, so nothing connects to that
   // address.
   const exposed = startPeer({ name: "open", advertiseAddress: "203.0.113.5:0" });
-  const results = [await startPeer({ name: "old", tls }), await exposed].map(doctor);
+  const results = [doctor(await startPeer({ name: "old", tls })), doctor(await exposed)];
   expect(await Promise.all(results)).toMatchObject([
     { code: 5, found: expect.arrayContaining(["critical certificate old"]) },
     { code: 5, found: expect.arrayContaining(["critical encryption open"]) },

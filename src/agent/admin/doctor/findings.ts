@@ -89,7 +89,6 @@ export function findingsOf(
   },
 ): Finding[] {
   const members = listed.filter(({ info }) => !isOneOff(info));
-  const oneOffs = listed.filter(({ info }) => isOneOff(info)).map(({ address }) => address);
   const reports = new Map<string, Reported>();
   for (const [address, each] of examined) if (each.type === "reported") reports.set(address, each);
   const live = new Map(
@@ -101,7 +100,6 @@ export function findingsOf(
   const loops = longestCrashLoops(reports);
   const outboundOnly = outboundOnlyMembers(reports, [...live.keys()].sort(), holders);
   const dialable = new Map([...live].filter(([address]) => !outboundOnly.has(address)));
-  const undialled = new Set([...outboundOnly, ...oneOffs]);
   return members.flatMap((member) => {
     const { address, info, isSelf } = member;
     const examination = live.has(address) ? examined.get(address) : undefined;
@@ -122,7 +120,7 @@ export function findingsOf(
         ...clockProblems(examination, clock),
         ...blockProblems(examination.report),
         ...ownProblems(examination.report),
-        ...warningProblems(examination.report, undialled),
+        ...warningProblems(examination.report, dialable),
         ...settingProblems(examination.report, keys),
       );
     }
@@ -319,12 +317,15 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
   }
 }
 
-function* warningProblems(report: SelfReport, undialled: ReadonlySet<string>): Generator<Problem> {
+function* warningProblems(
+  report: SelfReport,
+  dialable: ReadonlyMap<string, MemberDetail>,
+): Generator<Problem> {
   for (const warning of report.warnings) {
     // Skip warnings about a member that can dial out but cannot be dialled, because that member already has its own
     // finding. A one-off member need not be dialled at all.
-    const [, unreachable = ""] = /^\S+ cannot reach (\S+), though /.exec(warning) ?? [];
-    if (undialled.has(unreachable)) continue;
+    const [, unreachable] = /^\S+ cannot reach (\S+), though /.exec(warning) ?? [];
+    if (unreachable !== undefined && !dialable.has(unreachable)) continue;
     // A peer's warning has the form "problem: remedy". Split it at the last colon.
     const [, problem = warning, remedy = "see its log"] = /^(.*): (.*)$/s.exec(warning) ?? [];
     yield ["warning", "warning", problem, remedy];
