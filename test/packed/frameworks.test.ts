@@ -20,6 +20,7 @@ const HOSTS = [
   "fastify@5.12.10 @fastify/cookie@11.1.6 @fastify/session@11.2.2 @fastify/rate-limit@11.3.0",
   "@nestjs/common@11.2.14 @nestjs/core@11.2.14 @nestjs/platform-express@11.2.14 @nestjs/throttler@6.8.0",
   "reflect-metadata@0.2.2 rxjs@7.8.2 @types/node@20.19.43 @types/express-session@1.19.0",
+  "@prometheus-io/client@0.16.1",
   `next@${NEWEST_NEXT} ${REACT.join(" ")} better-auth@1.7.30`,
 ].flatMap((line) => line.split(" "));
 const GUIDES = ["express", "fastify", "nest", "nextjs", "better-auth"];
@@ -54,7 +55,13 @@ beforeAll(async () => {
   ]);
   const flags =
     "--module nodenext --target es2023 --types node --strict --skipLibCheck --experimentalDecorators";
-  await node(FOLDER, `${ROOT}node_modules/typescript/bin/tsc`, ...flags.split(" "), "nest.ts");
+  await node(
+    FOLDER,
+    `${ROOT}node_modules/typescript/bin/tsc`,
+    ...flags.split(" "),
+    "nest.ts",
+    "metrics.mts",
+  );
 });
 afterAll(() => {
   for (const folder of [FOLDER, LOWEST_FOLDER]) rmSync(folder, { recursive: true, maxRetries: 5 });
@@ -93,6 +100,13 @@ test.each(["express.mjs", "express.cjs", "fastify.mjs", "nest.js"])(
     await replicas.restartAndKill(visit);
   },
 );
+
+test("the registries of prom-client and @prometheus-io/client serve the same series of a peer", async () => {
+  const texts = JSON.parse(await node(FOLDER, "metrics.mjs"));
+  const [older, newer] = texts.map((text) => text.match(/^gossip_\S+/gm));
+  expect(newer).toContain('gossip_members{status="live"}');
+  expect(newer).toEqual(older);
+});
 
 test("better-auth keeps its sessions and rate limits through a restart and a kill, and accepts a one-time token only once", async () => {
   const replicas = await Replicas.of(FOLDER, "auth.mjs");
@@ -137,6 +151,9 @@ test.each([
     expect(build.code, build.stdout + build.stderr).toBe(0);
     expect(build.stdout + build.stderr).not.toMatch(/Gossip|node_modules\/gossip/);
     await replicas.startBoth();
+    const holders = () =>
+      replicas.watcher.storeStats().find(({ name }) => name === "visits")?.holders;
+    await expect.poll(holders, PATIENCE).toHaveLength(2);
     const read = (index: number, path: string) => mainOf(replicas, index, path);
     const pages = new Map<string, string>();
     const agreeOnNew = async (path: string): Promise<void> => {
@@ -182,6 +199,7 @@ test.each([
     await replicas.start(0);
     await check(0);
     await replicas.restartAndKill(check);
+    expect(await read(1, "/auth")).toBe("1");
   },
 );
 

@@ -7,7 +7,7 @@ import { toNodeHandler } from "better-auth/node";
 import { oneTimeToken } from "better-auth/plugins";
 import { optionsFromEnv, Peer } from "gossip";
 import { shutDownOnSignal } from "gossip/http";
-import { authStorage } from "./auth-storage.mjs";
+import { authStorage, authStore } from "./auth-storage.mjs";
 
 const peer = await Peer.start(optionsFromEnv());
 const auth = betterAuth({
@@ -20,5 +20,5 @@ const auth = betterAuth({
   plugins: [oneTimeToken()],
   telemetry: { enabled: false },
 });
-await peer.store("auth").ready();
+await (await authStore(peer)).ready();
 shutDownOnSignal(peer, { servers: [createServer(toNodeHandler(auth)).listen(process.env.PORT)] });
