@@ -16,6 +16,8 @@ export interface MemoryLimit extends MemoryUse {
 export interface HeapUse extends MemoryUse {
   /** The bytes used in the young generation. Objects that survive there will need space in the old generation. */
   readonly youngBytes: number;
+  /** How many bytes one collection of the young generation may move to the old generation. */
+  readonly semiSpaceBytes: number;
 }
 
 /** A block of memory (a page) outside the JavaScript heap, in which bytes and strings can be stored. */

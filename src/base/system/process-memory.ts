@@ -1,15 +1,13 @@
 // Two implementations of `Memory`: one for the real process, and one without limits for simulations.
 
-import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import type { HeapUse, Memory, MemoryPage } from "../core/memory.js";
+import { heapUse } from "./heap-use.js";
 import { ownLimit, sharedLimits } from "./memory-limits.js";
 
 /** A resizable ArrayBuffer, which is part of ES2024 and available in Node.js 20. */
 type ResizableBuffer = ArrayBuffer & { resize(bytes: number): void };
 
-const NO_LIMIT: HeapUse = { usedBytes: 0, youngBytes: 0, limitBytes: Infinity };
-/** Without `--max-old-space-size`, about this fraction of the heap limit is available to the old generation. */
-const OLD_SHARE = 0.9;
+const NO_LIMIT: HeapUse = { usedBytes: 0, youngBytes: 0, semiSpaceBytes: 0, limitBytes: Infinity };
 
 class Page implements MemoryPage {
   readonly bytes: Buffer;
@@ -52,29 +50,11 @@ export const PROCESS_MEMORY: Memory = {
     ]);
     return new Page(buffer, () => buffer.resize(0));
   },
-  heap: () => unlessDenied(heapUse) ?? NO_LIMIT,
+  // Bun's heap has no limit of its own.
+  heap: () => ("bun" in process.versions ? NO_LIMIT : (unlessDenied(heapUse) ?? NO_LIMIT)),
   resident: (givenBytes) => unlessDenied(() => ownLimit(givenBytes)) ?? NO_LIMIT,
   shared: () => unlessDenied(sharedLimits) ?? [],
 };
-
-function heapUse(): HeapUse {
-  // Bun's heap has no limit of its own.
-  if ("bun" in process.versions) return NO_LIMIT;
-  let usedBytes = 0;
-  let youngBytes = 0;
-  for (const space of getHeapSpaceStatistics()) {
-    if (space.space_name.startsWith("new_")) youngBytes += space.space_used_size;
-    else usedBytes += space.space_used_size;
-  }
-  const flags = [process.env["NODE_OPTIONS"], ...process.execArgv].join(" ");
-  const megabytes = [...flags.matchAll(/--max[-_]old[-_]space[-_]size[= ]([1-9]\d*)/g)].at(-1)?.[1];
-  const wholeBytes = getHeapStatistics().heap_size_limit;
-  return {
-    usedBytes,
-    youngBytes,
-    limitBytes: Math.min(wholeBytes, Number(megabytes) * 2 ** 20 || OLD_SHARE * wholeBytes),
-  };
-}
 
 /**
  * Returns undefined if reading the memory statistics fails. A sandbox may deny access to them, and a process without

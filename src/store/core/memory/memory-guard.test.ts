@@ -20,3 +20,26 @@ test.each([
     expect(guard.nextAtMs()).toBe(everyMs);
   },
 );
+
+test.each([
+  { oldMib: 195, youngMib: 0, semiSpaceMib: 64, callMib: 40, refuses: true },
+  { oldMib: 160, youngMib: 40, semiSpaceMib: 64, callMib: 40, refuses: true },
+  { oldMib: 140, youngMib: 64, semiSpaceMib: 64, callMib: 40, refuses: false },
+  { oldMib: 195, youngMib: 0, semiSpaceMib: 4, callMib: 40, refuses: false },
+  { oldMib: 195, youngMib: 0, semiSpaceMib: 64, callMib: 20, refuses: false },
+])(
+  "the guard stops a flood of calls before a large young generation makes V8 abort a heap of 256 MiB: %j",
+  ({ oldMib, youngMib, semiSpaceMib, callMib, refuses }) => {
+    const guard = new MemoryGuard({
+      resident: () => ({ usedBytes: 0, limitBytes: Infinity }),
+      heap: () => ({
+        usedBytes: oldMib * MIB,
+        youngBytes: youngMib * MIB,
+        semiSpaceBytes: semiSpaceMib * MIB,
+        limitBytes: 256 * MIB,
+      }),
+    });
+    guard.countCall(callMib * MIB);
+    expect(guard.refusesCalls).toBe(refuses);
+  },
+);

@@ -28,6 +28,12 @@ const SHORT_HEAP_SHARE = 0.8;
  */
 const CALL_RESERVE_SHARE = 0.25;
 /**
+ * With fewer than `semiSpaces` of free heap, V8 runs one full collection after another, which is fatal in a nearly full
+ * heap. Calls stop `marginShare` of the heap before that. A burst of up to `burstBytes` is still accepted, because it
+ * usually completes within a few collections.
+ */
+const THRASHING = { semiSpaces: 2, marginShare: 0.05, burstBytes: 28 * MIB };
+/**
  * An amount of memory that is too small to endanger the process. A store, queue or cache may use this much even when
  * memory is short.
  */
@@ -92,7 +98,7 @@ export class MemoryGuard {
   isHeapShort = false;
   /** True when the process is about to be killed for exceeding its container's memory limit. */
   isExhausted = false;
-  /** The maximum total size of this peer's pending calls. It is enforced only while the heap is nearly full. */
+  /** The maximum total size of this peer's pending calls. */
   #maxCallBytes = Infinity;
   #unseenBytes = 0;
   #checkedAtMs = 0;
@@ -114,7 +120,7 @@ export class MemoryGuard {
   }
 
   get refusesCalls(): boolean {
-    return this.isHeapShort && this.#callBytes > this.#maxCallBytes;
+    return this.#callBytes > this.#maxCallBytes;
   }
 
   /** Accounts for a call that has started, or with a negative size, for a call that has completed. */
@@ -173,7 +179,10 @@ export class MemoryGuard {
     this.#unseenBytes = 0;
     this.isExhausted = roomAbove(HEADROOM.refuseAll) < 0;
     this.isHeapShort = this.isExhausted || heapRoom < 0;
-    this.#maxCallBytes = maxCallBytesOf(heap, roomAbove(0));
+    this.#maxCallBytes = Math.min(
+      this.isHeapShort ? maxCallBytesOf(heap, roomAbove(0)) : Infinity,
+      isNearThrashing(heap, this.#callBytes) ? THRASHING.burstBytes : Infinity,
+    );
     // Keep checking memory even after this member has dropped all its copies, so that it notices when memory is free
     // again.
     this.#hasKeptCopies ||= storeBytes > 0;
@@ -220,6 +229,17 @@ function maxCallBytesOf(heap: HeapUse, freeResidentBytes: number): number {
   // live calls or only garbage, which cannot be determined here.
   const inHeap = Math.max(freeBytes / 2, (freeBytes - heap.youngBytes) / CALL_RESERVE_SHARE);
   return Math.max(HARMLESS_BYTES, Math.min(inHeap, freeResidentBytes / 2));
+}
+
+function isNearThrashing(heap: HeapUse, callBytes: number): boolean {
+  const { usedBytes, youngBytes, semiSpaceBytes, limitBytes } = heap;
+  // Pending calls survive the young generation, and then arrive in the old one all at once.
+  const survivingBytes = Math.min(youngBytes, callBytes);
+  const fatalBytes = Math.max(
+    SHORT_HEAP_SHARE * limitBytes,
+    limitBytes - THRASHING.semiSpaces * semiSpaceBytes,
+  );
+  return usedBytes + survivingBytes > fatalBytes - THRASHING.marginShare * limitBytes;
 }
 
 /**
