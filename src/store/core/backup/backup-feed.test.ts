@@ -183,3 +183,10 @@ test("a member's copy of a shard that it serves itself rejects writes and resync
   expect(() => feed.onWrite(A, 0)).toThrow("takes no write");
   expect(() => page()).toThrow("takes no resync");
 });
+
+test("a resync's name keeps only its own record, and not that of a key with the same hash", () => {
+  const [kept, gone] = [record(5, { key: "user:82292" }), record(6, { key: "user:161420" })];
+  const { page, stamps } = backupWith(kept, gone);
+  page({ names: namesOf(kept) });
+  expect(stamps()).toEqual({ "user:82292": 5 });
+});
