@@ -10,6 +10,7 @@ import { NO_SHORTAGE } from "../cluster/store-directory.js";
 import { clockAt } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { sizeOf } from "../model/store-record.js";
+import type { BudgetShare } from "./budget-share.js";
 import type { Eviction } from "./eviction.js";
 import type { OpenShard } from "./tombstones.js";
 import { Tombstones } from "./tombstones.js";
@@ -46,6 +47,7 @@ export class MemoryBudget {
   pendingBytes = 0;
   /** The number of writes refused because the store was full. */
   refusals = 0;
+  readonly share: BudgetShare;
   readonly #context: Context;
   readonly #open: ReadonlyMap<number, OpenShard>;
   readonly #eviction: Eviction;
@@ -65,7 +67,13 @@ export class MemoryBudget {
   #mostCopies: number;
   #evictionsLeft = 0;
 
-  constructor(context: Context, open: ReadonlyMap<number, OpenShard>, eviction: Eviction) {
+  constructor(
+    context: Context,
+    open: ReadonlyMap<number, OpenShard>,
+    eviction: Eviction,
+    share: BudgetShare,
+  ) {
+    this.share = share;
     this.#context = context;
     this.#open = open;
     this.#eviction = eviction;
@@ -85,7 +93,17 @@ export class MemoryBudget {
 
   /** The number of bytes that this holder's open shards may use. */
   get #maxBytes(): number {
-    return this.#context.rules.maxBytes * Math.min(1, this.#open.size / this.#mostCopies);
+    const shards = this.#open.size * this.share.factor;
+    return this.#context.rules.maxBytes * Math.min(1, shards / this.#mostCopies);
+  }
+
+  /**
+   * Whether the store is filling up, and this holder's shards are already as full as all shards may become. A levelled
+   * share must not fill them further, because they would keep the excess after a rebalance.
+   */
+  get #isOverfilling(): boolean {
+    const { factor, isRoomy } = this.share;
+    return this.pendingBytes + (isRoomy ? 0 : this.#usedBytes) > this.#maxBytes / factor;
   }
 
   get #usedBytes(): number {
@@ -141,6 +159,7 @@ export class MemoryBudget {
   /** Drops tombstones and evicts values if this holder is over its budget. */
   update(now: number): void {
     this.#evictionsLeft = STEP.evictions;
+    this.share.update(now);
     if (this.#usedBytes > this.#maxBytes) this.#shrinkShare(now);
     if (this.#context.directory.shortages.size > 0)
       for (const shard of this.#open.values()) this.#shrinkShard(shard, now);
@@ -149,7 +168,8 @@ export class MemoryBudget {
 
   #makeRoom(shard: OpenShard, growth: number, now: number): boolean {
     if (this.#shortageOf(shard).refusesWrites) return false;
-    const fits = (): boolean => this.#usedBytes + this.pendingBytes + growth <= this.#maxBytes;
+    const fits = (): boolean =>
+      this.#usedBytes + this.pendingBytes + growth <= this.#maxBytes && !this.#isOverfilling;
     if (!fits()) this.#dropAllTombstones(fits, now);
     return fits();
   }

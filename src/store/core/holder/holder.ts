@@ -9,6 +9,7 @@ import type { Leases } from "../cache/leases.js";
 import { Readers } from "../cache/readers.js";
 import { Renewals } from "../cache/renewals.js";
 import { Succession } from "../cache/succession.js";
+import { BudgetShare } from "../capacity/budget-share.js";
 import { Eviction } from "../capacity/eviction.js";
 import { MemoryBudget } from "../capacity/memory-budget.js";
 import type { Channel } from "../cluster/channel.js";
@@ -75,7 +76,10 @@ export class Holder implements Waiter {
     const { readers, succession } = this;
     this.renewals = new Renewals({ context, leases, readers, succession });
     this.eviction = new Eviction(context, this.readers);
-    this.budget = new MemoryBudget(context, this.#open, this.eviction);
+    this.targets = new ShardTargets(context.directory, context.shardCount);
+    this.mover = new Mover(context, copies, this.#held, this.targets);
+    const share = new BudgetShare(context, this.mover.room);
+    this.budget = new MemoryBudget(context, this.#open, this.eviction, share);
     this.callBudget = new CallBudget(context.guard, (call) =>
       context.afterInput(() => {
         call();
@@ -93,8 +97,6 @@ export class Holder implements Waiter {
         this.budget.admits(this.#open.get(shard) as HeldShard, bytes, growth, now),
       onUsed: (operation, now) => this.onUsed(operation, now),
     };
-    this.targets = new ShardTargets(context.directory, context.shardCount);
-    this.mover = new Mover(context, copies, this.#held, this.targets);
     this.losses = new Losses(context);
     context.silence.add(this);
   }
@@ -118,6 +120,7 @@ export class Holder implements Waiter {
     this.targets.onShardChanged(shard);
     if (held !== undefined) this.mover.onOwnShardChanged();
     else this.mover.planning.onNews();
+    this.budget.share.onClaimChanged();
     this.succession.onClaimChanged(shard, now);
     this.readers.revokeShard(shard, now);
     if (held !== undefined && (claim?.state !== "open" || claim.id !== held.claimId)) {

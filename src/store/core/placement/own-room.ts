@@ -28,6 +28,7 @@ export class OwnRoom {
   readonly #context: Context;
   #room = NO_NOTICE.room;
   #mayRiseAtMs = 0;
+  #hasCopies = false;
 
   constructor(context: Context) {
     this.#context = context;
@@ -41,12 +42,18 @@ export class OwnRoom {
     return this.storeBytes > TIGHT_SHARE * this.#context.rules.maxBytes;
   }
 
+  /** Whether this member's copies show that the store is not tight. */
+  get isRoomy(): boolean {
+    return this.#hasCopies && !this.isTight;
+  }
+
   /** Updates the estimate from `sizes`, the sizes of this member's complete copies. */
   measure(sizes: readonly number[], now: number): Room {
     const { shardCount, rules, shortage } = this.#context;
     const { roomBytes } = shortage.allowance;
     const ownBytes = sizes.reduce((sum, size) => sum + size, 0);
-    if (sizes.length > 0) this.storeBytes = (shardCount * ownBytes) / sizes.length;
+    this.#hasCopies = sizes.length > 0;
+    if (this.#hasCopies) this.storeBytes = (shardCount * ownBytes) / sizes.length;
     const countIn = (bytes: number): number =>
       Math.floor((USABLE_SHARE * bytes * shardCount) / this.storeBytes);
     // Treat a memory allowance of at most `HARMLESS_BYTES` as no capacity. A store is always allowed that many bytes,
