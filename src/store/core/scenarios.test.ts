@@ -9,6 +9,11 @@ import {
   scenario,
 } from "../../../test/support/store/scenario.js";
 
+/** A holder cannot tell whether a client's first write was delayed. An empty frame shows that the client still waits. */
+function checkOfClientBy(holder) {
+  return [`${holder} -> client: writes`, `client -> ${holder}: ack`];
+}
+
 scenario("a write", [
   increment,
   "client -> holder: calls",
@@ -29,6 +34,7 @@ scenario("a repeated call", [
   // The answer is lost with its link, so the client sends the call again.
   ({ net, client }) => net.relink(client),
   "client -> holder: calls",
+  ...checkOfClientBy("holder"),
   // The holder finds the call's stored result, and does not increment again. It only replicates the write once more, to
   // make sure that the backup has it.
   "holder -> backup: writes",
@@ -72,6 +78,7 @@ scenario("a hand-over", [
   "holder -> backup: summary",
   // The two copies have equal checksums, so the former holder becomes the backup without any data transfer.
   "backup -> holder: same",
+  ...checkOfClientBy("backup"),
   "backup -> holder: writes",
   "holder -> backup: ack",
   "holder -> backup: ack",
@@ -99,6 +106,7 @@ scenario(
     "spare -> backup: ack",
     "spare -> backup: same",
     "backup -> spare: ack",
+    ...checkOfClientBy("spare"),
     // The copy included the saved result of the first attempt, so the retried increment is not applied twice.
     "spare -> backup: writes",
     "backup -> spare: ack",

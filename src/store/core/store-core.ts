@@ -26,7 +26,7 @@ import { Holder } from "./holder/holder.js";
 import { Slabs } from "./memory/slabs.js";
 import type { Operation } from "./model/operation.js";
 import type { AdoptFrame, FrameBody, Notice, StoreFrame } from "./model/store-frames.js";
-import { clockAt, hashOf, shardOf, shiftFrame } from "./model/store-frames.js";
+import { hashOf, shardOf } from "./model/store-frames.js";
 import type { StoreRecord } from "./model/store-record.js";
 import { lastChangeOf } from "./model/store-record.js";
 import { Timers } from "./model/timers.js";
@@ -96,6 +96,7 @@ export class StoreCore {
     this.channels = new Channels({
       ...this.#context,
       givesWay: () => this.shortage.evicts && host.hasUrgentMove(),
+      onCallerConfirmed: () => this.holder?.resumeAll(),
       onOwnFrame: (body, now) => this.#handle(this.channels.own, body, now),
     });
     this.#prefetch = prefetch;
@@ -146,7 +147,7 @@ export class StoreCore {
     this.#hasInput = true;
     channel.endBurst();
     this.#context.silence.onHeard(link.address);
-    shiftFrame(frame, channel.senderClock.offsetOf(frame.clockMs, clockAt(now)));
+    channel.onFrame(frame, now);
     this.#handle(channel, frame, now);
   }
 

@@ -3,7 +3,7 @@
 
 import { randomIndex } from "../../base/core/random.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
-import { emptyUpdate, get, set } from "./store-calls.js";
+import { emptyUpdate, get, remove, set } from "./store-calls.js";
 import type { StoreCluster, StoreProcess } from "./store-cluster.js";
 import type { StoreLoad } from "./store-load.js";
 
@@ -29,6 +29,9 @@ export const TAKE_OVER_MS = 4_000;
  * for a member to be declared failed.
  */
 const LATE_ANSWER_MS = 600;
+
+/** Members that joined this long ago are declared failed as quickly as old members. */
+const CALM_MS = 12_000;
 
 export type Incident = (cluster: StoreCluster, load: StoreLoad) => Promise<void>;
 
@@ -223,6 +226,33 @@ export const split: Incident = async (cluster, load) => {
   const count = 1 + randomIndex(peers.length - 1, cluster.random);
   load.excuses = { isSplit: true, timingOut: peers };
   await separate(cluster, load, peers.slice(0, count), peers.slice(count));
+};
+
+/**
+ * A split with at least two holders on each side, so that both sides can write. It heals while the first attempts of
+ * some writes still wait in the network, and after their retries have completed.
+ */
+export const shortSplit: Incident = async (cluster, load) => {
+  const { sim, processes } = cluster;
+  const added = Array.from({ length: 4 - processes.size }, () => cluster.takeSpare());
+  for (const peer of added) cluster.start(peer);
+  await load.check();
+  // Both copies of a shard stay together, so that no fencing stops its old holder.
+  const copies = processesOf(cluster)[0].member.directory.copiesOf(0);
+  const far = sim.running.filter(({ address }) => copies.has(address));
+  const near = sim.running.filter((peer) => !far.includes(peer));
+  const caller = processes.get(cluster.pick(near)) as StoreProcess;
+  await cluster.run(CALM_MS + cluster.random() * 1_000);
+  load.excuses = { isSplit: true, timingOut: sim.running };
+  sim.partition(near, far);
+  load.callHotKeys([
+    [caller, set],
+    [caller, remove],
+  ]);
+  await load.drain(10);
+  sim.heal();
+  await load.check();
+  for (const peer of added) await dismiss(cluster, peer);
 };
 
 /**

@@ -33,6 +33,7 @@ import {
   pausedHolder,
   pauseThroughDeploy,
   resetLinks,
+  shortSplit,
   split,
   unseenCrash,
 } from "./store-incidents.js";
@@ -103,7 +104,15 @@ async function drawIncidents(cluster: StoreCluster, load: StoreLoad): Promise<vo
     quietThenPause,
     quietThenDeploy,
   };
-  const choices = [incidentsOf(shape), ofReaders, incidentsOf(shape), { faultInMove }, { balance }];
+  const choices: Record<string, Incident>[] = [
+    incidentsOf(shape),
+    ofReaders,
+    incidentsOf(shape),
+    { faultInMove },
+    { balance },
+  ];
+  // With journals, a side waits so long for the missing copies that the split is no longer short.
+  if (!shape.hasDisk) choices.push({ shortSplit });
   for (const choice of choices) {
     const [name, incident] = cluster.pick(Object.entries(choice));
     cluster.tell(`incident: ${name}`);

@@ -197,6 +197,8 @@ class Member {
 export class StoreNet {
   now = 0;
   members = [];
+  /** Whether receivers can see how long a frame was in flight. */
+  showsDelays = false;
   /** The simulated connections. Each link has one entry per direction, which holds the frames in flight. */
   ways = [];
   #lastId = 0;
@@ -304,7 +306,9 @@ export class StoreNet {
     const way = ways[Math.floor(this.random() * ways.length)];
     if (way === undefined) return false;
     // Set the frame's clock to the current time, so that TTLs are not extended by the time in flight.
-    way.to.core.onFrame(way.back, { ...way.frames.shift(), clockMs: clockAt(this.now) }, this.now);
+    const frame = way.frames.shift();
+    const clockMs = this.showsDelays ? frame.clockMs : clockAt(this.now);
+    way.to.core.onFrame(way.back, { ...frame, clockMs }, this.now);
     this.update();
     return true;
   }

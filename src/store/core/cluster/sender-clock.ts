@@ -2,7 +2,8 @@
 // process, must not lengthen a key's lifetime. So its times are converted with the clock offset measured from earlier
 // frames that were not delayed.
 
-const PUNCTUAL_MS = 500;
+/** A frame is late if it took this much longer than the frame before it. */
+export const PUNCTUAL_MS = 500;
 /** The maximum relative drift between two monotonic clocks. */
 const DRIFT = 0.001;
 /**
@@ -21,6 +22,16 @@ export class SenderClock {
   #offsetMs = Infinity;
   #readAtMs = 0;
   #firstLate: Reading | undefined;
+
+  /** Whether the latest frame was late. */
+  get isLate(): boolean {
+    return this.#firstLate !== undefined;
+  }
+
+  /** Whether an earlier frame is recent enough to show that a frame arriving at `atMs` is late. */
+  canJudgeAt(atMs: number): boolean {
+    return this.#offsetMs !== Infinity && DRIFT * (atMs - this.#readAtMs) <= PUNCTUAL_MS;
+  }
 
   /**
    * Returns the offset to add to the times in a frame. `sentAtMs` is on the sender's clock, and `atMs` is on the local

@@ -50,6 +50,7 @@ export class CallWaits {
     const { channel, call } = job;
     const { isWrite, isScan } = OPERATIONS[call.operation.name];
     if (channel.backlog > MAX_UNSENT_FRAMES || (!isWrite && channel.isCongested)) return "link";
+    if (isWrite && !channel.isOwn && !channel.callerCheck.confirm(now)) return "link";
     if (isWrite && !this.#parts.callBudget.mayRunWrite()) return "queue";
     if (isWrite && !this.#hasRoomForReceipt(job)) return "receipts";
     if (!isWrite && this.#needsLease(job, now)) return "lease";

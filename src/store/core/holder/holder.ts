@@ -159,7 +159,11 @@ export class Holder implements Waiter {
 
   onCalls(channel: Channel, { calls, from, releases }: CallsFrame, now: number): void {
     const { caller } = from;
-    for (const release of releases) this.#open.get(release.shard)?.jobs.releaseReceipts(release);
+    for (const release of releases) {
+      this.#open.get(release.shard)?.jobs.releaseReceipts(release);
+      if (release.answer.outcome === "absent")
+        this.#held.get(release.shard)?.jobs.withdraw(channel);
+    }
     if (releases.length > 0) this.resumeAll();
     for (const call of calls) {
       this.readers.timeouts.onCall(call, channel.dialect, now);

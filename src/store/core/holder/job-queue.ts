@@ -14,7 +14,7 @@ export interface Job {
   readonly call: Call;
   readonly caller: number;
   readonly channel: Channel;
-  readonly endsAtMs: number;
+  endsAtMs: number;
 }
 
 /** The waiting calls of one shard. */

@@ -169,6 +169,7 @@ export interface CallsFrame {
   /**
    * Tells the holder that it may drop results that it stored to deduplicate the caller's retries. There is one entry
    * per shard: a `Receipt` with a dummy answer, whose `oldestId` is the caller's oldest call that is still pending.
+   * The outcome `absent` also withdraws the calls to that shard which this link has carried so far.
    */
   readonly releases: readonly Receipt[];
 }
