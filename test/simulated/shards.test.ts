@@ -2,6 +2,7 @@
 // members.
 
 import { describe, expect, test } from "vitest";
+import { SHUTDOWN_REASON } from "../../src/routing/core/working-members.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { memoryLease } from "../support/memory-lease.js";
 import { settle } from "./support/settle.js";
@@ -259,4 +260,17 @@ describe("the order of shard requests", () => {
     await expect(settle(sim, sets[0].request(KEYS[0], "loop"))).rejects.toThrow();
     expect(await add(0, 1)).toEqual([1]);
   });
+});
+
+test("the report of state lost in a hand-over names the grace period, if the holder was shutting down", async () => {
+  const { sim, errors } = await counters(2);
+  const [leaving, staying] = sim.peers;
+  // Keep the state from arriving before the crash.
+  staying.peer.runtime.features.requests.request = never;
+  void leaving.peer.cordon(SHUTDOWN_REASON);
+  void leaving.peer.handOver();
+  await sim.runForAsync(500);
+  sim.crash(leaving);
+  await sim.runForAsync(10_000);
+  expect(errors.join()).toMatch(/failed while it was shutting down.*grace period/);
 });
