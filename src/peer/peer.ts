@@ -119,12 +119,12 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Starts a peer, and resolves as soon as it is listening. It waits for a seed to answer only if `waitForSeeds` is
-   * set.
+   * Starts a peer, and resolves as soon as it is listening. It waits for a seed to answer only if `waitForSeeds` or
+   * `oneOff` is set.
    *
    * @throws {@link GossipError} INVALID_OPTION, INVALID_ADDRESS, INVALID_INFO, INVALID_TLS or TOO_MANY_SEEDS for
-   * invalid options; ADDRESS_IN_USE, LISTEN_FAILED or DATA_DIR_IN_USE if it cannot acquire its port or data directory.
-   * If the signal aborts, the call rejects with the signal's reason.
+   * invalid options; ADDRESS_IN_USE, LISTEN_FAILED or DATA_DIR_IN_USE if it cannot acquire its port or data directory;
+   * SEED_UNREACHABLE if a one-off peer meets no member. If the signal aborts, the call rejects with the signal's reason.
    */
   static start(options: PeerOptions): Promise<Peer> {
     const newPeer = (setup: PeerSetup): Peer => {

@@ -25,7 +25,7 @@ export const GOSSIP_ERROR_CODES = [
    * `SEED_UNREACHABLE` error.
    */
   "LOOKUP_FAILED",
-  /** The seed that was passed to `addSeed` did not answer. The peer keeps dialling it. */
+  /** A one-off peer met no member. Or the seed passed to `addSeed` did not answer, and the peer keeps dialling it. */
   "SEED_UNREACHABLE",
   /** The number of seeds exceeds `limits.maxSeeds`. A few seeds are enough. */
   "TOO_MANY_SEEDS",

@@ -8,7 +8,7 @@ import { describe, expect, test } from "vitest";
 import { commandsOf } from "../../../scripts/documents/cli-tables.js";
 import { program } from "../../../src/agent/cli/program.js";
 import { gossip } from "../../support/command.js";
-import { read } from "../../support/markdown.js";
+import { DOCUMENTS, filesBelow, read } from "../../support/markdown.js";
 
 const MARKDOWN = read("docs/reference/command.md");
 const COMMANDS = commandsOf(program(), "gossip");
@@ -26,6 +26,12 @@ describe("docs/reference/command.md", () => {
     expect(ended).toMatchObject({ code: 0, stderr: "" });
     expect(ended.stdout).toMatch(/^metadata +zone=eu-1 port=8080 /m);
   });
+});
+
+test("no document, deployment file or message runs the command in a form that may download another package", () => {
+  const mayDownload = /\b(npx|bunx|dlx|npm exec)(?! --no )( -[-\w]+)* gossip\b/;
+  const files = [...DOCUMENTS, ...filesBelow("deploy"), ...filesBelow("src")];
+  expect(files.filter((path) => mayDownload.test(read(path)))).toEqual([]);
 });
 
 describe("--help", () => {

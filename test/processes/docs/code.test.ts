@@ -74,7 +74,7 @@ function commandsOf(document: string): string[][] {
     return block.replaceAll("\\\n", " ").split("\n");
   });
   const given = lines.map((line) => {
-    return /(?:^|\s)(?:npx )?gossip (.+)/.exec(line.replace(/\s#.*$/, ""))?.[1] ?? "<none>";
+    return /(?:^|\s)gossip (.+)/.exec(line.replace(/\s#.*$/, ""))?.[1] ?? "<none>";
   });
   // Skip lines with a `<placeholder>`, which the CLI could not parse.
   return given

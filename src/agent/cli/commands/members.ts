@@ -58,6 +58,7 @@ export function membersCommand(): Command {
   return addHelp(command, {
     examples: [
       ["gossip members", "the agent itself is marked with *"],
+      ["gossip members --join", "beside a replica, without an agent"],
       ["gossip members --status failed left", "those that are dead"],
       ['gossip members --where "role=api and zone in (a, b)"', "by what they say of themselves"],
       ["gossip members --watch", "the list, then a line for each change"],
