@@ -20,6 +20,7 @@ test("a peer needs only the address option, and its other options have defaults"
     timing: DEFAULT_TIMING,
     cluster: "",
     isDev: false,
+    isOneOff: false,
     isSeedDialectOff: false,
     probeTimeoutMs: 500,
     failureDetection: "suspicion",
