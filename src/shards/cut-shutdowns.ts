@@ -1,5 +1,6 @@
 // Remembers the members that failed during a graceful shutdown, so that the report of a loss can name the likely cause.
 
+import { setLatest } from "../base/core/collections/latest-entries.js";
 import type { MemberEvent } from "../membership/core/table/member.js";
 import { SHUTDOWN_REASON } from "../routing/core/working-members.js";
 
@@ -41,9 +42,6 @@ export class CutShutdowns {
   }
 
   #add(address: string, now: number): void {
-    this.#announcedAtMs.delete(address);
-    this.#announcedAtMs.set(address, now);
-    const [oldest = address] = this.#announcedAtMs.keys();
-    if (this.#announcedAtMs.size > MAX_REMEMBERED) this.#announcedAtMs.delete(oldest);
+    setLatest(this.#announcedAtMs, address, now, MAX_REMEMBERED);
   }
 }
