@@ -68,8 +68,13 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
       const isNeeded = (): boolean => witness?.needsStandIn(run, owner) === true;
       const mayStandIn = witnesses.includes(peer.address) && isNeeded();
       const isOverdue = witness?.noteDue?.(run, owner, mayStandIn) ?? true;
-      const onOverdueRun = (): void => checks.onOverdueRun(job, owner);
-      return mayStandIn && claimAsStandIn(peer, run, line, { isNeeded, isOverdue, onOverdueRun });
+      if (!mayStandIn) return false;
+      return claimAsStandIn(peer, run, line, {
+        isNeeded,
+        isOverdue,
+        onOverdueRun: () => checks.onOverdueRun(job, owner),
+        onLeftToOwner: () => checks.onLeftToOwner(job, owner),
+      });
     },
   };
 }

@@ -156,3 +156,12 @@ test("an owner of an earlier release, which does not tell its coordinator's age,
   expect(await due(FIRST, [1])).toEqual([false]);
   expect(await due(SECOND, [1])).toEqual([true]);
 });
+
+test("a member logs a run that it leaves to an owner that may lack the job", async () => {
+  const info = vi.fn();
+  const { sim, line, due } = start({ logger: { debug() {}, info, warn() {}, error() {} } });
+  runCoordinator(line[0].peer);
+  await sim.runForAsync(6_000);
+  expect(await due(FIRST, [1])).toEqual([false]);
+  expect(info.mock.calls.join()).toContain('leaves the scheduled job "report"');
+});

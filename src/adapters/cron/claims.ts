@@ -55,6 +55,8 @@ interface StandIn {
   readonly isOverdue: boolean;
   /** Called if the run is granted for that reason alone. */
   onOverdueRun(): void;
+  /** Called if the run is left to an owner that may lack the job, because that period has not passed. */
+  onLeftToOwner(): void;
 }
 
 /**
@@ -65,7 +67,7 @@ export async function claimAsStandIn(
   peer: Peer,
   key: Uint8Array,
   witnesses: readonly string[],
-  { isNeeded, isOverdue, onOverdueRun }: StandIn,
+  { isNeeded, isOverdue, onOverdueRun, onLeftToOwner }: StandIn,
 ): Promise<boolean> {
   const waitMs = TURN_MS * witnesses.indexOf(peer.address);
   if (!(await staysOpen(peer, waitMs)) || !isNeeded()) return false;
@@ -79,7 +81,10 @@ export async function claimAsStandIn(
   if (verdicts.slice(0, WITNESSES).includes(LATEST_RUNNER)) return false;
   // An owner that has finished starting may have the job at another due time, such as a random minute.
   const isOwnerStarting = verdicts[0] === "absent" || verdicts[0] === STARTING;
-  if (!isOwnerStarting && !isOverdue) return false;
+  if (!isOwnerStarting && !isOverdue) {
+    onLeftToOwner();
+    return false;
+  }
   for (const witness of witnesses) {
     const verdict = await ask(peer, witness, key);
     if (verdict === "refused" || verdict === "unknown") return false;

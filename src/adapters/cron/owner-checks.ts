@@ -65,6 +65,12 @@ export class OwnerChecks {
     warnOnce(this.#peer.logger, message, "an owner without the schedule");
   }
 
+  /** Logs a run that may be skipped. It is no warning, because the owner may have the job at another due time. */
+  onLeftToOwner(job: string, owner: string): void {
+    const message = `this member leaves the scheduled job ${JSON.stringify(job)} to its owner ${owner}, which has not run it yet. If the owner lacks the job, this run is skipped: ${CURE}`;
+    this.#peer.logger.info({ job, owner }, message);
+  }
+
   async #check(owner: string, startedAtMs: number): Promise<void> {
     const verdict = await probe(this.#peer, owner);
     // Without an answer, the check is repeated when a job is next due.
