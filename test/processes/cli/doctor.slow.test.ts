@@ -161,7 +161,7 @@ test("`gossip doctor` warns about a member that lacks the new shared key during 
   ]);
 });
 
-test("`gossip doctor` counts a failed check only with --strict, and expects no backup of a single process with a disk", async () => {
+test("`gossip doctor` counts a failed check only with --strict, and only a one-off peer expects no backup of a single process with a disk", async () => {
   const [port] = await freePorts(1);
   const variables = {
     NODE_ENV: "production",
@@ -172,7 +172,14 @@ test("`gossip doctor` counts a failed check only with --strict, and expects no b
   };
   const peer = await startPeer(optionsFromEnv(variables));
   await peer.store("sessions").set("ada", 1);
-  const [plain, strict] = [await doctor(peer), await doctor(peer, "--strict")];
+  const oneOff = await startPeer({ ...optionsFromEnv(variables), oneOff: true });
+  await oneOff.store("sessions").get("ada");
+  const [ordinary, plain, strict] = await Promise.all([
+    doctor(peer),
+    doctor(oneOff),
+    doctor(oneOff, "--strict"),
+  ]);
+  expect(ordinary.found).toContain("warning store single");
   expect(plain.found.join()).not.toMatch(/no-keys|store/);
   expect(plain.setup.notes[0]).toMatchObject({ severity: "note", check: "no-keys" });
   expect(plain.setup.survivals).toEqual([{ store: "sessions", oneCrash: true, stopOfAll: true }]);

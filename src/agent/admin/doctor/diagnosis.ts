@@ -100,7 +100,9 @@ export class Diagnosis {
       failureReasonOf: (address) => this.#failureReasonOf(address),
     });
     const reporting = this.#reportingMembers(examined);
-    const isSingle = (holders: readonly string[]): boolean => isSingleProcess(holders, reporting);
+    // Any other peer warns of every missing backup, because monitors rely on that exit code.
+    const isSingle = (holders: readonly string[]): boolean =>
+      this.#peer.runtime.setup.options.isOneOff && isSingleProcess(holders, reporting);
     for (const [subject, finding] of workFindings(this.#peer, isSingle))
       if (before.has(subject)) findings.push(finding);
     findings.push(...capacityFindings(this.#peer, stores));
