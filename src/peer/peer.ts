@@ -414,6 +414,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   /**
    * Sends a request to the handler with this name at all members, including this peer, or at those that match `where`.
    * Yields each member's reply as it arrives, and completes when every member has answered, failed, left or timed out.
+   * One-off members are not asked.
    *
    * ```ts
    * for await (const reply of peer.ask("cache-size", undefined, { where: (m) => m.info.metadata.role === "api" })) {
@@ -436,9 +437,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     const { requests } = features;
     const known = withWhere("ask", options, ASK_OPTIONS, this.logger);
     const prepared = requests.prepare(name, value, known);
-    return new Question<AnswerOf<Result>>(requests, prepared, [
-      ...members.live(known.where).keys(),
-    ]);
+    return new Question<AnswerOf<Result>>(requests, prepared, members.lasting(known.where));
   }
 
   /**

@@ -7,7 +7,6 @@ import { parseAddress, parseListenAddress } from "../base/core/members/address.j
 import { monotonicMs, pause } from "../base/platform-timers.js";
 import { VERSION } from "../gen/version.js";
 import type { CrashLoop } from "../membership/core/table/crash-history.js";
-import { isOneOff } from "../membership/core/table/one-off.js";
 import { DIAGNOSIS_QUESTION } from "../requests/core/message.js";
 import type { Requests } from "../requests/requests.js";
 import { AddressFilter } from "../transport/connections/address-filter.js";
@@ -187,8 +186,7 @@ async function unreachableMembers(
       );
       return () => probe.cancel();
     });
-  const lasting = [...members.live().values()].filter(({ info }) => !isOneOff(info));
-  const near = dialPartners(engine.address, lasting.map(({ address }) => address).sort());
+  const near = dialPartners(engine.address, members.lasting().sort());
   const results = near.map(async (address, index) => {
     await untilAborted<void>(signal, undefined, (resolve) =>
       setup.environment.setTimer(resolve, index * DIAL_SPACING_MS),

@@ -45,6 +45,18 @@ test("a one-off peer takes no work, even if no other member offers to", async ()
   expect(script.owners("ada", { count: 2 })).toEqual([]);
 });
 
+test("a question to all members skips a one-off member, which may lack the handler or exit at any time", async () => {
+  const { sim, replica, startScript } = besideReplica();
+  replica.handle("size", {}, () => 1);
+  for (const asker of [await startScript(), replica]) {
+    const question = asker.ask("size");
+    await sim.runForAsync(1_000);
+    const replies = [];
+    for await (const reply of question) replies.push(reply);
+    expect(replies).toMatchObject([{ type: "answered", from: replica.address }]);
+  }
+});
+
 test.each(["leave", "crash"] as const)(
   "a replica keeps waiting for its seeds beside a one-off peer, and after its %s",
   async (end) => {

@@ -77,6 +77,12 @@ export class MemberList {
     );
   }
 
+  /** The addresses of the members that `live` returns, except one-off members. */
+  lasting(where?: MemberFilter): string[] {
+    const members = [...this.live(where).values()];
+    return members.filter(({ info }) => !isOneOff(info)).map(({ address }) => address);
+  }
+
   /** The details of every member, including dead ones. One-off members that have ended are omitted. */
   details(): readonly MemberDetail[] {
     this.#checkWake();

@@ -4,12 +4,7 @@ import { isUint8Array } from "node:util/types";
 import { fromJson, type JsonValue, type MessageInitShape, toJson } from "@bufbuild/protobuf";
 import { type Duration, ValueSchema as JsonSchema } from "@bufbuild/protobuf/wkt";
 import type { Peer } from "gossip";
-import {
-  type AskedMember,
-  isOneOff,
-  type QuestionReply,
-  type StandardSchema,
-} from "gossip/internal/peer.js";
+import type { AskedMember, QuestionReply, StandardSchema } from "gossip/internal/peer.js";
 import type {
   AskAllRequest,
   AskRequest,
@@ -77,7 +72,6 @@ export function isAskedBy(
   return (member) => {
     const { address, info } = member;
     if (addresses.length > 0 && !addresses.includes(address)) return false;
-    if (isOneOff(info) && !addresses.includes(address)) return false;
     const held = new Map(Object.entries(info.metadata));
     return picked.has(address) && wanted.every(([key, text]) => held.get(key) === text);
   };

@@ -48,7 +48,10 @@ export async function listStores(
     );
   if (stores.length === 0) return { stores, unanswered: 0 };
   const byName = new Map(stores.map((store) => [store.name, store]));
-  const all = new Set([...stores.flatMap(({ holders }) => holders), ...peer.members().keys()]);
+  const all = new Set([
+    ...stores.flatMap(({ holders }) => holders),
+    ...peer.runtime.members.lasting(),
+  ]);
   const asked = new Set([...all].slice(0, MAX_EXAMINED));
   const where = ({ address }: { address: string }): boolean => asked.has(address);
   const options = { answer: v.array(SHARE), timeoutMs: TIMEOUT_MS, signal, where };
