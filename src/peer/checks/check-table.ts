@@ -23,7 +23,7 @@ export interface SetupFacts {
   readonly stores: readonly HeldStore[];
 }
 
-export interface Mistake {
+interface Mistake {
   /** Distinguishes several mistakes that one check finds. */
   readonly subject?: string;
   /** How long the mistake must last before the peer warns, because a correct start also passes through this state. */
