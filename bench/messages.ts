@@ -16,6 +16,7 @@ import { startBroker } from "./messages/brokers.js";
 import { checkoutOf } from "./support/builds.js";
 import { printTable } from "./support/report.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
+import { warmUp } from "./support/warm-up.js";
 
 const { values: flags } = parseArgs({
   options: {
@@ -86,7 +87,7 @@ async function measureTopics(values: string, count: number): Promise<void> {
   for (const system of SYSTEMS.filter((each) => each !== "http2")) {
     const team = await startTeam(system, values, count);
     await callAll(team.others, "subscribe");
-    await deliver(team);
+    await warmUp(() => deliver(team));
     teams.push(team);
   }
   const row = `messages a second delivered to all, ${count} processes, ${values}`;
@@ -119,7 +120,7 @@ async function measureLatency(): Promise<void> {
       await subscriber.call("subscribe");
       await subscriber.call("takeArrivals");
     }
-    await deliverSteadily(team, 5_000, 1);
+    await warmUp(async () => 1 / (await deliverSteadily(team, 2_500, 1)).cpuUs);
     teams.push(team);
   }
   for (const pauseMs of PAUSES_MS) {
@@ -156,8 +157,8 @@ async function measureRequests(): Promise<void> {
     const ask: Ask = (count, inFlight) => team.first.call("request", address, count, inFlight);
     await ask(1_000, 1);
     record("time of requests 1,000 to 3,000, µs", system, (await ask(2_000, 1)).medianUs);
-    await ask(20 * REQUESTS, 64);
-    await ask(5 * REQUESTS, 1);
+    await warmUp(async () => (await ask(20 * REQUESTS, 64)).perSecond);
+    await warmUp(async () => (await ask(5 * REQUESTS, 1)).perSecond);
     teams.push({ ...team, ask });
   }
   await inTurns(teams, ROUNDS, async ({ system, ask }) => {

@@ -1,6 +1,6 @@
 // An Express page with a rate limit, a session and three cached values, on Gossip and on Redis. Needs redis-server.
-// Users ask three replicas at random. For CPU time and lone pages, all contenders serve the same pages at the same
-// time. At saturation they take turns. Ratios are over the first contender.
+// Users ask three replicas at random. Each contender warms up until its rate is steady. Lone pages go to all
+// contenders in turn, and for rates and CPU time the contenders take turns. Ratios are over the first contender.
 //   --contender redis,gossip,gossip:relaxed
 //                              ":relaxed" sets tolerance and touchAfterMs; Redis counts exactly and always touches
 //                              ":callers" sets hold: false, and three further processes hold the stores
@@ -11,13 +11,12 @@
 //   --mix plain,wide,hard      plain: 300 users and 200 items; wide: the same with 10,000 users
 //                              hard: 50,000 users, 100,000 items by Zipf's law, and a write in every tenth page
 //                              also parallel: as wide, but a page reads its three items at once
-//   --only cpu,lone,rate,flood   flood: one client that is over its limit
+//   --only rate,lone,flood     rate: with the CPU time; flood: one client that is over its limit
 //                              also queries: those to PostgreSQL, for --contender postgres,postgres:backing
 //                              also busy: 200 pages a second; and quiet: a page every 400 ms at each replica
 //   --round-trip-ms 0          between all replicas, holders and servers, such as 1,4. The relay that adds the delay
 //                              takes CPU time, so use it with --only lone,busy,quiet
-//   --warm-up 25000            pages; a quarter of that before a further mix
-//   --pages 15000              for the CPU time and the queries; a tenth of that for lone pages
+//   --pages 15000              for the queries; a tenth of that for lone pages
 //   --rounds 6   --seconds 2   --in-flight 64   for the rate at saturation; the first two also set the length of busy and quiet
 //   --profile FOLDER           adds each replica's CPU profiles under load and for lone pages
 
@@ -26,16 +25,17 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { median } from "../src/verification/experiments/statistics.js";
 import { callAll } from "../test/support/process-cluster.js";
-import { askAll, askRarely, askSteadily, saturate } from "./pages/load.js";
+import { askAll, askRarely, askSteadily, saturate, type Turn } from "./pages/load.js";
 import { FLOOD, MIXES, type Mix, requestsOf } from "./pages/mixes.js";
 import { Network } from "./pages/network.js";
 import { startTeam, type Team } from "./pages/team.js";
-import { cpuMsOf } from "./support/process-figures.js";
 import { printTable } from "./support/report.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
+import { warmUp } from "./support/warm-up.js";
 
 /** For each contender, while all serve at the same time. */
 const CLIENTS = 16;
+const WARM_UP_PAGES = { step: 10_000, lone: 1_500 };
 const LONE_SHARE = 0.1;
 const BUSY_PER_SECOND = 200;
 /** Longer than a read lease. */
@@ -45,9 +45,8 @@ const { values: flags } = parseArgs({
   options: {
     contender: { type: "string", default: "redis,gossip,gossip:relaxed" },
     mix: { type: "string", default: "plain,wide,hard" },
-    only: { type: "string", default: "cpu,lone,rate,flood" },
+    only: { type: "string", default: "rate,lone,flood" },
     "round-trip-ms": { type: "string", default: "0" },
-    "warm-up": { type: "string", default: "25000" },
     pages: { type: "string", default: "15000" },
     rounds: { type: "string", default: "6" },
     seconds: { type: "string", default: "2" },
@@ -57,6 +56,7 @@ const { values: flags } = parseArgs({
 });
 const pages = Number(flags.pages);
 const roundCount = Number(flags.rounds);
+const inFlight = Number(flags["in-flight"]);
 const turnMs = 1_000 * Number(flags.seconds);
 const roundTripsMs = flags["round-trip-ms"].split(",").map(Number);
 
@@ -65,73 +65,68 @@ const teams: Team[] = [];
 for (const name of flags.contender.split(",")) teams.push(await startTeam(name, network));
 const clients = CLIENTS * teams.length;
 
-interface Row {
-  readonly title: string;
-  /** Each team's figures, one for each round. */
-  measure(next: () => string): Promise<number[][]>;
-}
+/** By a row's title: each team's figures, one for each round. */
+type Rows = Record<string, number[][]>;
 
-const ROWS: Readonly<Record<string, Row>> = {
-  cpu: {
-    title: "CPU time of a page, ms",
-    async measure(next) {
-      const before = teams.map(usedMsOf);
-      await askAll(teams, next, clients, pages);
-      return teams.map((team, index) => [(usedMsOf(team) - before[index]) / pages]);
-    },
+const PARTS: Readonly<Record<string, (next: () => string) => Promise<Rows>>> = {
+  async rate(next) {
+    const turns = await saturateInTurns(next);
+    return {
+      [`pages a second, ${inFlight} in flight`]: figuresOf(turns, (turn) => turn.perSecond),
+      "CPU time of such a page, ms": figuresOf(turns, (turn) => turn.cpuMs),
+    };
   },
-  lone: {
-    title: "median time of a lone page, ms",
-    async measure(next) {
-      const timesMs = await askAll(teams, next, 1, LONE_SHARE * pages);
-      return timesMs.map((each) => [median(each)]);
-    },
+  async lone(next) {
+    const timesMs = await askAll(teams, next, 1, LONE_SHARE * pages);
+    return { "median time of a lone page, ms": timesMs.map((each) => [median(each)]) };
   },
-  busy: {
-    title: `median time of a page at ${BUSY_PER_SECOND} a second, ms`,
-    measure: (next) =>
-      inTurns(teams, roundCount, async (team) =>
-        median(await askSteadily(team, next, BUSY_PER_SECOND, turnMs)),
-      ),
+  async busy(next) {
+    const turns = await inTurns(teams, roundCount, (team) =>
+      askSteadily(team, next, BUSY_PER_SECOND, turnMs),
+    );
+    const page = `a page at ${BUSY_PER_SECOND} a second, ms`;
+    return {
+      [`median time of ${page}`]: figuresOf(turns, (turn) => median(turn.timesMs)),
+      [`CPU time of ${page}`]: figuresOf(turns, (turn) => turn.cpuMs),
+    };
   },
-  quiet: {
-    title: `median time of a page every ${QUIET_PERIOD_MS} ms at each replica, ms`,
-    async measure(next) {
-      const timesMs = await askRarely(teams, next, QUIET_PERIOD_MS, roundCount * turnMs);
-      return timesMs.map((each) => [median(each)]);
-    },
+  async quiet(next) {
+    const timesMs = await askRarely(teams, next, QUIET_PERIOD_MS, roundCount * turnMs);
+    const title = `median time of a page every ${QUIET_PERIOD_MS} ms at each replica, ms`;
+    return { [title]: timesMs.map((each) => [median(each)]) };
   },
-  rate: {
-    title: `pages a second, ${flags["in-flight"]} in flight`,
-    measure: ratesOf,
+  async queries(next) {
+    const before = await Promise.all(teams.map(queriesOf));
+    await askAll(teams, next, clients, pages);
+    const after = await Promise.all(teams.map(queriesOf));
+    const counts = after.map((count, index) => [(count - before[index]) / pages]);
+    return { "database queries for a page": counts };
   },
-  queries: {
-    title: "database queries for a page",
-    async measure(next) {
-      const before = await Promise.all(teams.map(queriesOf));
-      await askAll(teams, next, clients, pages);
-      const after = await Promise.all(teams.map(queriesOf));
-      return after.map((count, index) => [(count - before[index]) / pages]);
-    },
-  },
-  flood: {
-    title: `refused requests a second, ${flags["in-flight"]} in flight`,
-    async measure() {
-      // This uses up the limit, even if each replica counts alone.
-      await askAll(teams, () => FLOOD.request, clients, 5 * FLOOD.limit);
-      return await ratesOf(() => FLOOD.request);
-    },
+  async flood() {
+    // The warm-up also uses up the limit.
+    await warmUpAll(() => FLOOD.request);
+    const turns = await saturateInTurns(() => FLOOD.request);
+    const title = `refused requests a second, ${inFlight} in flight`;
+    return { [title]: figuresOf(turns, (turn) => turn.perSecond) };
   },
 };
 
-function ratesOf(next: () => string): Promise<number[][]> {
-  return inTurns(teams, roundCount, (team) =>
-    saturate(team, next, Number(flags["in-flight"]), turnMs),
-  );
+function saturateInTurns(next: () => string): Promise<Turn[][]> {
+  return inTurns(teams, roundCount, (team) => saturate(team, next, inFlight, turnMs));
 }
 
-function usedMsOf(team: Team): number {
-  return cpuMsOf(team.pids());
+function figuresOf<Each>(turns: Each[][], figureOf: (turn: Each) => number): number[][] {
+  return turns.map((rounds) => rounds.map(figureOf));
+}
+
+async function warmUpAll(next: () => string): Promise<void> {
+  for (const team of teams) {
+    await warmUp(async () => {
+      const startMs = performance.now();
+      await askAll([team], next, inFlight, WARM_UP_PAGES.step);
+      return WARM_UP_PAGES.step / (performance.now() - startMs);
+    });
+  }
 }
 
 async function queriesOf({ replicas }: Team): Promise<number> {
@@ -144,45 +139,45 @@ async function fill({ name, replicas }: Team, mix: Mix): Promise<void> {
   await callAll(fillers, "fill", mix);
 }
 
-async function rowOf(name: string, next: () => string): Promise<string[]> {
-  const row = ROWS[name];
-  if (row === undefined)
-    throw new Error(`there is no part ${name}: give some of ${Object.keys(ROWS)}`);
-  const figures = await row.measure(next);
-  const cells = figures.map((rounds) => {
-    const text = median(rounds).toLocaleString("en", { maximumSignificantDigits: 3 });
-    return `${text} (${pairedRatio(rounds, figures[0]).toFixed(2)})`;
+async function rowsOf(name: string, next: () => string): Promise<string[][]> {
+  const measure = PARTS[name];
+  if (measure === undefined)
+    throw new Error(`there is no part ${name}: give some of ${Object.keys(PARTS)}`);
+  return Object.entries(await measure(next)).map(([title, figures]) => {
+    const cells = figures.map((rounds) => {
+      const text = median(rounds).toLocaleString("en", { maximumSignificantDigits: 3 });
+      return `${text} (${pairedRatio(rounds, figures[0]).toFixed(2)})`;
+    });
+    return [title, ...cells];
   });
-  return [row.title, ...cells];
 }
 
 async function profile(next: () => string, prefix: string): Promise<void> {
   const replicas = teams.flatMap((team) => team.replicas);
-  for (const kind of ["cpu", "lone"]) {
+  for (const kind of ["rate", "lone"]) {
     await callAll(replicas, "startProfile");
-    await ROWS[kind].measure(next);
+    await PARTS[kind](next);
     const fileOf = (index: number): string => `${prefix}-${kind}-${index}.cpuprofile`;
     await Promise.all(replicas.map((replica, index) => replica.call("saveProfile", fileOf(index))));
   }
 }
 
-for (const [index, mixName] of flags.mix.split(",").entries()) {
+for (const mixName of flags.mix.split(",")) {
   const mix = MIXES[mixName];
   if (mix === undefined)
     throw new Error(`there is no mix ${mixName}: give some of ${Object.keys(MIXES)}`);
   const next = requestsOf(mix);
-  const warmUpPages = Number(flags["warm-up"]) / (index === 0 ? 1 : 4);
   await network.removeDelay();
   await Promise.all(teams.map((team) => fill(team, mix)));
   // Lone pages take other paths than batches, which have to be compiled too.
-  await askAll(teams, next, 1, (LONE_SHARE / 2) * warmUpPages);
-  await askAll(teams, next, clients, warmUpPages);
+  await askAll(teams, next, 1, WARM_UP_PAGES.lone);
+  await warmUpAll(next);
   for (const wantedMs of roundTripsMs) {
     const roundTripMs = await network.tune(wantedMs);
     if (roundTripMs !== undefined)
       console.log(`A round trip takes ${roundTripMs.toFixed(2)} ms.\n`);
     const rows: string[][] = [];
-    for (const name of flags.only.split(",")) rows.push(await rowOf(name, next));
+    for (const name of flags.only.split(",")) rows.push(...(await rowsOf(name, next)));
     printTable([`the ${mixName} mix`, ...teams.map(({ name }) => name)], rows);
   }
   if (flags.profile === undefined) continue;

@@ -2,6 +2,7 @@
 
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { cpuMsOf } from "../support/process-figures.js";
 import { REPLICAS, type Team } from "./team.js";
 
 /** Precedes each turn, so that the work that a contender defers falls into its own turn. */
@@ -36,25 +37,43 @@ export async function askAll(
   return timesMs;
 }
 
-/** The pages a second of one team. */
+/** What one team has served in a turn. */
+export interface Turn {
+  readonly perSecond: number;
+  /** The CPU time of one page, in all of the team's processes. */
+  readonly cpuMs: number;
+}
+
+/** Keeps `inFlight` pages in flight at one team. */
 export async function saturate(
   team: Team,
   nextRequest: () => string,
   inFlight: number,
   forMs: number,
-): Promise<number> {
-  const startMs = performance.now() + LEAD_IN_MS;
+): Promise<Turn> {
   let count = 0;
+  let isOver = false;
   const lane = async (): Promise<void> => {
     const client = clientOf(team);
-    for (let nowMs = 0; nowMs < startMs + forMs; nowMs = performance.now()) {
-      if (nowMs >= startMs) count += 1;
-      await client.ask(nextRequest());
-    }
+    for (; !isOver; count += 1) await client.ask(nextRequest());
     client.close();
   };
-  await Promise.all(Array.from({ length: inFlight }, lane));
-  return (1_000 * count) / forMs;
+  const lanes = Promise.all(Array.from({ length: inFlight }, lane));
+  const turn = await measureTurn(team, forMs, () => count);
+  isOver = true;
+  await lanes;
+  return turn;
+}
+
+async function measureTurn(team: Team, forMs: number, pageCount: () => number): Promise<Turn> {
+  await sleep(LEAD_IN_MS);
+  const before = { cpuMs: cpuMsOf(team.pids()), pages: pageCount(), atMs: performance.now() };
+  await sleep(forMs);
+  const pages = pageCount() - before.pages;
+  return {
+    perSecond: (1_000 * pages) / (performance.now() - before.atMs),
+    cpuMs: (cpuMsOf(team.pids()) - before.cpuMs) / pages,
+  };
 }
 
 /** Asks each replica for one page in each period. The pages are spread evenly, and never overlap. Returns each team's times. */
@@ -80,13 +99,13 @@ export async function askRarely(
   return timesMs;
 }
 
-/** Asks one team for pages at random times, whether or not the earlier pages have ended. Returns their times. */
+/** Asks one team for pages at random times, whether or not the earlier pages have ended. */
 export async function askSteadily(
   team: Team,
   nextRequest: () => string,
   perSecond: number,
   forMs: number,
-): Promise<number[]> {
+): Promise<Turn & { timesMs: number[] }> {
   const startMs = performance.now() + LEAD_IN_MS;
   const timesMs: number[] = [];
   const idle: Client[] = [];
@@ -96,6 +115,7 @@ export async function askSteadily(
     if (isCounted) timesMs.push(timeMs);
     idle.push(client);
   };
+  const turn = measureTurn(team, forMs, () => timesMs.length);
   const drawGapMs = (): number => (-1_000 * Math.log(1 - Math.random())) / perSecond;
   const pages: Promise<void>[] = [];
   for (let dueMs = performance.now(); dueMs < startMs + forMs; dueMs += drawGapMs()) {
@@ -105,7 +125,7 @@ export async function askSteadily(
   }
   await Promise.all(pages);
   for (const client of idle) client.close();
-  return timesMs;
+  return { ...(await turn), timesMs };
 }
 
 async function timeOf(client: Client, request: string): Promise<number> {

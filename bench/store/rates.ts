@@ -10,11 +10,12 @@ import { checkoutOf } from "../support/builds.js";
 import { newFolder } from "../support/folder.js";
 import type { Figures } from "../support/report.js";
 import { inTurns, pairedRatio } from "../support/turns.js";
+import { warmUp } from "../support/warm-up.js";
 import { startCluster } from "./cluster.js";
 
-const ROUNDS = { warmUp: 3, measured: 7, ms: 600 };
+const ROUNDS = { measured: 7, ms: 600 };
 /** Many short turns, because a shared host changes its speed within a second. */
-const SHORT_ROUNDS = { warmUp: 50, measured: 200, ms: 50 };
+const SHORT_ROUNDS = { measured: 200, ms: 50 };
 const KEYS = 100_000;
 const CACHED_KEYS = 1_000;
 
@@ -25,11 +26,10 @@ async function rates<Name extends string>(
   workloads: Record<Name, Workload>,
 ): Promise<Record<Name, number>> {
   const all = Object.entries<Workload>(workloads);
-  const rounds: number[][] = all.map(() => []);
-  for (let round = 0; round < ROUNDS.warmUp + ROUNDS.measured; round += 1)
-    for (const [index, [, [caller, ...load]]] of all.entries())
-      rounds[index].push(await caller.call("rate", ...load, ROUNDS.ms));
-  const medians = all.map(([name], index) => [name, median(rounds[index].slice(ROUNDS.warmUp))]);
+  const rateOf = ([caller, ...load]: Workload) => caller.call<number>("rate", ...load, ROUNDS.ms);
+  for (const [, workload] of all) await warmUp(() => rateOf(workload));
+  const rounds = await inTurns(all, ROUNDS.measured, ([, workload]) => rateOf(workload));
+  const medians = all.map(([name], index) => [name, median(rounds[index])]);
   return Object.fromEntries(medians);
 }
 
@@ -117,7 +117,8 @@ export async function buildFigures(build: string): Promise<Figures> {
   const figures: Record<string, number> = {};
   for (const kind of ["get", "set"]) {
     const rateOf = (caller: Child) => caller.call<number>("rate", kind, 64, KEYS, SHORT_ROUNDS.ms);
-    await inTurns(callers, SHORT_ROUNDS.warmUp, rateOf);
+    for (const caller of callers)
+      await warmUp(() => caller.call("rate", kind, 64, KEYS, ROUNDS.ms));
     const [own, other] = await inTurns(callers, SHORT_ROUNDS.measured, rateOf);
     figures[`${kind}s a second`] = median(own);
     figures[`${kind}s, over the other build`] = pairedRatio(own, other);

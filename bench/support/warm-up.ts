@@ -1,0 +1,15 @@
+// V8 optimises a long path only after tens of thousands of calls. A fixed, short warm-up would compare its compilers.
+
+/** A rate is steady once this many steps in a row have not beaten the best earlier step by `GAIN`. */
+const STEADY_STEPS = 3;
+const GAIN = 1.05;
+
+/** Repeats `step`, which returns a rate, until that rate has stopped rising. */
+export async function warmUp(step: () => Promise<number>): Promise<void> {
+  let best = 0;
+  for (let steadySteps = 0; steadySteps < STEADY_STEPS; ) {
+    const rate = await step();
+    steadySteps = rate > GAIN * best ? 0 : steadySteps + 1;
+    best = Math.max(best, rate);
+  }
+}
