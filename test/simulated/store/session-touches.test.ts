@@ -16,8 +16,9 @@ async function replicas({
   idleMs = 20_000,
   ids = ["id"],
   touchAfterMs = 0,
+  peers = 2,
 } = {}) {
-  const sim = new Simulator({ seed: 1, peers: 2 });
+  const sim = new Simulator({ seed: 1, peers });
   const { peer } = sim.peer(0);
   const clock = vi
     .spyOn(Date, "now")
@@ -26,10 +27,14 @@ async function replicas({
   const onError = vi.fn();
   // Few shards make the simulation cheaper.
   for (const each of sim.peers)
-    each.peer.runtime.features.stores.open("sessions", { ttlMs: 2 * MINUTE_MS }, 4);
-  const [here, there] = sim.peers.map((each) =>
-    sessionStore(each.peer, { onError, touchAfterMs, ttlMs: 2 * MINUTE_MS }),
-  );
+    each.peer.runtime.features.stores.open(
+      "sessions",
+      { ttlMs: 2 * MINUTE_MS, hold: each.index < 2 },
+      4,
+    );
+  const [here, there] = sim.peers
+    .slice(0, 2)
+    .map((each) => sessionStore(each.peer, { onError, touchAfterMs, ttlMs: 2 * MINUTE_MS }));
   const run = (promise) => settle(sim, promise);
   await run(Promise.all([here.store.ready(), there.store.ready()]));
   await run(Promise.all(ids.map((id) => here.set(id, dataOf(maxAge)))));
@@ -218,4 +223,37 @@ test("saving a session whose request has set its maxAge to 0 ends the session", 
   loaded.cookie.maxAge = 0;
   await run(here.set("id", loaded));
   expect(await run(there.store.get("id"))).toBeUndefined();
+});
+
+/** Returns a session store with `touchAfterMs` that has cached the session. The holders touch every time. */
+async function cachingCaller(touchAfterMs) {
+  const world = await replicas({ idleMs: 0, peers: 3 });
+  const { peer } = world.sim.peer(2);
+  const caller = sessionStore(peer, { touchAfterMs, hold: false, ttlMs: 2 * MINUTE_MS });
+  const { cache } = peer.runtime.features.stores.members.get("sessions").core;
+  // The read of another key renews the lease, as other users' pages would.
+  const read = async () => {
+    await world.run(caller.get("other"));
+    return await world.run(caller.get("id"));
+  };
+  for (let count = 0; count < 3; count += 1) await read();
+  return { ...world, cache, read };
+}
+
+test("with touchAfterMs, a session stays in the near cache, and a logout still shows at once", async () => {
+  const { sim, here, run, cache, read } = await cachingCaller(MINUTE_MS);
+  await sim.runForAsync(30_000);
+  const { hitCount } = cache;
+  expect([await read(), cache.hitCount]).toEqual([expect.anything(), hitCount + 1]);
+  await run(here.destroy("id"));
+  expect(await read()).toBeNull();
+});
+
+test("a cached session keeps half of its lifetime, although another member's small touches invalidate nothing", async () => {
+  const { sim, load, read } = await cachingCaller(Infinity);
+  for (let elapsedMs = 0; elapsedMs < 80_000; elapsedMs += 2_000) {
+    end(await load());
+    await sim.runForAsync(2_000);
+  }
+  expect(Date.parse((await read()).cookie.expires) - Date.now()).toBeGreaterThan(MINUTE_MS);
 });

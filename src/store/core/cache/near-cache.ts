@@ -79,7 +79,7 @@ export class NearCache {
       now >= entry.endsAtMs
     )
       return undefined;
-    if (now >= entry.askedAtMs + expiryLagMs) return undefined;
+    if (expiryLagMs !== Infinity && mayLagTooMuch(entry, expiryLagMs, now)) return undefined;
     if (entry.lease.channel.isOver || this.#mayBeSkipped) return undefined;
     if (!this.#leases.use(entry.lease, now)) return undefined;
     if (this.#context.shortage.evicts && !this.#hits.has(entry)) this.#noteHit(entry, now);
@@ -199,6 +199,11 @@ export class NearCache {
       while (keys.length > 0) channel.sendUses(keys.splice(0, MAX_USES));
     this.#hits.clear();
   }
+}
+
+/** A cached expiry may lag by the entry's age. That must stay below the reader's limit, and half of the lifetime. */
+function mayLagTooMuch({ askedAtMs, endsAtMs }: Entry, expiryLagMs: number, now: number): boolean {
+  return now - askedAtMs >= Math.min(expiryLagMs, (endsAtMs - askedAtMs) / 2);
 }
 
 function bytesOf({ key, answer }: Entry): number {
