@@ -155,3 +155,40 @@ test("the mesh postpones repeated updates of its services to the end of the even
   await mesh.run(() => mesh.context.later(call));
   expect(call).toHaveBeenCalled();
 });
+
+/** Builds a mesh with a busy and an idle service, in an event loop whose iterations the test ends. */
+function meshWithBusyService(clock) {
+  const ends = [];
+  const real = { defer: queueMicrotask, nextTurn: () => new Promise((end) => ends.push(end)) };
+  const simulated = { defer: undefined, nextTurn: undefined, setTimer: (end) => ends.push(end) };
+  const environment = { ...ENVIRONMENT, now: () => 0, ...{ real, simulated }[clock] };
+  const mesh = new Mesh(LEGACY_BASE, environment, DEFAULT_LIMITS);
+  const [busy, idle] = [true, false].map((isBusy) => ({ isBusy: () => isBusy, update: vi.fn() }));
+  mesh.add(busy);
+  mesh.add(idle);
+  mesh.drain();
+  busy.update.mockClear();
+  idle.update.mockClear();
+  return { mesh, environment, busy, idle, ends };
+}
+
+test.each(["real", "simulated"])(
+  "a busy service is updated once, with the time at the end of the event-loop iteration (%s clock)",
+  async (clock) => {
+    const { mesh, environment, busy, ends } = meshWithBusyService(clock);
+    for (let count = 0; count < 10; count += 1) {
+      await mesh.run(() => {}, busy);
+      mesh.drainData();
+    }
+    environment.now = () => 3_000;
+    for (const end of ends) end();
+    await vi.waitFor(() => expect(busy.update.mock.calls).toEqual([[3_000, true]]));
+  },
+);
+
+test("an idle service does not wait for the update of a busy one", async () => {
+  const { mesh, busy, idle } = meshWithBusyService("real");
+  await mesh.run(() => {}, busy);
+  await mesh.run(() => {}, idle);
+  expect(idle.update).toHaveBeenCalledOnce();
+});

@@ -19,6 +19,7 @@ import { LeasePrefetch } from "./core/cache/lease-prefetch.js";
 import { BlockedMembers, SILENT_TABLE } from "./core/cluster/blocked-members.js";
 import type { Exclusion } from "./core/cluster/exclusion.js";
 import { exclusionOf } from "./core/cluster/exclusion.js";
+import { FrameLoad } from "./core/cluster/frame-load.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
@@ -97,6 +98,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   readonly #context: MemberContext;
   /** The names of the stores for which this peer has already checked its disk for a journal. */
   readonly #checkedForJournal = new Set<string>();
+  readonly #load = new FrameLoad();
   #isClosed = false;
 
   readonly frames: ServiceFrames<StoreFrame> = {
@@ -105,6 +107,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       if (frame.kind === "ping") return this.#context.blockedMembers.onPing(link);
       const member =
         frame.kind === "keep" ? this.#heirOf(frame.name) : this.members.get(frame.name);
+      this.#load.onFrame(now);
       member?.core.onFrame(link, frame, now);
     },
   };
@@ -265,6 +268,10 @@ export class PeerStores implements Feature, Service<StoreFrame> {
         ...(member && member.role !== "heir" && { calls: member.caller.figures.summary }),
       };
     });
+  }
+
+  isBusy(now: number): boolean {
+    return this.#load.isBusy(now);
   }
 
   update(now: number, hadOnlyOwnInput: boolean): void {

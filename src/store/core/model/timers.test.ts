@@ -5,7 +5,7 @@ test("a store's due timers fire exactly once, in the order in which their names 
   const [timers, fired] = [new Timers(), []];
   for (const [name, atMs] of [
     ["sweep", 1],
-    ["linger", 2],
+    ["burst", 2],
     ["tick", 9],
   ]) {
     timers.on(name, () => fired.push(name));
@@ -14,7 +14,7 @@ test("a store's due timers fire exactly once, in the order in which their names 
   expect(timers.nextAtMs).toBe(1);
   timers.fire(2);
   timers.fire(3);
-  expect([fired, timers.nextAtMs]).toEqual([["linger", "sweep"], 9]);
+  expect([fired, timers.nextAtMs]).toEqual([["burst", "sweep"], 9]);
 });
 
 test("Timers.setIfEarlier never postpones a timer, and a timer's handler may set that timer again", () => {
