@@ -45,16 +45,22 @@ test("a write that has waited at its holder does not run while the caller is out
   expect(write.result.outcome).toBe("done");
 });
 
-test("writes complete in order, and are sent once, although every frame takes longer than the last", () => {
+test("late writes complete in order, although the caller's acknowledgement is stuck behind later calls", () => {
   const net = netWithDelays();
   const writes = [1, 2, 3].map(() => net.caller.call("increment", "k", { value: 1 }));
-  const sent = new Set();
-  const fromCaller = (frame, { from }) => from === net.caller && sent.add(frame);
-  for (let delayMs = 1_000; delayMs <= 5_000; delayMs += 1_000) {
-    net.skip(delayMs);
-    net.deliver(fromCaller);
-    while (net.deliver((_, { from }) => from !== net.caller));
-  }
+  net.skip(3_000);
+  net.runFor(700, ({ kind }, { from }) => kind !== "ack" || from !== net.caller);
   expect(writes.map(({ result }) => result?.value.slice(1))).toEqual(["1", "2", "3"]);
-  expect([...sent].flatMap(({ calls }) => calls ?? [])).toHaveLength(3);
+});
+
+test("a holder does not take its own stall for a caller that is out of reach", () => {
+  const net = netWithDelays();
+  const { holder, caller } = net;
+  holder.isPaused = true;
+  const write = caller.call("set", "k", { value: 1 });
+  net.runFor(50);
+  net.skip(3_000);
+  holder.isPaused = false;
+  net.runFor(200, (_, { from }) => from !== caller);
+  expect(write.result?.outcome).toBe("done");
 });

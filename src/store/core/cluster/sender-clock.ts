@@ -3,7 +3,7 @@
 // frames that were not delayed.
 
 /** A frame is late if it took this much longer than the frame before it. */
-export const PUNCTUAL_MS = 500;
+const PUNCTUAL_MS = 500;
 /** The maximum relative drift between two monotonic clocks. */
 const DRIFT = 0.001;
 /**

@@ -28,6 +28,8 @@ export interface Waiter {
 /** Tracks the members from which one store expects an answer. */
 export class Silence {
   readonly tickMs: number;
+  /** The number of ticks so far. The timer runs only while something waits. */
+  tickCount = 0;
   readonly #links: ReadyLinks;
   readonly #timers: Timers;
   readonly #patience: Patience;
@@ -93,6 +95,7 @@ export class Silence {
     this.#tickPart += 1 / this.#patience.factorAt(now);
     if (this.#tickPart < 1) return;
     this.#tickPart -= 1;
+    this.tickCount += 1;
     for (const address of awaited) {
       const ticks = (this.#ticks.get(address) ?? 0) + 1;
       this.#ticks.set(address, ticks);

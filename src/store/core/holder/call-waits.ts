@@ -50,7 +50,7 @@ export class CallWaits {
     const { channel, call } = job;
     const { isWrite, isScan } = OPERATIONS[call.operation.name];
     if (channel.backlog > MAX_UNSENT_FRAMES || (!isWrite && channel.isCongested)) return "link";
-    if (isWrite && !channel.isOwn && !channel.callerCheck.confirm(now)) return "link";
+    if (isWrite && !isStillAwaited(job, now)) return "link";
     if (isWrite && !this.#parts.callBudget.mayRunWrite()) return "queue";
     if (isWrite && !this.#hasRoomForReceipt(job)) return "receipts";
     if (!isWrite && this.#needsLease(job, now)) return "lease";
@@ -106,4 +106,8 @@ export class CallWaits {
       readers.revoke(hash, now, OPERATIONS[name].changesValue ? channel : undefined);
     return readers.isRevoking(hash);
   }
+}
+
+function isStillAwaited({ call: { timeoutMs }, channel, endsAtMs }: Job, now: number): boolean {
+  return channel.isOwn || channel.callerCheck.confirm(endsAtMs - timeoutMs, timeoutMs, now);
 }
