@@ -28,6 +28,8 @@ function oneLine(text: string): string {
   const words = withoutPrivateKey(text)
     // Remove the value of an unknown flag, because it may be a secret.
     .replace(/(?<=unknown option '[^=']*)=[\s\S]*'/, "'")
+    // One session ID in 64 begins with a dash.
+    .replace(/unknown option '-[^-'][^']+'/, "$&: if this is a key, put it last, after --")
     .replace(/^error: /, "")
     .trim()
     .replaceAll(/\s*\n\s*/g, " ");
