@@ -1,0 +1,21 @@
+import { expect, test, vi } from "vitest";
+import { PostponedUpdate } from "./postponed-update.js";
+
+test.each([
+  ["an iteration brings no input", [2, 1, 0, 0], 1.5],
+  ["it has waited 2 ms", [2, 1, 1, 1, 1, 1], 2],
+])("a postponed update gathers input until %s", (_, inputsByTurn, expectedMs) => {
+  const ends = [];
+  let now = 0;
+  const update = vi.fn(() => now);
+  const postponed = new PostponedUpdate(
+    { now: () => now, setTimer: (end) => ends.push(end) },
+    update,
+  );
+  for (const inputs of inputsByTurn) {
+    for (let left = inputs; left > 0; left -= 1) postponed.request(now);
+    now += 0.5;
+    ends.shift()?.();
+  }
+  expect(update).toHaveNthReturnedWith(1, expectedMs);
+});
