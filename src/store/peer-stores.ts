@@ -107,7 +107,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       if (frame.kind === "ping") return this.#context.blockedMembers.onPing(link);
       const member =
         frame.kind === "keep" ? this.#heirOf(frame.name) : this.members.get(frame.name);
-      this.#load.onFrame(now);
+      this.#load.onFrame(frame, now);
       member?.core.onFrame(link, frame, now);
     },
   };
