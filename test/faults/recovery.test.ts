@@ -126,7 +126,8 @@ faultTest(
 
 faultTest(
   "a firewall forgets connections, then cuts h3 from h4: every request runs exactly once and no member is removed, despite silently dropped connections and two hosts that cannot reach each other",
-  { hosts: 4 },
+  // Every agent must redial within about a second, which it may miss while the other clusters start.
+  { hosts: 4, concurrent: false },
   async (cluster) => {
     const requests = await RequestTracker.open(cluster);
     await requests.exchange(cluster.hosts);

@@ -24,13 +24,17 @@ const HOSTS = 6;
  */
 const TEST_TIMEOUT_MS = 480_000;
 
-/** Declares a fault test, which runs concurrently with the other tests of its file. */
+/** Declares a fault test, which by default runs concurrently with the other tests of its file. */
 export function faultTest(
   fault: string,
-  { tags = [], ...setup }: Partial<ClusterSetup> & Pick<TestOptions, "tags">,
+  {
+    tags = [],
+    concurrent = true,
+    ...setup
+  }: Partial<ClusterSetup> & Pick<TestOptions, "tags" | "concurrent">,
   run: (cluster: FaultCluster) => Promise<void>,
 ): void {
-  test.concurrent(fault, { tags, timeout: TEST_TIMEOUT_MS }, async ({ task }) => {
+  test(fault, { tags, concurrent, timeout: TEST_TIMEOUT_MS }, async ({ task }) => {
     const cluster = await FaultCluster.start({ hosts: HOSTS, ...setup });
     let hasPassed = false;
     try {
