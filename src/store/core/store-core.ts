@@ -58,6 +58,8 @@ export class StoreCore {
   readonly channels: Channels;
   /** Whether the core has received input since `nextAtMs` was last called. */
   #hasInput = true;
+  /** Until this time, late frames are put down to a stall of this process. */
+  #catchesUpUntilMs = 0;
   readonly #timers = new Timers();
   readonly #leases: Leases;
   readonly #prefetch: LeasePrefetch;
@@ -147,7 +149,8 @@ export class StoreCore {
     this.#hasInput = true;
     channel.endBurst();
     this.#context.silence.onHeard(link.address);
-    channel.onFrame(frame, now);
+    this.#noteStall(now);
+    channel.onFrame(frame, now < this.#catchesUpUntilMs, now);
     this.#handle(channel, frame, now);
   }
 
@@ -216,7 +219,13 @@ export class StoreCore {
   onTimeout(now: number): void {
     if (now < this.#timers.nextAtMs) return;
     this.#hasInput = true;
+    this.#noteStall(now);
     this.#timers.fire(now);
+  }
+
+  #noteStall(now: number): void {
+    const { silenceMs } = this.#context;
+    if (now > this.#timers.nextAtMs + silenceMs) this.#catchesUpUntilMs = now + silenceMs;
   }
 
   #isForged(frame: FrameBody, now: number): boolean {

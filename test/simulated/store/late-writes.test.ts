@@ -26,7 +26,7 @@ test.each([
   const { holder } = net;
   const caller = callerIn(net);
   caller.call("set", "k", { value: 1 });
-  net.skip(3_000);
+  net.runFor(3_000, () => false);
   turnAway(net, caller);
   net.settle();
   expect(holder.run("get", "k")).toBeUndefined();
@@ -48,7 +48,7 @@ test("a write that has waited at its holder does not run while the caller is out
 test("late writes complete in order, although the caller's acknowledgement is stuck behind later calls", () => {
   const net = netWithDelays();
   const writes = [1, 2, 3].map(() => net.caller.call("increment", "k", { value: 1 }));
-  net.skip(3_000);
+  net.runFor(3_000, () => false);
   net.runFor(700, ({ kind }, { from }) => kind !== "ack" || from !== net.caller);
   expect(writes.map(({ result }) => result?.value.slice(1))).toEqual(["1", "2", "3"]);
 });
@@ -62,5 +62,13 @@ test("a holder does not take its own stall for a caller that is out of reach", (
   net.skip(3_000);
   holder.isPaused = false;
   net.runFor(200, (_, { from }) => from !== caller);
+  expect(write.result?.outcome).toBe("done");
+});
+
+test("a write that only its holder's stall has delayed runs at once", () => {
+  const net = netWithDelays();
+  const write = net.caller.call("set", "k", { value: 1 });
+  net.skip(3_000);
+  while (net.deliver(({ kind }, { from }) => kind !== "ack" || from !== net.caller));
   expect(write.result?.outcome).toBe("done");
 });
