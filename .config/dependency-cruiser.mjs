@@ -17,8 +17,8 @@ const ORDER = {
     "discovery table replication links overlay detection self exchanges updates joining .",
   "src/topics/core": "model state broadcast publishing subscribing .",
   "src/store": "core codec disk .",
-  "src/store/core":
-    "model compat memory copy cluster placement cache client backup capacity holder .",
+  "src/store/core": `model compat memory copy clocks liveness directory channels context recovery
+    placement cache client backup capacity holder .`,
   "src/peer": "security storage discovery options checks settings engine members network worker .",
   "src/adapters":
     "common stores sessions limiters shutdown next balancing sockets pubsub leases cron .",

@@ -2,7 +2,7 @@
 // last holder. That member's journal has every write, so the member can safely stop waiting for the seeds after a
 // timeout.
 
-import { DEFAULT_RECOVERY_MS } from "./core/cluster/recovery-gate.js";
+import { DEFAULT_RECOVERY_MS } from "./core/recovery/recovery-gate.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 

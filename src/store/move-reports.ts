@@ -2,15 +2,15 @@
 
 import { CANDIDATES_TABLE, readClaimKey } from "../shards/core/shard-entries.js";
 import { groupText } from "../shards/shard-faults.js";
-import type { Move } from "./core/cluster/move-tracker.js";
-import { MoveTracker } from "./core/cluster/move-tracker.js";
+import type { Move } from "./core/directory/move-tracker.js";
+import { MoveTracker } from "./core/directory/move-tracker.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
   JOURNALS_TABLE,
   type StoreDirectory,
   storeNameIn,
-} from "./core/cluster/store-directory.js";
+} from "./core/directory/store-directory.js";
 import type { StoresContext } from "./stores-context.js";
 import { MAX_UNOPENED_STORES } from "./stores-context.js";
 

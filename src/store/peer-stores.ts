@@ -16,10 +16,8 @@ import { groupText } from "../shards/shard-faults.js";
 import { checkFunction } from "../shards/shard-groups.js";
 import { storeCodec } from "./codec/store-codec.js";
 import { LeasePrefetch } from "./core/cache/lease-prefetch.js";
-import { BlockedMembers, SILENT_TABLE } from "./core/cluster/blocked-members.js";
-import type { Exclusion } from "./core/cluster/exclusion.js";
-import { exclusionOf } from "./core/cluster/exclusion.js";
-import { FrameLoad } from "./core/cluster/frame-load.js";
+import { FrameLoad } from "./core/channels/frame-load.js";
+import { PROBATION_TABLE } from "./core/compat/hashed-probation.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
@@ -28,8 +26,10 @@ import {
   SHORTAGES_TABLE,
   StoreDirectory,
   storeNameIn,
-} from "./core/cluster/store-directory.js";
-import { PROBATION_TABLE } from "./core/compat/hashed-probation.js";
+} from "./core/directory/store-directory.js";
+import { BlockedMembers, SILENT_TABLE } from "./core/liveness/blocked-members.js";
+import type { Exclusion } from "./core/liveness/exclusion.js";
+import { exclusionOf } from "./core/liveness/exclusion.js";
 import { MemoryGuard } from "./core/memory/memory-guard.js";
 import type { StoreFrame } from "./core/model/store-frames.js";
 import { CrashedHolders } from "./crashed-holders.js";

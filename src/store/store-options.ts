@@ -3,7 +3,7 @@
 import { GossipError } from "../base/core/errors.js";
 import { optionText } from "../base/input/wrong-input.js";
 import { type Logger, warnOnce } from "../base/logger.js";
-import type { StoreRules } from "./core/cluster/store-context.js";
+import type { StoreRules } from "./core/context/store-context.js";
 import { MAX_TIMEOUT_MS } from "./core/copy/receipts.js";
 import { MAX_TTL_MS } from "./core/model/store-frames.js";
 

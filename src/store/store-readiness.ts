@@ -4,7 +4,7 @@ import { thrownCode } from "../base/core/thrown.js";
 import { warnOnce } from "../base/logger.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
-import type { StoreDirectory } from "./core/cluster/store-directory.js";
+import type { StoreDirectory } from "./core/directory/store-directory.js";
 import { type Exposure, NO_EXPOSURE } from "./core/placement/outgoing.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";

@@ -1,8 +1,8 @@
 // The state of a store that is shared by the modules that handle its calls, its waits and its graceful leave.
 
 import type { Waits } from "../base/time/waits.js";
-import type { StoreRules } from "./core/cluster/store-context.js";
-import type { StoreDirectory } from "./core/cluster/store-directory.js";
+import type { StoreRules } from "./core/context/store-context.js";
+import type { StoreDirectory } from "./core/directory/store-directory.js";
 import type { StoreCore } from "./core/store-core.js";
 import type { StoreFaults } from "./store-faults.js";
 

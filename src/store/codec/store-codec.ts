@@ -5,8 +5,8 @@ import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
 import type { FrameCodec } from "../../mesh/message-codec.js";
-import { MAX_MISSING } from "../core/cluster/missing-holders.js";
 import { MAX_TERMS } from "../core/copy/version-vector.js";
+import { MAX_MISSING } from "../core/directory/missing-holders.js";
 import type {
   CopyFrame,
   FrameBody,

@@ -3,7 +3,7 @@
 
 import { nextTickMs } from "../../base/core/timing/ticks.js";
 import type { LocalCopies, LocalCopy } from "./backup/local-copies.js";
-import type { StoreContext } from "./cluster/store-context.js";
+import type { StoreContext } from "./context/store-context.js";
 import type { Holder } from "./holder/holder.js";
 import { clockAt } from "./model/store-frames.js";
 

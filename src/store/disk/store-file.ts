@@ -11,7 +11,7 @@ import type { FileFormat } from "../../base/system/sealed-file.js";
 import { sealed, unsealed } from "../../base/system/sealed-file.js";
 import type { Clock } from "../../base/time/clock.js";
 import { readStoreFrame, STORE_TAG, writeStoreFrame } from "../codec/store-codec.js";
-import { pagesOf } from "../core/cluster/transfer.js";
+import { pagesOf } from "../core/channels/transfer.js";
 import { OLDEST_DIALECT } from "../core/compat/dialect.js";
 import type { Copy } from "../core/copy/copy.js";
 import { Merge } from "../core/copy/merge.js";

@@ -2,9 +2,9 @@
 // order in which frames are delivered.
 
 import { describe, expect, test } from "vitest";
-import { DAY_MS } from "../../../src/store/core/cluster/missing-holders.js";
 import { MAX_RECEIPT_BYTES } from "../../../src/store/core/copy/receipts.js";
 import { MAX_TERMS } from "../../../src/store/core/copy/version-vector.js";
+import { DAY_MS } from "../../../src/store/core/directory/missing-holders.js";
 import { FRAME_BYTES } from "../../../src/store/core/model/store-frames.js";
 import { StoreNet } from "../../support/store/net.js";
 

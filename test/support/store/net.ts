@@ -9,16 +9,16 @@ import { UNLIMITED_MEMORY } from "../../../src/base/system/process-memory.js";
 import { forkRandom } from "../../../src/simulator/world/random.js";
 import { readStoreFrame, writeStoreFrame } from "../../../src/store/codec/store-codec.js";
 import { LeasePrefetch } from "../../../src/store/core/cache/lease-prefetch.js";
-import { NO_EXCLUSION } from "../../../src/store/core/cluster/exclusion.js";
+import { pagesOf } from "../../../src/store/core/channels/transfer.js";
+import { Copy } from "../../../src/store/core/copy/copy.js";
+import { Merge } from "../../../src/store/core/copy/merge.js";
+import { JSON_MARK } from "../../../src/store/core/copy/operations.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
   StoreDirectory,
-} from "../../../src/store/core/cluster/store-directory.js";
-import { pagesOf } from "../../../src/store/core/cluster/transfer.js";
-import { Copy } from "../../../src/store/core/copy/copy.js";
-import { Merge } from "../../../src/store/core/copy/merge.js";
-import { JSON_MARK } from "../../../src/store/core/copy/operations.js";
+} from "../../../src/store/core/directory/store-directory.js";
+import { NO_EXCLUSION } from "../../../src/store/core/liveness/exclusion.js";
 import { MemoryGuard } from "../../../src/store/core/memory/memory-guard.js";
 import { clockAt, hashOf } from "../../../src/store/core/model/store-frames.js";
 import { StoreCore } from "../../../src/store/core/store-core.js";

@@ -6,7 +6,7 @@
 // does not grow. After that, the copy has every change of the holder's current run of writes (its term), in order.
 
 import { assert } from "../../../base/core/assert.js";
-import { EXPIRY_LAG_MS } from "../cluster/transfer.js";
+import { EXPIRY_LAG_MS } from "../channels/transfer.js";
 import { NO_TERM } from "../compat/floor.js";
 import type { Copy } from "../copy/copy.js";
 import { SAME_EXPIRY_MS } from "../copy/merge.js";

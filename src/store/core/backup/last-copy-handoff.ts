@@ -6,11 +6,11 @@
 // refused no frame.
 
 import { assert } from "../../../base/core/assert.js";
-import type { Channel } from "../cluster/channel.js";
-import type { Waiter } from "../cluster/silence.js";
-import type { StoreContext } from "../cluster/store-context.js";
-import { sendCopy } from "../cluster/transfer.js";
+import type { Channel } from "../channels/channel.js";
+import { sendCopy } from "../channels/transfer.js";
+import type { StoreContext } from "../context/store-context.js";
 import type { Copy } from "../copy/copy.js";
+import type { Waiter } from "../liveness/silence.js";
 
 const HEIRS = 2;
 /**

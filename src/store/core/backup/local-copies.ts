@@ -6,15 +6,15 @@
 
 import { GENERATION_EPOCH_MS } from "../../../base/core/members/own-record.js";
 import { claimKey } from "../../../shards/core/shard-entries.js";
-import type { Channel } from "../cluster/channel.js";
-import type { StoreContext } from "../cluster/store-context.js";
-import { newId } from "../cluster/store-context.js";
-import type { Listing } from "../cluster/store-directory.js";
-import { COPIES_TABLE, encodeListing } from "../cluster/store-directory.js";
-import { pagesOf, sendCopy } from "../cluster/transfer.js";
+import type { Channel } from "../channels/channel.js";
+import { pagesOf, sendCopy } from "../channels/transfer.js";
 import { RECEIPT_FRAME_BYTES } from "../compat/dialect.js";
+import type { StoreContext } from "../context/store-context.js";
+import { newId } from "../context/store-context.js";
 import { Copy } from "../copy/copy.js";
 import { Merge } from "../copy/merge.js";
+import type { Listing } from "../directory/store-directory.js";
+import { COPIES_TABLE, encodeListing } from "../directory/store-directory.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import type { ChangeLog } from "../model/change-log.js";
 import type {

@@ -4,8 +4,8 @@
 //
 // Invariant: a lease runs from the time of its request, so it expires here before it expires at the granting holder.
 
-import type { Channel } from "../cluster/channel.js";
-import type { StoreContext } from "../cluster/store-context.js";
+import type { Channel } from "../channels/channel.js";
+import type { StoreContext } from "../context/store-context.js";
 import type { LeaseFrame } from "../model/store-frames.js";
 import { clockAt } from "../model/store-frames.js";
 import type { LeasePrefetch } from "./lease-prefetch.js";

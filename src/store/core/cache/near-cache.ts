@@ -6,8 +6,8 @@
 // - The entry's shard has had a single, unchanged claim since the read was sent.
 
 import { assert } from "../../../base/core/assert.js";
-import type { Channel } from "../cluster/channel.js";
-import type { StoreContext } from "../cluster/store-context.js";
+import type { Channel } from "../channels/channel.js";
+import type { StoreContext } from "../context/store-context.js";
 import type { Operation } from "../model/operation.js";
 import type { Answer } from "../model/store-frames.js";
 import { clockAt, MAX_USES } from "../model/store-frames.js";

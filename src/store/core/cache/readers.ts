@@ -6,9 +6,9 @@
 // invalidations before its next lease.
 
 import { assert } from "../../../base/core/assert.js";
-import type { Channel } from "../cluster/channel.js";
-import type { StoreContext } from "../cluster/store-context.js";
+import type { Channel } from "../channels/channel.js";
 import { UnannouncedTimeouts } from "../compat/short-timeouts.js";
+import type { StoreContext } from "../context/store-context.js";
 import { shardOf } from "../model/store-frames.js";
 import { Lateness } from "./lateness.js";
 import { LEASE_WAIT_MS } from "./leases.js";

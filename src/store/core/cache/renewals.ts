@@ -5,8 +5,8 @@
 // again, and echoes the time of the request. It is sent at most once, and never after the answer to a later request.
 
 import { assert } from "../../../base/core/assert.js";
-import type { Channel } from "../cluster/channel.js";
-import type { StoreContext } from "../cluster/store-context.js";
+import type { Channel } from "../channels/channel.js";
+import type { StoreContext } from "../context/store-context.js";
 import type { Leases } from "./leases.js";
 import type { Readers } from "./readers.js";
 import type { Succession } from "./succession.js";

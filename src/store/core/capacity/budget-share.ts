@@ -4,7 +4,7 @@
 //
 // Invariant: levelling only moves capacity between holders. Their shares still add up to the number of shards.
 
-import type { StoreContext } from "../cluster/store-context.js";
+import type { StoreContext } from "../context/store-context.js";
 import { QUIET_MS } from "../placement/balance-clock.js";
 import type { OwnRoom } from "../placement/own-room.js";
 

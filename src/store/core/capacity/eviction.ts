@@ -5,7 +5,7 @@
 
 import { assert } from "../../../base/core/assert.js";
 import type { Readers } from "../cache/readers.js";
-import type { StoreContext } from "../cluster/store-context.js";
+import type { StoreContext } from "../context/store-context.js";
 import { hashOf, MAX_USES } from "../model/store-frames.js";
 import type { OpenShard } from "./tombstones.js";
 

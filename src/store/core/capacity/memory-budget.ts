@@ -4,9 +4,9 @@
 // evict, the least recently used values. A store that is set to refuse writes when full never drops a value.
 
 import { assert } from "../../../base/core/assert.js";
-import type { StoreContext } from "../cluster/store-context.js";
-import type { Shortage } from "../cluster/store-directory.js";
-import { NO_SHORTAGE } from "../cluster/store-directory.js";
+import type { StoreContext } from "../context/store-context.js";
+import type { Shortage } from "../directory/store-directory.js";
+import { NO_SHORTAGE } from "../directory/store-directory.js";
 import { clockAt } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { sizeOf } from "../model/store-record.js";

@@ -5,10 +5,10 @@
 // are and however full the store is. With journals it always keeps them, because any disk may have a copy. The holder
 // drops nothing from a shard that it is not serving.
 
-import type { Channel } from "../cluster/channel.js";
-import { DAY_MS } from "../cluster/missing-holders.js";
-import type { StoreContext } from "../cluster/store-context.js";
+import type { Channel } from "../channels/channel.js";
+import type { StoreContext } from "../context/store-context.js";
 import type { Copy } from "../copy/copy.js";
+import { DAY_MS } from "../directory/missing-holders.js";
 import { clockAt } from "../model/store-frames.js";
 import type { StoreRecord, TombstoneKind } from "../model/store-record.js";
 import { TOMBSTONE_MS } from "../model/store-record.js";

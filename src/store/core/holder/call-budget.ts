@@ -6,7 +6,7 @@
 // acknowledges it, so the total size of such writes has its own limit.
 
 import { assert } from "../../../base/core/assert.js";
-import type { Channel } from "../cluster/channel.js";
+import type { Channel } from "../channels/channel.js";
 import type { MemoryGuard } from "../memory/memory-guard.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import { sizeOf } from "../model/store-record.js";

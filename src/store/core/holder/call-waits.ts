@@ -5,7 +5,7 @@
 
 import type { Leases } from "../cache/leases.js";
 import type { Readers } from "../cache/readers.js";
-import type { StoreContext } from "../cluster/store-context.js";
+import type { StoreContext } from "../context/store-context.js";
 import type { Copy } from "../copy/copy.js";
 import type { ShardView } from "../copy/operations.js";
 import { invalidatesReads } from "../copy/operations.js";

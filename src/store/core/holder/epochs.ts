@@ -5,9 +5,9 @@
 // without a known predecessor gets a random number. That applies to copies loaded from disk, to older library versions,
 // and to a take-over from a failed holder, which may still be running on the other side of a split.
 
-import type { StoreContext } from "../cluster/store-context.js";
-import { newId } from "../cluster/store-context.js";
-import { isServed, type Listing } from "../cluster/store-directory.js";
+import type { StoreContext } from "../context/store-context.js";
+import { newId } from "../context/store-context.js";
+import { isServed, type Listing } from "../directory/store-directory.js";
 
 /**
  * The maximum step from one epoch number (the ID of a holder's tenure of a shard) to the next. The step is random, so

@@ -4,7 +4,7 @@
 // Invariant: calls to the same key from the same link leave the queue in their original order.
 
 import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
-import type { Channel } from "../cluster/channel.js";
+import type { Channel } from "../channels/channel.js";
 import { OPERATIONS } from "../model/operation.js";
 import type { Call } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";

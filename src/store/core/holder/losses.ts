@@ -3,7 +3,7 @@
 // Invariant: a shard is reported if it opens empty although this member has seen a complete copy of it, or if it opens
 // from a copy that may have missed changes.
 
-import type { StoreContext } from "../cluster/store-context.js";
+import type { StoreContext } from "../context/store-context.js";
 import type { Copy } from "../copy/copy.js";
 import type { MergeLosses } from "../copy/merge.js";
 

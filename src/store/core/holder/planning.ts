@@ -3,7 +3,7 @@
 // Invariant: a change that affects one of this holder's shards triggers a new plan immediately. All other changes are
 // batched into one plan, because every holder receives them.
 
-import type { StoreContext } from "../cluster/store-context.js";
+import type { StoreContext } from "../context/store-context.js";
 import type { Copy } from "../copy/copy.js";
 import type { Site } from "../model/site.js";
 import { BalanceClock } from "../placement/balance-clock.js";

@@ -10,9 +10,9 @@
 // Invariant: a merged copy refuses all other holders, and has no acknowledged write that the holder lacks.
 
 import { assert } from "../../../base/core/assert.js";
-import type { Channel } from "../cluster/channel.js";
-import type { Listing } from "../cluster/store-directory.js";
+import type { Channel } from "../channels/channel.js";
 import type { Merge } from "../copy/merge.js";
+import type { Listing } from "../directory/store-directory.js";
 import type { AdoptFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 
 type Stage =

@@ -8,9 +8,9 @@
 // - A backup that is in sync has all of the holder's writes.
 
 import { assert } from "../../../base/core/assert.js";
-import type { Channel } from "../cluster/channel.js";
-import type { Transfer } from "../cluster/transfer.js";
-import { sendCopy } from "../cluster/transfer.js";
+import type { Channel } from "../channels/channel.js";
+import type { Transfer } from "../channels/transfer.js";
+import { sendCopy } from "../channels/transfer.js";
 import type { Copy } from "../copy/copy.js";
 import type { Replica } from "./replica.js";
 import type { ShardJobs } from "./shard-jobs.js";

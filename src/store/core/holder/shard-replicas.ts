@@ -8,12 +8,12 @@
 
 import { assert } from "../../../base/core/assert.js";
 import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
-import type { Channel } from "../cluster/channel.js";
-import type { StoreContext } from "../cluster/store-context.js";
-import { newId } from "../cluster/store-context.js";
-import type { Listing } from "../cluster/store-directory.js";
-import { isServed } from "../cluster/store-directory.js";
+import type { Channel } from "../channels/channel.js";
+import type { StoreContext } from "../context/store-context.js";
+import { newId } from "../context/store-context.js";
 import { Merge } from "../copy/merge.js";
+import type { Listing } from "../directory/store-directory.js";
+import { isServed } from "../directory/store-directory.js";
 import type { PageFrame, RefusalFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
 import { covers, nextEpoch } from "./epochs.js";

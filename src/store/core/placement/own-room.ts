@@ -5,7 +5,7 @@
 // Invariant: the estimate drops immediately, but rises at most once a minute, so that copies do not move back and
 // forth.
 
-import type { StoreContext } from "../cluster/store-context.js";
+import type { StoreContext } from "../context/store-context.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import type { Room } from "../model/holder-notice.js";
 import { NO_NOTICE } from "../model/holder-notice.js";

@@ -5,9 +5,9 @@
 
 import type { Placement } from "../../../shards/core/placement.js";
 import { isHeld } from "../../../shards/core/shard-entries.js";
-import type { Listing } from "../cluster/store-directory.js";
-import { isServed, type StoreDirectory } from "../cluster/store-directory.js";
 import { declinesOnProbation } from "../compat/hashed-probation.js";
+import type { Listing } from "../directory/store-directory.js";
+import { isServed, type StoreDirectory } from "../directory/store-directory.js";
 import type { Site } from "../model/site.js";
 import { deal, leastOf, tieBreakerOf } from "./loads.js";
 import { siteHashOf } from "./sites.js";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { StoreDirectory } from "../cluster/store-directory.js";
 import { probationNoticeOf } from "../compat/hashed-probation.js";
+import { StoreDirectory } from "../directory/store-directory.js";
 import { changedSites, isNewMember, surveyOf } from "./sites.js";
 
 /**

@@ -2,9 +2,9 @@
 // are placed.
 
 import { keyHashOf } from "../../../routing/core/owner-set.js";
-import type { StoreContext } from "../cluster/store-context.js";
-import type { StoreDirectory } from "../cluster/store-directory.js";
 import { guessedNotice } from "../compat/hashed-probation.js";
+import type { StoreContext } from "../context/store-context.js";
+import type { StoreDirectory } from "../directory/store-directory.js";
 import type { Site } from "../model/site.js";
 import { outgoingOf } from "./outgoing.js";
 

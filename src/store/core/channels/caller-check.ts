@@ -4,7 +4,7 @@
 // A caller that turns to another holder closes the link or withdraws its calls, and either drops them here. So the
 // holder only has to read what the caller has sent since. It asks for an acknowledgement, which arrives behind that.
 
-import { type Silence, TICKS_UNTIL_SILENT } from "./silence.js";
+import { type Silence, TICKS_UNTIL_SILENT } from "../liveness/silence.js";
 
 /**
  * A healed link delivers its backlog within `ms`. A late write waits no longer, nor more than `ofTimeout`, because on a

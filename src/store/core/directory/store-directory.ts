@@ -8,11 +8,11 @@ import type { Candidacy, Claim, GroupId } from "../../../shards/core/shard-entri
 import { claimKey } from "../../../shards/core/shard-entries.js";
 import type { Dialect } from "../compat/dialect.js";
 import { PROBATION_TABLE } from "../compat/hashed-probation.js";
+import type { Exclusion } from "../liveness/exclusion.js";
+import { NO_EXCLUSION } from "../liveness/exclusion.js";
 import type { HolderNotice } from "../model/holder-notice.js";
 import { NO_NOTICE, noticeIn } from "../model/holder-notice.js";
 import { machineOf } from "../model/site.js";
-import type { Exclusion } from "./exclusion.js";
-import { NO_EXCLUSION } from "./exclusion.js";
 
 /**
  * The registry table with one entry for each member that holds a store and is not leaving. The key is the store's name,

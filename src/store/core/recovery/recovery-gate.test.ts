@@ -1,8 +1,8 @@
 import { describe, expect, test, vi } from "vitest";
 import { decodeFields } from "../../../base/core/json-fields.js";
+import { StampClock } from "../clocks/stamp-clock.js";
 import { Timers } from "../model/timers.js";
 import { RecoveryGate } from "./recovery-gate.js";
-import { StampClock } from "./stamp-clock.js";
 
 const WALL_MS = 1_000_000;
 const RUNNING = { isRecovered: false, versions: { isComplete: true, since: 1, wasLost: false } };

@@ -6,8 +6,10 @@
 
 import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
 import { TransferWindow } from "../../../mesh/core/transfer-window.js";
+import { SenderClock } from "../clocks/sender-clock.js";
 import type { Dialect } from "../compat/dialect.js";
 import { sizeOfReceipt } from "../copy/receipts.js";
+import type { Silence } from "../liveness/silence.js";
 import type {
   AckFrame,
   Answer,
@@ -25,8 +27,6 @@ import type { StoreRecord } from "../model/store-record.js";
 import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 import { CallerCheck } from "./caller-check.js";
 import { LinkPace } from "./link-pace.js";
-import { SenderClock } from "./sender-clock.js";
-import type { Silence } from "./silence.js";
 
 const WINDOW_BYTES = 512 * 1_024;
 /**

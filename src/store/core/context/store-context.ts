@@ -3,15 +3,15 @@
 import type { GossipErrorCode } from "../../../base/core/errors.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Registry } from "../../../registry/core/registry.js";
+import type { Channel } from "../channels/channel.js";
+import type { StampClock } from "../clocks/stamp-clock.js";
 import type { Copy, Usage } from "../copy/copy.js";
+import type { MissingHolders } from "../directory/missing-holders.js";
+import type { StoreDirectory } from "../directory/store-directory.js";
+import type { Patience } from "../liveness/patience.js";
+import type { Silence } from "../liveness/silence.js";
 import type { GuardedStore, MemoryGuard } from "../memory/memory-guard.js";
 import type { Timers } from "../model/timers.js";
-import type { Channel } from "./channel.js";
-import type { MissingHolders } from "./missing-holders.js";
-import type { Patience } from "./patience.js";
-import type { Silence } from "./silence.js";
-import type { StampClock } from "./stamp-clock.js";
-import type { StoreDirectory } from "./store-directory.js";
 
 /**
  * The options of a store at this member. A member may keep a departed holder's data for a store that its application

@@ -7,10 +7,10 @@
 
 import { assert } from "../../../base/core/assert.js";
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
+import type { Gate, StoreContext, Verdict } from "../context/store-context.js";
+import { newId } from "../context/store-context.js";
 import type { Copy } from "../copy/copy.js";
-import type { Gate, StoreContext, Verdict } from "./store-context.js";
-import { newId } from "./store-context.js";
-import { JOURNALS_TABLE } from "./store-directory.js";
+import { JOURNALS_TABLE } from "../directory/store-directory.js";
 
 export const DEFAULT_RECOVERY_MS = 10_000;
 /**

@@ -2,16 +2,22 @@
 
 import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
 import type { ReadyLink } from "../../../membership/core/links/link-details.js";
+import type { ServiceContext } from "../../../mesh/core/service.js";
 import { dialectOf, OWN_DIALECT } from "../compat/dialect.js";
+import type { StoreDirectory } from "../directory/store-directory.js";
+import type { Silence } from "../liveness/silence.js";
 import type { FrameBody } from "../model/store-frames.js";
 import { clockAt } from "../model/store-frames.js";
+import type { Timers } from "../model/timers.js";
 import { Channel } from "./channel.js";
-import type { StoreContext } from "./store-context.js";
 
 const BURST_PAUSE_MS = 1;
 
-export interface ChannelsContext
-  extends Pick<StoreContext, "mesh" | "directory" | "timers" | "silence"> {
+export interface ChannelsContext {
+  readonly mesh: ServiceContext;
+  readonly directory: StoreDirectory;
+  readonly timers: Timers;
+  readonly silence: Silence;
   /** Whether this store's transfers should yield bandwidth to those of another store. */
   givesWay(): boolean;
   onCallerConfirmed(): void;

@@ -2,12 +2,12 @@
 // limit. A backup that is low on memory cannot shrink its copies itself, because only a shard's holder evicts values
 // and refuses writes. So it relies on the holders to act on this announcement.
 
+import type { StoreContext } from "../context/store-context.js";
 import type { Usage } from "../copy/copy.js";
+import type { Shortage } from "../directory/store-directory.js";
+import { encodeShortage, NO_SHORTAGE, SHORTAGES_TABLE } from "../directory/store-directory.js";
 import type { Allowance, GuardedStore } from "../memory/memory-guard.js";
 import { FULL_ALLOWANCE } from "../memory/memory-guard.js";
-import type { StoreContext } from "./store-context.js";
-import type { Shortage } from "./store-directory.js";
-import { encodeShortage, NO_SHORTAGE, SHORTAGES_TABLE } from "./store-directory.js";
 
 /** A change in the memory limit for each copy is announced only if it exceeds this fraction. */
 const NOTABLE_CHANGE = 0.03;
