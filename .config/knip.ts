@@ -27,9 +27,8 @@ export default {
   paths: {
     "gossip/internal/*.js": ["./src/internal/*.ts"],
   },
-  ignoreDependencies: ["@bufbuild/protoc-gen-es", "@stryker-mutator/vitest-runner"],
+  ignoreDependencies: ["@bufbuild/protoc-gen-es"],
   ignoreBinaries: [
-    "stryker",
     "pngquant",
     "systemd-analyze",
     "ip",

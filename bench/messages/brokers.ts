@@ -11,19 +11,12 @@ const HOST = "127.0.0.1";
 /** Undefined for a system that needs no server. */
 export async function startBroker(
   system: string,
-  { hasStore = false } = {},
 ): Promise<{ server: Child; address: string } | undefined> {
   if (system !== "nats" && system !== "redis") return undefined;
   const port = await freePort();
   const server =
     system === "nats"
-      ? start("nats-server", [
-          "--addr",
-          HOST,
-          "--port",
-          `${port}`,
-          ...(hasStore ? ["-js", "--store_dir", newFolder()] : []),
-        ])
+      ? start("nats-server", ["--addr", HOST, "--port", `${port}`])
       : start("redis-server", [
           "--bind",
           HOST,

@@ -1,4 +1,4 @@
-// Gives one of five simulated members a fault, such as a slow disk or a blocked thread, and times the store calls of
+// Gives one of five simulated members a fault, such as a slow disk or a blocked thread, and watches the store calls of
 // the other four.
 
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -7,6 +7,9 @@ import type { Store } from "../../src/store/store.js";
 import { limitMemory } from "./limited-memory.js";
 
 const SETTLING_MS = 10_000;
+const WATCHED_MS = 4_000;
+const CALL_EVERY_MS = 130;
+const SHARDS = 5;
 const KEYS = 200;
 const PAGE = "x".repeat(50_000);
 const VALUE = "x".repeat(500);
@@ -21,10 +24,10 @@ interface Patient {
 interface Sickness {
   readonly hold?: boolean;
   /**
-   * The minimum number of large values to write before the fault begins. The "little memory" fault needs these values,
+   * The number of large values to write before the fault begins. The "little memory" fault needs these values,
    * because memory limits do not restrict a store with little data.
    */
-  readonly leastPages?: number;
+  readonly pages?: number;
   begin(patient: Patient): unknown;
 }
 
@@ -34,7 +37,7 @@ export const SICKNESSES: Record<string, Sickness> = {
   "a thread that works in slices of 100 ms": { begin: workInSlices(100) },
   "the same thread, and `hold: false`": { hold: false, begin: workInSlices(100) },
   "a thread that works in slices of 700 ms": { begin: workInSlices(700) },
-  "little memory": { leastPages: 160, begin: ({ sick }) => limitMemory(sick.peer, 16 * 2 ** 20) },
+  "little memory": { pages: 160, begin: ({ sick }) => limitMemory(sick.peer, 16 * 2 ** 20) },
   "a disk that syncs in 5 s": { begin: ({ sim, sick }) => sim.slowDisk(sick, 5_000) },
   "a disk that writes in 50 ms": { begin: ({ disk }) => (disk.appendMs = 50) },
   "a disk that writes in 150 ms": { begin: ({ disk }) => (disk.appendMs = 150) },
@@ -55,24 +58,21 @@ export const SICKNESSES: Record<string, Sickness> = {
 };
 
 /**
- * Gives one member the given fault, waits ten seconds, and then measures the other members' store calls that start
- * within `forMs`. Returns the failures and latency quantiles of those calls.
+ * Gives one member the given fault, waits ten seconds, and then watches the other members' store calls that start
+ * within `WATCHED_MS`. Returns the error messages of those calls.
  */
-export async function callsBeside(
-  { hold = true, leastPages = 0, begin }: Sickness,
-  { seed = 1, shards = 64, pages = 160, forMs = 20_000, callEveryMs = 20 } = {},
-) {
+export async function callsBeside({ hold = true, pages = 0, begin }: Sickness) {
+  const seed = 1;
   const sim = new Simulator({ seed, peers: 5, start: "stopped", options: { dataDir: "disk" } });
   const sick = sim.peer(4);
   const disk = blockingDiskOf(sick);
   const stores = sim.peers.map((each) => {
     sim.restart(each, { seeds: sim.running.map(({ address }) => address) });
     const options = { hold: hold || each !== sick, onError: () => {} };
-    return each.peer.runtime.features.stores.open("s", options, shards);
+    return each.peer.runtime.features.stores.open("s", options, SHARDS);
   });
   await sim.runForAsync(4_000);
-  for (let page = 0; page < Math.max(pages, leastPages); page += 1)
-    stores[0].set(`page-${page}`, PAGE);
+  for (let page = 0; page < pages; page += 1) stores[0].set(`page-${page}`, PAGE);
   await sim.runForAsync(1_000);
 
   const random = forkRandom(seed, "calls");
@@ -82,29 +82,24 @@ export async function callsBeside(
     if (lot < 0.05) return store.getOrSet(loadedKeyAt(sim.nowMs), () => VALUE);
     return lot < 0.5 ? store.set(anyKey(), VALUE) : store.get(anyKey());
   };
-  const durationsMs: number[] = [];
   const failures: string[] = [];
   let pendingCount = 0;
-  const time = async (store: Store) => {
-    const startMs = sim.nowMs;
+  const watch = async (store: Store) => {
     pendingCount += 1;
     await call(store).catch(({ message }) => failures.push(message));
     pendingCount -= 1;
-    durationsMs.push(sim.nowMs - startMs);
   };
 
   begin({ sim, sick, store: stores[4], disk });
-  for (let atMs = 0; atMs < SETTLING_MS + forMs; atMs += callEveryMs) {
+  for (let atMs = 0; atMs < SETTLING_MS + WATCHED_MS; atMs += CALL_EVERY_MS) {
     const store = stores[Math.floor(4 * random())];
     if (atMs < SETTLING_MS) call(store).catch(() => {});
-    else void time(store);
+    else void watch(store);
     if (sick.isRunning) sick.host.work(0, () => stores[4].get(anyKey()).catch(() => {}));
-    await sim.runForAsync(callEveryMs);
+    await sim.runForAsync(CALL_EVERY_MS);
   }
   while (pendingCount > 0) await sim.runForAsync(100);
-  durationsMs.sort((a, b) => a - b);
-  const quantile = (share: number) => durationsMs[Math.floor(share * durationsMs.length)];
-  return { failures, medianMs: quantile(0.5), p99Ms: quantile(0.99) };
+  return failures;
 }
 
 export function workInSlices(sliceMs: number) {

@@ -6,14 +6,12 @@ import { hashOf, shardOf } from "../../../src/store/core/model/store-frames.js";
 import { callsBeside, every, SICKNESSES, workInSlices } from "../../support/sick-member.js";
 import { cluster, range } from "./cluster.js";
 
-const LIGHT_LOAD = { shards: 5, pages: 0, forMs: 4_000, callEveryMs: 130 };
 const KEYS = range(100).map((index) => `k${index}`);
 
 test.each(Object.entries(SICKNESSES))(
   "store calls of healthy members do not fail when another member has %s",
   async (_, sickness) => {
-    const { failures } = await callsBeside(sickness, LIGHT_LOAD);
-    expect(failures).toEqual([]);
+    expect(await callsBeside(sickness)).toEqual([]);
   },
 );
 

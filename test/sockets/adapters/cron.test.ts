@@ -5,7 +5,6 @@ import type { Peer } from "gossip";
 import { runCoordinator } from "gossip/cron";
 import { schedule } from "node-cron";
 import { expect, onTestFinished, test } from "vitest";
-import { cronRows } from "../../../bench/routing/cron.js";
 import { eventually } from "../../support/eventually.js";
 import { startCluster } from "../../support/peers.js";
 
@@ -35,12 +34,6 @@ test("node-cron runs a job only at the member to which the job's name hashes, an
     expect(ran.at(-1)).not.toBe(owner);
     expect(ran.at(-1)?.isOwner("report")).toBe(true);
   });
-});
-
-test("a cron job runs exactly once even if its owner's crash, restart or pause briefly gives the job two owners", async () => {
-  const [twoOwners, ranTwice, didNotRun] = (await cronRows(12, 0)).map(({ ours }) => ours);
-  expect(twoOwners).toBeGreaterThan(0);
-  expect([ranTwice, didNotRun]).toEqual([0, 0]);
 });
 
 test("runCoordinator with the where option assigns all cron jobs to the one member that matches the filter", async () => {

@@ -1,9 +1,9 @@
-// How often a scheduled job runs twice, in the simulator. Something happens to the job's owner, and the job falls due
-// at the worst moments: whenever a member changes its mind on whether it owns the job, and as a process wakes.
+// Injects a fault at a scheduled job's owner. The job falls due at the worst moments: whenever the set of members that
+// consider themselves its owner changes, and when a paused process resumes.
 
 import { runCoordinator } from "gossip/cron";
 import { type SimPeer, Simulator } from "gossip/simulator";
-import type { Row } from "./row.js";
+import { expect, test } from "vitest";
 
 const PEERS = 4;
 
@@ -26,20 +26,11 @@ const FAULTS: readonly Fault[] = [
   },
 ];
 
-const split: Fault = async (schedule) => {
-  const { sim } = schedule;
-  sim.partition(sim.peers.slice(0, PEERS / 2), sim.peers.slice(PEERS / 2));
-  for (let second = 0; second < 60; second += 1) {
-    schedule.fallDue();
-    await sim.runForAsync(1_000);
-  }
-};
-
 /** One job in one cluster. */
 class Schedule {
   readonly sim: Simulator;
   readonly job: string;
-  /** Each time that it fell due: how many took themselves for its owner, and how many ran it. */
+  /** For each due time, how many members considered themselves the owner, and how many ran the job. */
   readonly dues: { owners: number; runners: number }[] = [];
   readonly #deciding = new Set<Promise<void>>();
 
@@ -88,28 +79,11 @@ class Schedule {
   }
 }
 
-/** So many runs, each with a crash, a join or a pause; and a few with a split. */
-export async function cronRows(runs: number, splits = 20): Promise<Row[]> {
-  const [whole, halves]: [Schedule["dues"], Schedule["dues"]] = [[], []];
-  for (let seed = 0; seed < runs; seed += 1) {
-    whole.push(...(await new Schedule(seed).play(FAULTS[seed % FAULTS.length] ?? split)));
-  }
-  for (let seed = 0; seed < splits; seed += 1)
-    halves.push(...(await new Schedule(seed).play(split)));
-  const head = `cron, ${runs} crashes, joins and pauses, due at ${whole.length} worst moments`;
-  const count = (dues: typeof whole, isSo: (due: (typeof whole)[0]) => boolean) =>
-    dues.filter(isSo).length;
-  return [
-    { what: `${head}: two owners`, ours: count(whole, ({ owners }) => owners > 1) },
-    { what: "the same: ran twice", ours: count(whole, ({ runners }) => runners > 1), atMost: 0 },
-    {
-      what: "the same: had an owner, and did not run",
-      ours: count(whole, ({ owners, runners }) => owners > 0 && runners === 0),
-      atMost: 0,
-    },
-    {
-      what: `cron, ${splits} splits of a minute, due ${halves.length} times: ran twice`,
-      ours: count(halves, ({ runners }) => runners > 1),
-    },
-  ];
-}
+test("a cron job runs exactly once even if its owner's crash, restart or pause briefly gives the job two owners", async () => {
+  const dues: Schedule["dues"] = [];
+  for (let seed = 0; seed < 12; seed += 1)
+    dues.push(...(await new Schedule(seed).play(FAULTS[seed % FAULTS.length])));
+  expect(dues.some(({ owners }) => owners > 1)).toBe(true);
+  expect(dues.filter(({ runners }) => runners > 1)).toEqual([]);
+  expect(dues.filter(({ owners, runners }) => owners > 0 && runners === 0)).toEqual([]);
+});

@@ -4,10 +4,10 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { delimiter, dirname } from "node:path";
-import { describeMachine } from "../bench/support/report.js";
-import { findRelease, install } from "./other-node.js";
+import { findRelease, install } from "../../scripts/other-node.js";
+import { describeMachine } from "./report.js";
 
-const FOLDER = new URL("../bench/", import.meta.url);
+const FOLDER = new URL("../", import.meta.url);
 const suites = readdirSync(FOLDER).flatMap((file) => /^(.+)\.ts$/.exec(file)?.[1] ?? []);
 // A suite reads its flags from `process.argv`.
 const [suite] = process.argv.splice(2, 1);
