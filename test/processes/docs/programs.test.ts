@@ -9,7 +9,7 @@ import { testEach } from "../../support/test-sets.js";
 
 testEach({
   quick: [
-    ["docs/guides/membership.md", "addSeed(", /^127\.0\.0\.1:\d+ peer0\n127\.0\.0\.1:\d+ peer1\n$/],
+    ["README.md", "addSeed(", /^peer0 peer1\npeer0 peer1\npeer1\n$/],
     ["docs/guides/shards.md", "peer.shards(", /^score: 1\n/],
   ],
   slow: [
