@@ -256,7 +256,7 @@ export class StoreCaller {
   #unsupported({ name }: Operation): GossipError {
     // Do not count an unsupported `reserve` or `fill` as a failure, because `getOrSet` falls back to other operations.
     if (name !== "reserve" && name !== "fill") this.figures.onFailed("unsupported");
-    const message = `${this.#store.subject} has a holder of release 0.3.0, which does not know ${name}: upgrade all holders first`;
+    const message = `${this.#store.subject} has a holder of an earlier release, which does not know ${name}: upgrade all holders first`;
     return new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
   }
 

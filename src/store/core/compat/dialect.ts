@@ -3,8 +3,6 @@
 
 import { CAPABILITIES, OWN_CAPABILITIES } from "../../../base/core/capabilities.js";
 import type { Membership } from "../../../mesh/core/member-lookup.js";
-import type { OperationName } from "../model/operation.js";
-import { OPERATIONS } from "../model/operation.js";
 import type { FrameBody } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { TOMBSTONE_MS } from "../model/store-record.js";
@@ -53,7 +51,6 @@ export interface Dialect {
    * kill those holders together.
    */
   readonly protectsDeploys: boolean;
-  knows(operation: OperationName): boolean;
   /** Converts a frame to the form that the member's library version needs. */
   adapt<Body extends FrameBody>(body: Body, clockMs: number): Body;
 }
@@ -70,7 +67,6 @@ export const OWN_DIALECT: Dialect = {
   guardsCallers: true,
   takesReceiptAges: true,
   protectsDeploys: true,
-  knows: () => true,
   adapt: (body) => body,
 };
 
@@ -112,7 +108,6 @@ export const OLDEST_DIALECT: Dialect = {
   guardsCallers: false,
   takesReceiptAges: false,
   protectsDeploys: false,
-  knows: (operation) => OPERATIONS[operation].code <= OPERATIONS.keys.code,
   adapt: forOldestRelease,
 };
 
@@ -123,10 +118,14 @@ export function dialectOf(capabilities: number): Dialect {
   return (capabilities & CAPABILITIES.storeOutgoing) === 0 ? LEASING_DIALECT : OWN_DIALECT;
 }
 
-/** Returns the features that all these members support. Members whose capabilities are not yet known are ignored. */
-export function commonDialect(addresses: readonly string[], membership: Membership): Dialect {
+/** Returns the capabilities that all these members have. Members whose capabilities are not yet known are ignored. */
+export function commonCapabilities(addresses: readonly string[], membership: Membership): number {
   const known = addresses.map((address) => membership.capabilitiesOf(address) || OWN_CAPABILITIES);
-  return dialectOf(known.reduce((common, each) => common & each, OWN_CAPABILITIES));
+  return known.reduce((common, each) => common & each, OWN_CAPABILITIES);
+}
+
+export function commonDialect(addresses: readonly string[], membership: Membership): Dialect {
+  return dialectOf(commonCapabilities(addresses, membership));
 }
 
 function forOldestRelease<Body extends FrameBody>(body: Body, clockMs: number): Body {
