@@ -78,6 +78,11 @@ export function parseLine(text: string): StoreLine {
 }
 
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {
+  if (text.startsWith("[")) {
+    throw invalid(
+      "it begins an array, but one JSON object on each line is expected: convert an array with jq -c '.[]'",
+    );
+  }
   let json: unknown;
   try {
     json = JSON.parse(text);

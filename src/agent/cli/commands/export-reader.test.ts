@@ -35,7 +35,7 @@ test.each([
 
 test.each([
   ["not JSON", '{"key":"secret","val'],
-  ["not a JSON object", "[]"],
+  ["not a JSON object", "7"],
   ['no "key"', '{"value":"secret"}'],
   ["key must have", '{"key":"","value":1}'],
   ["either", '{"key":"secret"}'],
@@ -55,6 +55,16 @@ test.each([
     const seen = await read([Buffer.from(`${HEADER}\n${ENTRY}\n`), Buffer.from(line, "latin1")]);
     expect(seen).toEqual([`2 ${ENTRY}`, expect.stringMatching(`^line 3: .*${fault}`)]);
     expect(seen[1]).not.toContain("secret");
+  },
+);
+
+test.each([0, 2])(
+  "gossip store import asks for one object on each line when given a JSON array with an indentation of %i",
+  async (indentation) => {
+    const array = JSON.stringify([{ key: "a", value: 1 }], undefined, indentation);
+    expect(await read([Buffer.from(array)])).toEqual([
+      expect.stringMatching(/^line 1: it begins an array, but one JSON object on each line/),
+    ]);
   },
 );
 
