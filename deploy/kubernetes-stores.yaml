@@ -89,7 +89,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: agent
-          image: gossip:0.8.0
+          image: gossip:0.9.0
           args: ["agent", "--config", "/etc/gossip/gossip.yaml"]
           env:
             - name: GOSSIP_ADVERTISE

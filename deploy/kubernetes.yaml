@@ -97,7 +97,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: agent
-          image: gossip:0.8.0
+          image: gossip:0.9.0
           args: ["agent", "--config", "/etc/gossip/gossip.yaml"]
           env:
             - name: POD_IP
