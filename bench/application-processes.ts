@@ -5,19 +5,18 @@
 //   --only deploy    some of rest, deploy, kill and pause
 //   --revision REV   measures that revision or folder in place of this build
 
-import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import type { Child } from "../test/support/child.js";
 import { callAll, ProcessCluster } from "../test/support/process-cluster.js";
 import { startAgent } from "./support/agent.js";
 import { checkoutOf } from "./support/builds.js";
+import { cpuMsWithEndedChildren } from "./support/process-figures.js";
 import { type Figures, printColumns } from "./support/report.js";
 
 const STORES = ["sessions", "rate-limits", "cache"];
 const FIRST_PORT = 21_000;
 const FIRST_AGENT_PORT = 20_900;
-const CLOCK_TICKS_A_SECOND = 100;
 const CALL_EVERY_MS = 25;
 const PUBLISH_EVERY_CALLS = 41;
 const WAVES = 4;
@@ -107,16 +106,8 @@ async function pause(index: number): Promise<void> {
   cluster.serving.push(child);
 }
 
-/** The user and system time of all members and agents, with those that have ended. See proc_pid_stat(5). */
 function cpuSeconds(): number {
-  const fieldsOf = (pid: number): string[] => readFileSync(`/proc/${pid}/stat`, "utf8").split(" ");
-  const ofRunning = [...agents, ...cluster.serving].flatMap(({ pid }) =>
-    fieldsOf(pid).slice(13, 15),
-  );
-  const ofEnded = fieldsOf(process.pid).slice(15, 17);
-  return (
-    [...ofRunning, ...ofEnded].reduce((sum, ticks) => sum + Number(ticks), 0) / CLOCK_TICKS_A_SECOND
-  );
+  return cpuMsWithEndedChildren([...agents, ...cluster.serving].map(({ pid }) => pid)) / 1_000;
 }
 
 async function underTraffic(incident: () => Promise<unknown>): Promise<Figures> {

@@ -3,10 +3,19 @@
 import { readdirSync, readFileSync } from "node:fs";
 
 const KIBIBYTES_PER_MEBIBYTE = 1_024;
+const CLOCK_TICK_MS = 10;
 
 /** CPU time of these processes since they began, in milliseconds. */
 export function cpuMsOf(pids: readonly number[]): number {
   return sum(pids.map((pid) => cpuMs(pid)));
+}
+
+/** CPU time of these processes, and of all children of this process that have ended. See proc_pid_stat(5). */
+export function cpuMsWithEndedChildren(pids: readonly number[]): number {
+  const fieldsOf = (pid: number): string[] => readFileSync(`/proc/${pid}/stat`, "utf8").split(" ");
+  const ofRunning = pids.flatMap((pid) => fieldsOf(pid).slice(13, 15));
+  const ofEnded = fieldsOf(process.pid).slice(15, 17);
+  return CLOCK_TICK_MS * sum([...ofRunning, ...ofEnded].map(Number));
 }
 
 /** Memory of these processes that is resident, in MiB. */
