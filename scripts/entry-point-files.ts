@@ -10,9 +10,6 @@ export function entryPointFiles(): GeneratedFile[] {
   return [
     withProperties("package.json", { typesVersions: typesVersions(), exports: packageExports() }),
     withProperties("tsconfig.json", { paths: compilerPaths() }),
-    withProperties(".config/typedoc.json", {
-      entryPoints: ENTRIES.map(([, source]) => `../${source}`),
-    }),
   ];
 }
 

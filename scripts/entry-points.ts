@@ -1,5 +1,5 @@
-// The one list of the package's public entry points. Vitest and knip import it. `npm run generate` copies it into
-// package.json, tsconfig.json and .config/typedoc.json, and the build reads it from package.json.
+// The one list of the package's public entry points. Vitest, knip and the API reference import it.
+// `npm run generate` copies it into package.json and tsconfig.json, and the build reads it from package.json.
 
 /** The source file of each entry point, by the name that users import. */
 export const ENTRY_POINTS: Readonly<Record<string, string>> = {

@@ -1,5 +1,6 @@
-// `npm run generate`: writes the code of the contracts, the package's version, the lists of entry points and the
-// documents' tables, offline. With `--check` it changes no tracked file, and fails if one is out of date.
+// `npm run generate`: writes the code of the contracts, the package's version, the lists of entry points, the API
+// reference and the documents' tables, offline. With `--check` it changes no tracked file, and fails if one is out of
+// date.
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -9,12 +10,14 @@ import { reflectedFile } from "../src/agent/admin/protocols/reflected-file.js";
 import { buf } from "./buf.js";
 import { entryPointFiles } from "./entry-point-files.js";
 import type { GeneratedFile } from "./generated-file.js";
+import { API_FOLDER } from "./reference/pages.js";
+import { writeReference } from "./reference/reference.js";
 import { setup as writeTestCodecs } from "./test-codecs.js";
 
 const TEMPLATE = ".config/buf.gen.yaml";
 /** What programs find in the output of the commands. */
 const SCHEMAS = "schemas";
-const FOLDERS = ["src/agent/gen", "src/gen", SCHEMAS];
+const FOLDERS = ["src/agent/gen", "src/gen", SCHEMAS, API_FOLDER];
 /** What peers serve: their own protocols, and the tools of gRPC. */
 const CONTRACTS = "proto";
 const CONTRACTS_FILE = "src/gen/contracts.ts";
@@ -55,6 +58,7 @@ async function generateInto(root: string): Promise<void> {
   // It needs the code that was just made.
   const { answerSchemas } = await import("./answer-schemas.js");
   for (const [name, text] of answerSchemas()) await writeFile(join(root, SCHEMAS, name), text);
+  await writeReference(join(root, API_FOLDER));
 }
 
 async function readFolder(folder: string): Promise<Map<string, string>> {
@@ -84,7 +88,7 @@ async function check(): Promise<void> {
     const stale = (await Promise.all(FOLDERS.map((folder) => staleFiles(folder, scratch)))).flat();
     stale.push(...(await outdatedFiles()).map(({ path }) => path));
     if (stale.length === 0) {
-      console.log("The generated code and tables are up to date.");
+      console.log("The generated code and documents are up to date.");
       return;
     }
     console.error(`Out of date: ${stale.join(", ")}. Run \`npm run generate\`.`);

@@ -16,6 +16,9 @@ export interface Cache {
 /**
  * Returns a function that deletes a key from the local cache, and from the cache of every member that uses the same
  * `name`. A cache is cleared if it may have missed an invalidation, for example after a split.
+ *
+ * @throws `GossipError` INVALID_OPTION for an invalid name, or a cache without `delete` and `clear`; STOPPED. The
+ * returned function throws as `Topic.publish` does.
  */
 export function invalidator(peer: Peer, name: string, cache: Cache): (key: string) => void {
   refusePromise("invalidator", peer);

@@ -52,8 +52,11 @@ const RESOLVED = new WeakSet<experimental.GrpcUri>();
  * reports outcomes only if that config names the balancer `gossip_round_robin`.
  *
  * ```ts
+ * import { Client, credentials } from "@grpc/grpc-js";
+ * import { registerGossipResolver } from "gossip/grpc";
+ *
  * registerGossipResolver(peer);
- * const client = new GreeterClient("gossip:///?port=grpc&role=api&near=zone", credentials.createInsecure());
+ * const client = new Client("gossip:///?port=grpc&role=api&near=zone", credentials.createInsecure());
  * ```
  *
  * If you set the channel option `grpc.default_authority`, also set `"grpc.enable_http_proxy": 0`. Otherwise grpc-js

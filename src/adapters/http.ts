@@ -24,6 +24,7 @@ export interface HealthHandlerOptions {
 
 /** Whether a peer takes work, and if it does not, the reason. */
 export interface Readiness {
+  /** Whether the peer takes work. */
   readonly isReady: boolean;
   /** Why the peer takes no work; undefined if it is ready. */
   readonly reason?: string | undefined;
@@ -51,6 +52,13 @@ export function readinessOf(peer: Peer): Readiness {
 /**
  * Returns a handler that serves `/livez` and `/readyz`. Other requests are passed to `next`, or get 404 if there is no
  * `next`.
+ *
+ * ```ts
+ * import { createServer } from "node:http";
+ * import { healthHandler } from "gossip/http";
+ *
+ * createServer(healthHandler(peer, { readyPath: "/ready" })).listen(8081);
+ * ```
  */
 export function healthHandler(
   peer: PeerOrPromise,

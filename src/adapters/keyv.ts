@@ -24,7 +24,7 @@ export type KeyvData = any;
 
 /**
  * A Keyv storage adapter, created by {@link keyvStore}. Its methods are declared `async` because Keyv 6 does not
- * recognise them otherwise.
+ * recognise them otherwise. Its calls fail with the errors of a {@link Store}.
  */
 export class KeyvStore extends EventEmitter {
   /** The underlying store that holds the entries. */
@@ -147,8 +147,14 @@ export class KeyvStore extends EventEmitter {
 }
 
 /**
- * Creates a Keyv storage adapter: `new Keyv({ store: keyvStore(peer) })`. By default, a full store evicts the least
- * recently used keys.
+ * Creates a Keyv storage adapter. By default, a full store evicts the least recently used keys.
+ *
+ * ```ts
+ * import { keyvStore } from "gossip/keyv";
+ * import { Keyv } from "keyv";
+ *
+ * const cache = new Keyv({ store: keyvStore(peer) });
+ * ```
  *
  * @throws GossipError INVALID_OPTION or STOPPED
  */

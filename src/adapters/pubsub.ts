@@ -87,14 +87,19 @@ export interface PubSubEvents {
   end: [];
 }
 
-/** Returns a client for libraries that publish and subscribe through ioredis. A peer can have any number of clients. */
+/**
+ * Returns a client for libraries that publish and subscribe through ioredis. A peer can have any number of clients.
+ *
+ * @throws `GossipError` INVALID_OPTION if `peer` is neither a peer nor a promise.
+ */
 export function pubSubClient(peer: PeerOrPromise): PubSubClient {
   return new PubSubClient(peer);
 }
 
 /**
  * An ioredis-compatible pub/sub client, created by {@link pubSubClient}. A failed call that nobody awaits is logged,
- * and does not crash the process.
+ * and does not crash the process. Once the client is closed or its peer has stopped, every asynchronous call except
+ * `quit` rejects with STOPPED.
  */
 export class PubSubClient extends EventEmitter<PubSubEvents> {
   /** The connection status, as in ioredis. Calls may already be made while it is `connecting`. */

@@ -41,6 +41,9 @@ export interface AdapterOptions {
  * lists the sockets of all servers. Calls do not wait for dead servers. Each peer supports one socket.io server.
  *
  * ```ts
+ * import { createAdapter } from "gossip/socket.io";
+ * import { Server } from "socket.io";
+ *
  * const io = new Server({ adapter: createAdapter(peer) });
  * ```
  *

@@ -36,6 +36,9 @@ const ADDRESS_TIMEOUT_MS = 1_000;
  * is never retried. Each outcome is passed to {@link Peer.report}.
  *
  * ```ts
+ * import { gossipDispatcher } from "gossip/undici";
+ * import { request } from "undici";
+ *
  * const dispatcher = gossipDispatcher(peer, { origin: "http://api", port: "http", where: "role=api" });
  * const response = await request("http://api/users", { dispatcher });
  * ```

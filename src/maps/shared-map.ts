@@ -159,13 +159,21 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     return this.#write(key, options, undefined);
   }
 
-  /** Returns the keys in sorted order, without decoding any values. */
+  /**
+   * Returns the keys in sorted order, without decoding any values.
+   *
+   * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
+   */
   keys(filter: KeyFilter = {}): string[] {
     const prefix = prefixOf("keys", filter, this.#parts.logger);
     return this.#table?.keys.withPrefix(prefix) ?? [];
   }
 
-  /** Returns the keys and their values, sorted by key. Invalid values are logged and omitted. */
+  /**
+   * Returns the keys and their values, sorted by key. Invalid values are logged and omitted.
+   *
+   * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
+   */
   entries(filter: KeyFilter = {}): [string, ReceivedValue<Schema, Value>][] {
     const prefix = prefixOf("entries", filter, this.#parts.logger);
     return this.keys({ prefix }).flatMap((key) => {
@@ -177,6 +185,8 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
   /**
    * Yields an event for each existing key, and then for each change. A slow reader gets only the newest state of each
    * key.
+   *
+   * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
    */
   watch(options: StateWatchOptions = {}): AsyncItems<MapEvent<ReceivedValue<Schema, Value>>> {
     const prefix = prefixOf("watch", options, this.#parts.logger);

@@ -37,7 +37,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   ),
   gauge(
     "health_score",
-    "How far this peer distrusts its own timers: 0 is good, 8 is worst",
+    "Local health score, which lengthens this peer's probe timeouts: 0 is good, 8 is worst",
     (peer) => peer.health().score,
   ),
   counter("probes_sent", "Probes sent over links, with or without an exchange", "probesSent"),
@@ -77,7 +77,11 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   ),
   counter("epoch_changes", "Look-ups of an owner that found a new set of owners", "epochChanges"),
   counter("keys_moved", "Watched keys that left their owner", "keysMoved"),
-  counter("owner_refusals", "Requests that this peer refused as not its own", "ownerRefusals"),
+  counter(
+    "owner_refusals",
+    "Requests that this peer refused because it does not own their key",
+    "ownerRefusals",
+  ),
   level("shards_open", "Shards and singletons that are open at this peer", "shardsOpen"),
   counter(
     "shard_moves",
@@ -154,7 +158,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     stats.bytesIn,
     stats.bytesOut,
   ]),
-  level("links", "Links to and from others", "links"),
+  level("links", "Open links, inbound and outbound", "links"),
   counter("links_opened", "Links that this peer opened", "linksOpened"),
   level("connections", "Connections to others, open or being made", "connections"),
   level("calls_under_way", "Calls of this peer that have not ended", "callsUnderWay"),
@@ -169,7 +173,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   })),
   counter("dials", "Dials to candidates, dead members and members being verified", "dialsStarted"),
   queue("queue_length", "Current size of a bounded queue or table", "length"),
-  queue("queue_limit", "Limit of that queue or table", "limit"),
+  queue("queue_limit", "Limit of a bounded queue or table", "limit"),
   counterBy(
     "callers_held_back",
     "Times that a caller was throttled for exceeding its share",
@@ -190,7 +194,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   },
   gauge(
     "certificate_expiry_timestamp_seconds",
-    "When this peer's own TLS certificate ends, in seconds since 1970; 0 without TLS",
+    "When this peer's own TLS certificate expires, in seconds since 1970; 0 without TLS",
     (peer) => (peer.stats().certificateExpiresAt ?? 0) / 1_000,
   ),
   counterBy(
@@ -224,11 +228,15 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   ),
   counterBy(
     "requests_handled",
-    "Requests that got their turn at a handler of this peer",
+    "Requests that were dispatched to a handler of this peer",
     "outcome",
     (stats) => stats.requestsHandled,
   ),
-  counter("events_dropped", "Events that a reader was too slow for", "eventsDropped"),
+  counter(
+    "events_dropped",
+    "Member events that were dropped because a reader was too slow",
+    "eventsDropped",
+  ),
   counter(
     "callbacks_failed",
     "Times that a function of the application failed, such as its logger, onError or the option allow",
@@ -246,21 +254,25 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
 export const HISTOGRAM_DEFINITIONS: readonly {
   readonly name: string;
   readonly help: string;
+  readonly labels: readonly string[];
   read(peer: MeasuredPeer): readonly Sample<HistogramFigures>[];
 }[] = [
   {
     name: "gossip_round_trip_seconds",
     help: "Round-trip time of probes on open links, and of legacy calls",
+    labels: [],
     read: (peer) => [[{}, peer.stats().roundTrips]],
   },
   {
     name: "gossip_arrival_seconds",
-    help: "Age of updates on arrival",
+    help: "Age of membership updates on arrival",
+    labels: [],
     read: (peer) => [[{}, peer.stats().arrivals]],
   },
   {
     name: "gossip_store_call_seconds",
     help: "Duration of this peer's calls to the store",
+    labels: ["store"],
     read: readCallDurations,
   },
 ];

@@ -45,7 +45,11 @@ export interface MetricRegistry {
   registerMetric(metric: object): void;
 }
 
-/** Adds the peer's metrics to the application's own registry. A registry can hold the metrics of only one peer. */
+/**
+ * Adds the peer's metrics to the application's own registry. A registry can hold the metrics of only one peer.
+ *
+ * @throws `GossipError` INVALID_OPTION if `registry` has no method `registerMetric`.
+ */
 export function registerPeerMetrics(
   peer: Peer,
   registry: MetricRegistry,

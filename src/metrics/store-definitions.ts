@@ -12,16 +12,16 @@ export const STORE_DEFINITIONS: readonly MetricDefinition[] = [
   byStore("closed_shards", "Shards that are open nowhere", (store) => store.closedShards),
   byStore(
     "shards_without_backup",
-    "Shards that are not open with a whole backup",
+    "Shards that are closed, or lack a complete backup",
     (store) => store.shardsWithoutBackup,
   ),
-  byStore("journal_stale", "1 while this member's journal fails or is too slow.", ({ own }) =>
+  byStore("journal_stale", "1 while this member's journal fails or is too slow", ({ own }) =>
     Number(own?.journal === "stale"),
   ),
-  byShare("journal_bytes", "The size of this member's journal.", "journalBytes"),
+  byShare("journal_bytes", "Size of this member's journal", "journalBytes"),
   byShare(
     "awaited_journals",
-    "Members with a journal for which closed shards wait.",
+    "Members with a journal for which closed shards wait",
     "awaitedJournals",
   ),
   byShare("keys", "Keys of the shards that this peer holds", "keys"),
@@ -37,7 +37,7 @@ export const STORE_DEFINITIONS: readonly MetricDefinition[] = [
     "isShortOfMemory",
   ),
   byShare("hits_total", "Reads by this peer that found a value", "hits"),
-  byShare("misses_total", "Reads by this peer that found none", "misses"),
+  byShare("misses_total", "Reads by this peer that found no value", "misses"),
   byShare("near_cache_hits_total", "Reads that this peer's near cache answered", "nearCacheHits"),
   metric(
     "counter",

@@ -74,6 +74,12 @@ export class PeerView {
    * Returns an immutable snapshot of the live members, keyed by address, with this peer first. A member is listed from
    * the time this peer learns of it, directly or through other members, until it fails or leaves. With
    * `failureDetection: "immediate"`, a member is listed only after it has answered this peer directly.
+   *
+   * ```ts
+   * for (const { address, info } of peer.members({ where: "role=api" }).values()) console.log(address, info.name);
+   * ```
+   *
+   * @throws {@link GossipError} INVALID_OPTION if the filter cannot be parsed.
    */
   members(options: { readonly where?: MemberFilter | undefined } = {}): MemberMap {
     return this.#runtime.members.live(withWhere("members", options, ["where"], this.logger).where);
@@ -114,6 +120,8 @@ export class PeerView {
    * Returns the owner of a key, normally chosen among the members that are ready and serving. Returns undefined if no
    * member qualifies, if fewer than `minMembers` are ready, or while this peer is joining. Peers with the same member
    * list return the same owner. The metadata key `weight` raises or lowers a member's share of the keys.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for an invalid filter, or a key that is not a string.
    */
   owner(key: string, options?: OwnerOptions): Member | undefined {
     // A call such as `keys.map(peer.owner, peer)` passes the array index as `options`, so a number is ignored.
@@ -127,13 +135,19 @@ export class PeerView {
   /**
    * Returns several owners of a key, in order of preference. With `spread: "zone"`, members with different values of
    * the metadata key `zone` are chosen first.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for an invalid filter or `count`, or a key that is not a string.
    */
   owners(key: string, options: OwnersOptions = {}): readonly Member[] {
     withWhere("owners", options, ["where", "count", "spread"], this.logger);
     return this.#runtime.ownership.owners(key, options);
   }
 
-  /** Returns whether this peer is the current owner of the key. */
+  /**
+   * Returns whether this peer is the current owner of the key.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for an invalid filter, or a key that is not a string.
+   */
   isOwner(key: string, options?: OwnerOptions): boolean {
     return this.owner(key, options)?.address === this.address;
   }
@@ -146,6 +160,8 @@ export class PeerView {
   /**
    * Yields the current owner of each of the given keys, and then each change of owner. Use it to learn which keys this
    * peer should take over or release.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for an invalid filter, or if `keys` is not a collection.
    */
   moves(options: MovesOptions): AsyncItems<KeyMove> {
     withWhere("moves", options, ["keys", "where", "signal"], this.logger);
@@ -196,6 +212,12 @@ export class PeerView {
    * Yields member events from the time of the call until the peer stops or the reader exits its loop. Each reader has
    * its own queue of up to `limits.maxQueuedEvents` events. A slow reader loses the oldest events, and receives an
    * `events-dropped` event with their count.
+   *
+   * ```ts
+   * for await (const event of peer.events()) {
+   *   if (event.type === "member-failed") console.log(event.member.address, event.reason);
+   * }
+   * ```
    */
   events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<PeerEvent> {
     const { signal } = knownOptions("events", options, ["signal"], this.logger);

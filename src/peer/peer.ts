@@ -85,14 +85,6 @@ const ANY_REQUEST_OPTIONS = [...ASK_OPTIONS, "near", "idempotent"];
  * - `map`: a few shared values, such as flags, that every member holds.
  * - `presence`: entries that disappear with the member that set them.
  * - `members`, `watch`, `events`, `owner`: the live members, their changes, and the owner of a key.
- *
- * ```ts
- * const peer = await Peer.start({ address: "127.0.0.1:0", info: { name: "peer0" } });
- * await peer.addSeed("127.0.0.1:7946");
- * for (const member of peer.members().values()) console.log(member.address, member.info.name);
- * await peer.store("sessions").set("id", { user: "ada" });
- * await peer.leave();
- * ```
  */
 export class Peer extends PeerView implements AsyncDisposable {
   /** @internal */
@@ -121,6 +113,11 @@ export class Peer extends PeerView implements AsyncDisposable {
   /**
    * Starts a peer, and resolves as soon as it is listening. It waits for a seed to answer only if `waitForSeeds` or
    * `oneOff` is set.
+   *
+   * ```ts
+   * const peer = await Peer.start({ address: "127.0.0.1:7947", seeds: ["127.0.0.1:7946"], info: { name: "api-1" } });
+   * await peer.ready({ timeoutMs: 30_000 });
+   * ```
    *
    * @throws {@link GossipError} INVALID_OPTION, INVALID_ADDRESS, INVALID_INFO, INVALID_TLS or TOO_MANY_SEEDS for
    * invalid options; ADDRESS_IN_USE, LISTEN_FAILED or DATA_DIR_IN_USE if it cannot acquire its port or data directory;
@@ -199,6 +196,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   /**
    * Marks the application as ready to take work. A peer started with `ready: "manual"` takes no work until this is
    * called; see {@link PeerOptions.ready}.
+   *
+   * @throws {@link GossipError} STOPPED.
    */
   setReady(): void {
     this.#running.readiness.setReady();
@@ -251,7 +250,11 @@ export class Peer extends PeerView implements AsyncDisposable {
     return features.shards.handedOver();
   }
 
-  /** Lifts the cordon set by `cordon`, so that this peer takes work again. */
+  /**
+   * Lifts the cordon set by `cordon`, so that this peer takes work again.
+   *
+   * @throws {@link GossipError} STOPPED.
+   */
   uncordon(): void {
     this.#running.readiness.uncordon();
   }
@@ -299,7 +302,9 @@ export class Peer extends PeerView implements AsyncDisposable {
    * On a `sharedPeer` with `dev`, the handler replaces an earlier handler of the same name.
    *
    * ```ts
-   * peer.handle("reindex", { schema, concurrency: 4 }, async (task, { from, signal }) => result);
+   * import { json } from "gossip";
+   *
+   * peer.handle("greet", { codec: json<string>() }, (name, { from }) => `Hello, ${name} at ${from}`);
    * ```
    *
    * @throws {@link GossipError} INVALID_OPTION for invalid options, if the name already has a handler, or with
@@ -325,8 +330,12 @@ export class Peer extends PeerView implements AsyncDisposable {
    * the answer. Bytes are sent unchanged, and any other value as JSON. If the request fails, the error's `reason` shows
    * whether the handler may have run.
    *
-   * @throws {@link GossipError} REQUEST_FAILED; INVALID_VALUE if the value cannot be sent; INVALID_OPTION; STOPPED. If
-   * the signal aborts, the call rejects with the signal's reason.
+   * ```ts
+   * const greeting = await peer.request("127.0.0.1:7946", "greet", "Ada", { timeoutMs: 2_000 });
+   * ```
+   *
+   * @throws {@link GossipError} REQUEST_FAILED; NOT_OWNER if the member does not own `key`; INVALID_VALUE if the value
+   * cannot be sent; INVALID_OPTION; STOPPED. If the signal aborts, the call rejects with the signal's reason.
    */
   request<
     Result extends StandardSchema | undefined = undefined,
@@ -357,6 +366,10 @@ export class Peer extends PeerView implements AsyncDisposable {
    * Sends a request to any one member that has a handler for it, which may be this peer. The peer picks two such
    * members at random, and uses the less busy one. If that member does not run the request because it is busy or
    * leaving, the peer retries at another member.
+   *
+   * ```ts
+   * const greeting = await peer.requestAny("greet", "Ada", { idempotent: true });
+   * ```
    *
    * @throws {@link GossipError} As {@link Peer.request}; the `reason` is `no-handler` if no member has a handler.
    */
@@ -417,7 +430,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * One-off members are not asked.
    *
    * ```ts
-   * for await (const reply of peer.ask("cache-size", undefined, { where: (m) => m.info.metadata.role === "api" })) {
+   * for await (const reply of peer.ask("cache-size", undefined, { where: "role=api" })) {
    *   console.log(reply.from, reply.type === "answered" ? reply.value : reply.reason);
    * }
    * ```
@@ -446,9 +459,10 @@ export class Peer extends PeerView implements AsyncDisposable {
    * instead. A topic causes no traffic while nobody publishes on it.
    *
    * ```ts
-   * const prices = peer.topic("prices", { schema, retain: { messages: 256, bytes: 1 << 20, forMs: 60_000 } });
-   * prices.publish({ sku: "a", cents: 120 });
-   * for await (const m of prices.subscribe({ from: "retained" })) console.log(m.from, m.value);
+   * import { json } from "gossip";
+   *
+   * const prices = peer.topic("prices", { codec: json<{ sku: string; cents: number }>() });
+   * prices.publish({ sku: "tea", cents: 120 });
    * ```
    *
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
@@ -496,7 +510,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    *
    * ```ts
    * const sessions = peer.store("sessions", { ttlMs: 86_400_000 });
-   * await sessions.set(id, { user: "ada" });
+   * await sessions.set("session-17", { user: "ada" });
    * ```
    *
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
@@ -514,9 +528,9 @@ export class Peer extends PeerView implements AsyncDisposable {
    * a network split, both sides may open the same shard.
    *
    * ```ts
-   * const carts = peer.shards("carts", { count: 256, open: (shard, bytes) => load(bytes), close: (state) => save(state) });
-   * carts.handle("add", { schema }, (state, item, { key }) => state.add(key, item));
-   * await carts.request("cart-17", "add", item);
+   * const visits = peer.shards("visits", { count: 64, open: () => new Set<string>() });
+   * visits.handle("add", {}, (seen, _value, { key }) => seen.add(key).size);
+   * await visits.request("ada", "add");
    * ```
    *
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
@@ -530,6 +544,13 @@ export class Peer extends PeerView implements AsyncDisposable {
    * member fails, leaves or is cordoned, and then starts at another member. Without a lease, it runs on both sides of a
    * network split.
    *
+   * ```ts
+   * peer.singleton("billing", ({ signal }) => {
+   *   const timer = setInterval(() => console.log("billing"), 60_000);
+   *   signal.addEventListener("abort", () => clearInterval(timer));
+   * });
+   * ```
+   *
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
    */
   singleton(name: string, work: SingletonFunction, options: SingletonOptions = {}): Singleton {
@@ -539,6 +560,13 @@ export class Peer extends PeerView implements AsyncDisposable {
   /**
    * Opens a presence set. Each member sets its own entries, and all members can read all entries. A member's entries
    * are removed when it fails, leaves or restarts.
+   *
+   * ```ts
+   * import { json } from "gossip";
+   *
+   * const online = peer.presence("online", { codec: json<{ room: string }>() });
+   * online.set("ada", { room: "lobby" });
+   * ```
    *
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
    */
@@ -552,6 +580,13 @@ export class Peer extends PeerView implements AsyncDisposable {
   /**
    * Opens a replicated map. Any member can write to it, and every member holds all of its entries. If several members
    * write a key concurrently, only one of the writes is kept.
+   *
+   * ```ts
+   * import { json } from "gossip";
+   *
+   * const flags = peer.map("flags", { codec: json<boolean>() });
+   * await flags.set("new-checkout", true, { seenBy: "all" });
+   * ```
    *
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
    */
@@ -630,10 +665,14 @@ export class Peer extends PeerView implements AsyncDisposable {
    * - It hands over its shards, its singletons and its share of each store.
    * - It waits for the requests in flight, for at most `leaveTimeoutMs`.
    * - It flushes its writes to stores and maps, its published messages and its answers. The messages and the answers
-   *   each get at most half of `leaveTimeoutMs`.
+   *   each get at most half of `leaveTimeoutMs`. The delivery of maps continues for as long as it makes progress.
    * - It notifies the other members, for at most `leaveTimeoutMs`, and then stops.
    *
    * It is safe to call at any time, and more than once.
+   *
+   * ```ts
+   * process.once("SIGTERM", () => void peer.leave());
+   * ```
    */
   leave(): Promise<void> {
     return this.#runtime.leave();

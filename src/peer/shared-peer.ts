@@ -37,6 +37,8 @@ interface Shared {
  * Each worker thread has its own peer.
  *
  * ```ts
+ * import { optionsFromEnv, sharedPeer } from "gossip";
+ *
  * export const peer = await sharedPeer(optionsFromEnv());
  * ```
  *

@@ -103,6 +103,8 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
 
   /**
    * Deletes this member's entry for a key. It does nothing if the peer is in the last stage of a leave, or has stopped.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for a key that is not a string.
    */
   delete(key: string): void;
   delete(key: string, options?: unknown): void {
@@ -137,12 +139,20 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
     return this.#registry.ownersOf(this.#table, key).size > 0;
   }
 
-  /** Returns the keys in sorted order, without decoding any values. */
+  /**
+   * Returns the keys in sorted order, without decoding any values.
+   *
+   * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
+   */
   keys(filter: KeyFilter = {}): string[] {
     return this.#registry.keys(this.#table, prefixOf("keys", filter, this.#parts.logger));
   }
 
-  /** Returns each key together with its entries (see {@link Presence.get}), sorted by key. */
+  /**
+   * Returns each key together with its entries (see {@link Presence.get}), sorted by key.
+   *
+   * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
+   */
   entries(filter: KeyFilter = {}): [string, PresenceEntry<ReceivedValue<Schema, Value>>[]][] {
     const prefix = prefixOf("entries", filter, this.#parts.logger);
     return this.keys({ prefix }).flatMap((key) => {
@@ -151,7 +161,11 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
     });
   }
 
-  /** Yields the current entries, and then each change. A slow reader gets only the newest state of each entry. */
+  /**
+   * Yields the current entries, and then each change. A slow reader gets only the newest state of each entry.
+   *
+   * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
+   */
   watch(options: StateWatchOptions = {}): AsyncItems<PresenceEvent<ReceivedValue<Schema, Value>>> {
     const prefix = prefixOf("watch", options, this.#parts.logger);
     return new StateWatcher({

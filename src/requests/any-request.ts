@@ -20,11 +20,11 @@ import type { AskOptions, PreparedRequest, Requests } from "./requests.js";
 /** Options of {@link Peer.requestAny}. */
 export interface AnyRequestOptions<Result extends StandardSchema | undefined = undefined>
   extends AskOptions<Result> {
-  /** A metadata key, such as `zone`. Members with the same value as this peer are asked first. */
+  /** A metadata key, such as `zone`. Members with the same value as this peer are asked first. Default none. */
   readonly near?: string | undefined;
   /**
    * Whether the request may safely run twice. If true, it is retried at another member when the chosen member fails or
-   * leaves before answering.
+   * leaves before answering. Default false.
    */
   readonly idempotent?: boolean | undefined;
 }

@@ -40,10 +40,10 @@ export interface RequestFormat<
   readonly schema?: Task;
   /**
    * The schema of the answer. If the handler's result does not match, the request fails. Fields that the schema strips
-   * are not sent, provided that the caller gets the same value without them.
+   * are not sent, provided that the caller gets the same value without them. Default none.
    */
   readonly answer?: Result;
-  /** A codec that encodes the request's value and its answer instead of JSON. */
+  /** A codec that encodes the request's value and its answer instead of JSON. Default none. */
   readonly codec?: Codec<Decoded> | undefined;
   /**
    * A separate codec for the answer, for formats such as protobuf in which request and answer have different types.
@@ -81,6 +81,9 @@ export const FORMAT_OPTIONS = ["schema", "answer", "codec", "answerCodec"] as co
  * Defines a request once, for the handler and for its callers.
  *
  * ```ts
+ * import { defineRequest } from "gossip";
+ * import * as v from "valibot";
+ *
  * const add = defineRequest("add", { schema: v.array(v.number()), answer: v.number() });
  * peer.handle(add, {}, (numbers) => numbers.reduce((sum, each) => sum + each, 0));
  * const sum = await peer.requestAny(add, [1, 2]);

@@ -36,7 +36,7 @@ export interface RequestOptions<Result extends StandardSchema | undefined = unde
    * JSON value.
    */
   readonly answer?: Result;
-  /** A codec that encodes the request's value and its answer instead of JSON. */
+  /** A codec that encodes the request's value and its answer instead of JSON. Default none. */
   readonly codec?: Codec | undefined;
   /** A different codec for the answer. Default: `codec`. */
   readonly answerCodec?: Codec | undefined;
@@ -49,7 +49,7 @@ export interface RequestOptions<Result extends StandardSchema | undefined = unde
   readonly signal?: AbortSignal | undefined;
   /** How long to wait for the answer. Default 10,000; 1 to 3,600,000. */
   readonly timeoutMs?: number | undefined;
-  /** Only the owner of this key may run the request; any other member refuses it with NOT_OWNER. */
+  /** Only the owner of this key may run the request; any other member refuses it with NOT_OWNER. Default none. */
   readonly key?: string | undefined;
   /**
    * Used with `key`. The receiver refuses the request unless its own {@link Peer.epoch}, the hash of the set of key

@@ -12,7 +12,7 @@ export interface OwnerRequestOptions<Result extends StandardSchema | undefined =
   extends Omit<RequestOptions<Result>, "key" | "epoch"> {
   /**
    * Whether the request may safely run twice. If true, the peer retries it when the owner fails, leaves or loses the
-   * key before answering.
+   * key before answering. Default false.
    */
   readonly idempotent?: boolean | undefined;
 }

@@ -24,13 +24,14 @@ export interface OwnersOptions extends OwnerOptions {
   readonly count?: number | undefined;
   /**
    * A metadata key, such as `zone`. Members with distinct values for it are chosen first, for example to place copies
-   * in several zones.
+   * in several zones. Default none.
    */
   readonly spread?: string | undefined;
 }
 
 /** A key whose owner changed. */
 export interface KeyMove {
+  /** The watched key. */
   readonly key: string;
   /** The address of the previous owner; undefined if there was none. */
   readonly from: string | undefined;

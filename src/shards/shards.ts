@@ -161,7 +161,11 @@ export class Shards<State = unknown> implements AsyncDisposable {
       });
   }
 
-  /** Returns the number of the shard that a key belongs to. It depends only on the key and on `count`. */
+  /**
+   * Returns the number of the shard that a key belongs to. It depends only on the key and on `count`.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for a key that is not a string.
+   */
   shardOf(key: string): number {
     return keyHashIn(key) % this.count;
   }
@@ -169,6 +173,8 @@ export class Shards<State = unknown> implements AsyncDisposable {
   /**
    * The address of the member at which the key's shard is open. Undefined if it is open nowhere, for example during a
    * move.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for a key that is not a string.
    */
   holder(key: string): string | undefined {
     return this.#groups.directory.holderOf(this.#group, this.shardOf(key));

@@ -47,7 +47,7 @@ export type SingletonFunction = (context: SingletonContext) => unknown;
 export interface SingletonOptions extends HoldingOptions {
   /**
    * A lease store that prevents a second member from running the function during a network split. All members that
-   * start this singleton must use the same store.
+   * start this singleton must use the same store. Default none.
    */
   readonly lease?: Lease | undefined;
 }

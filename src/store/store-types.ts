@@ -9,7 +9,10 @@ export interface StoreOptions<
   Schema extends StandardSchema | undefined = undefined,
   Value = unknown,
 > extends ValueOptions<Schema, Value> {
-  /** The lifetime of a key, in milliseconds, if its write does not specify one. Default: for ever. */
+  /**
+   * The lifetime of a key, in milliseconds, if its write does not specify one. Default: for ever, but a day in the
+   * adapter for sessions.
+   */
   readonly ttlMs?: number | undefined;
   /**
    * The maximum size of the copies at one member. An entry counts as the size of its key and value plus 100 bytes.
@@ -18,10 +21,10 @@ export interface StoreOptions<
   readonly maxBytes?: number | undefined;
   /**
    * What a full store does: `"refuse"` rejects writes with STORE_FULL, and `"evict"` drops the least recently used
-   * keys. Default `"refuse"`.
+   * keys. Default `"refuse"`, but `"evict"` in the adapters for rate limits, Keyv and Next.js.
    */
   readonly whenFull?: "refuse" | "evict" | undefined;
-  /** If `false`, this member holds no part of the store, and only sends calls to the members that do. */
+  /** If `false`, this member holds no part of the store, and only sends calls to the members that do. Default true. */
   readonly hold?: boolean | undefined;
   /**
    * Whether each write is appended to a journal in the peer's `dataDir` before it is acknowledged. Default: yes, unless
@@ -59,7 +62,7 @@ export interface LifetimeOptions {
 export interface StoreSetOptions extends LifetimeOptions {
   /**
    * Writes only if the key still has this version. With 0, writes only if the key is absent. In a network split a write
-   * may succeed on each side, even with `minMembers`.
+   * may succeed on each side, even with `minMembers`. Default: any version.
    */
   readonly ifVersion?: number | undefined;
 }
@@ -68,7 +71,7 @@ export interface StoreSetOptions extends LifetimeOptions {
 export interface GetOrSetOptions extends LifetimeOptions {
   /**
    * How long the loader may run, in milliseconds. After this time its signal is aborted, its call fails, and another
-   * waiting call loads the value. Default 10,000.
+   * waiting call loads the value. Default 10,000. From 1 to 3,600,000.
    */
   readonly loadTimeoutMs?: number | undefined;
 }

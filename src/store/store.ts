@@ -39,7 +39,9 @@ const CONCURRENT_SCANS = 16;
 const LOAD_TIMEOUT_MS = { byDefault: 10_000, most: 3_600_000 };
 
 /**
- * A key-value store whose shards are spread over the members, each with a backup. See {@link Peer.store}.
+ * A key-value store whose shards are spread over the members, each with a backup. See {@link Peer.store}. A key is
+ * well-formed text of 1 to 1,024 bytes, and a value has up to 1 MiB. `set`, `update`, `increment` and `getOrSet` reject
+ * any other string as a key. The other methods treat it as an absent key.
  *
  * Calls reject with a {@link GossipError}: INVALID_OPTION or INVALID_VALUE for bad input; STORE_FULL; NOT_OWNER if no
  * member holds the key's shard in time; REQUEST_FAILED after any other timeout, or if a holder is too old for the
@@ -62,7 +64,16 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     this.#hasCodec = options.codec !== undefined && options.codec !== json();
   }
 
-  /** Resolves with the value of a key, or with undefined if the key is absent. */
+  /**
+   * Resolves with the value of a key, or with undefined if the key is absent.
+   *
+   * ```ts
+   * const cart = await peer.store("carts").get("ada");
+   * ```
+   *
+   * @throws {@link GossipError} INVALID_VALUE if the stored value cannot be decoded or does not match the schema; the
+   * common errors of a {@link Store}.
+   */
   get(key: string): Promise<ReceivedValue<Schema, Value> | undefined>;
   get(key: string, extra?: unknown): Promise<ReceivedValue<Schema, Value> | undefined> {
     warnOfExtra("store.get", key, extra, this.#member.logger);
@@ -72,7 +83,11 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     );
   }
 
-  /** Resolves with a key's value, version and expiry time, or with undefined if the key is absent. */
+  /**
+   * Resolves with a key's value, version and expiry time, or with undefined if the key is absent.
+   *
+   * @throws {@link GossipError} As {@link Store.get}.
+   */
   entry(key: string): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
     return this.recentEntry(key, 0);
   }
@@ -110,7 +125,16 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    * If the key is written or deleted during the load, the loaded value is not stored. While loads keep failing, several
    * loaders run concurrently. In a store that evicts, a stored value that does not match the schema is also reloaded.
    *
-   * @throws Whatever this call's loader throws. REQUEST_FAILED after `loadTimeoutMs`.
+   * ```ts
+   * const page = await peer.store("pages").getOrSet(
+   *   "home",
+   *   async ({ signal }) => (await fetch("https://example.com", { signal })).text(),
+   *   { ttlMs: 60_000 },
+   * );
+   * ```
+   *
+   * @throws {@link GossipError} REQUEST_FAILED after `loadTimeoutMs`; whatever this call's loader throws; the common
+   * errors of a {@link Store}.
    */
   getOrSet(
     key: string,
@@ -181,6 +205,15 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   /**
    * Writes a value. Resolves with true once the value is stored, also at the key's backup member if there is one.
    * Resolves with false if the `ifVersion` option does not match the key's version.
+   *
+   * ```ts
+   * const carts = peer.store("carts");
+   * await carts.set("ada", ["tea"], { ttlMs: 3_600_000 });
+   * const isNew = await carts.set("bob", [], { ifVersion: 0 });
+   * ```
+   *
+   * @throws {@link GossipError} INVALID_VALUE if the value exceeds 1 MiB, cannot be encoded or does not match the
+   * schema; STORE_FULL; the common errors of a {@link Store}.
    */
   set(
     key: string,
@@ -206,7 +239,15 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    * again after a conflict. If it returns undefined, nothing changes. `ttlMs` applies only if the key is created; an
    * existing key keeps its expiry.
    *
-   * @throws Whatever `change` throws.
+   * ```ts
+   * import { json } from "gossip";
+   *
+   * const carts = peer.store("carts", { codec: json<string[]>() });
+   * await carts.update("ada", (items = []) => [...items, "tea"]);
+   * ```
+   *
+   * @throws {@link GossipError} INVALID_VALUE if `change` returns a promise; whatever `change` throws; the errors of
+   * {@link Store.get} and {@link Store.set}.
    */
   update(
     key: string,
@@ -234,6 +275,13 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   /**
    * Adds `by` to a key's number, and resolves with the sum and the key's expiry time. An absent key counts as 0.
    * `ttlMs` applies only if the key is created; an existing key keeps its expiry.
+   *
+   * ```ts
+   * const { value: attempts } = await peer.store("logins").increment("ada", 1, { ttlMs: 60_000 });
+   * ```
+   *
+   * @throws {@link GossipError} INVALID_VALUE if `by`, the stored value or the sum is not a finite number;
+   * INVALID_OPTION if the store has a codec other than `json()`; STORE_FULL; the common errors of a {@link Store}.
    */
   increment(
     key: string,
@@ -261,7 +309,13 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     );
   }
 
-  /** Gives a key a new lifetime. Resolves with false if the key is absent, or `ifVersion` does not match. */
+  /**
+   * Gives a key a new lifetime, by default the store's `ttlMs`. Resolves with false if the key is absent, or
+   * `ifVersion` does not match.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for an invalid lifetime or version; the common errors of a
+   * {@link Store}.
+   */
   touch(
     key: string,
     ttlMs?: number,
@@ -281,7 +335,15 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     }, isDone);
   }
 
-  /** Deletes a key. Resolves with true if the key existed. */
+  /**
+   * Deletes a key. Resolves with true if the key existed.
+   *
+   * ```ts
+   * await peer.store("carts").delete("ada");
+   * ```
+   *
+   * @throws {@link GossipError} The common errors of a {@link Store}.
+   */
   delete(key: string): Promise<boolean>;
   delete(key: string, options?: unknown): Promise<boolean> {
     warnOfExtra("store.delete", key, options, this.#member.logger);
@@ -297,6 +359,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   /**
    * Deletes a key only if it still has the version that {@link entry} returned. Otherwise resolves with false. In a
    * network split the delete may succeed on each side, even with `minMembers`.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for an invalid version; the common errors of a {@link Store}.
    */
   deleteIf(key: string, version: number): Promise<boolean> {
     return this.#member.caller.call(() => {
@@ -313,6 +377,9 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    * taken can also be returned again after a restart. That happens if a member with outdated shard copies on its disk
    * starts more than ten seconds before the other members. To prevent it, set a `recoveryMs` that covers your slowest
    * start.
+   *
+   * @throws {@link GossipError} INVALID_VALUE if the stored value cannot be decoded or does not match the schema, in
+   * which case the key is still deleted; the common errors of a {@link Store}.
    */
   take(key: string): Promise<ReceivedValue<Schema, Value> | undefined>;
   take(key: string, extra?: unknown): Promise<ReceivedValue<Schema, Value> | undefined> {
@@ -323,7 +390,12 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     );
   }
 
-  /** Deletes all keys, or all keys with a prefix. It is not atomic: each shard is cleared separately. */
+  /**
+   * Deletes all keys, or all keys with a prefix. It is not atomic: each shard is cleared separately.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for any option other than `prefix`; the common errors of a
+   * {@link Store}.
+   */
   clear(options: KeyFilter = {}): Promise<void> {
     const clear = async (): Promise<void> => {
       // Reject unknown options. If a misspelt `prefix` option were ignored, the call would delete every key.
@@ -342,6 +414,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   /**
    * Iterates over all keys, or all keys with a prefix, in no particular order. A key that exists throughout the
    * iteration is listed exactly once.
+   *
+   * @throws {@link GossipError} The common errors of a {@link Store}.
    */
   async *keys(options: KeyFilter = {}): AsyncGenerator<string, void, undefined> {
     const prefix = this.#prefixOf("keys", options);

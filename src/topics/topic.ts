@@ -117,6 +117,10 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
    * neither a schema nor a codec accepts only bytes. With only a schema, bytes are sent as they are and other values as
    * JSON.
    *
+   * ```ts
+   * peer.topic("news").publish(Buffer.from("hello"));
+   * ```
+   *
    * @throws {@link GossipError} INVALID_VALUE for a value that the schema rejects, that cannot be encoded, or that is
    * longer than `limits.maxPayloadBytes`; INVALID_OPTION for bad headers, or beyond `limits.maxTopics`;
    * TOO_MANY_MESSAGES when the publish queue is full or beyond `limits.maxPublishedPerSecond` (use {@link Topic.send}
@@ -150,6 +154,13 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
    * Subscribes to the messages that any member publishes on this topic, including this peer. The subscription ends when
    * you stop iterating, the signal is aborted or the peer stops. Each call returns an independent subscription. On a
    * topic without retention, await {@link Subscription.ready} before you rely on messages from other members.
+   *
+   * ```ts
+   * for await (const event of peer.topic("news").subscribe({ from: "retained" })) {
+   *   if (event.type === "message") console.log(event.from, event.value);
+   *   if (event.type === "gap") console.log(`missed ${event.missed}`);
+   * }
+   * ```
    *
    * @throws {@link GossipError} INVALID_OPTION for a cursor that is malformed or belongs to another topic, or beyond
    * `limits.maxTopics`; REGISTRY_FULL; STOPPED.

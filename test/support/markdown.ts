@@ -37,6 +37,9 @@ export const DOCUMENTS = [...readdirSync(ROOT), ...filesBelow("docs")].filter((p
   path.endsWith(".md"),
 );
 
+/** The generated pages of the API reference. Their examples are fragments, which assume a started `peer`. */
+export const API_PAGES = filesBelow("docs/reference/api");
+
 /** Returns the paths of all files in a folder and its subfolders, relative to the repository root. */
 export function filesBelow(folder: string): string[] {
   return readdirSync(new URL(folder, ROOT), { withFileTypes: true }).flatMap((entry) => {

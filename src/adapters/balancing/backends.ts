@@ -20,7 +20,7 @@ export interface BackendOptions {
   readonly where?: MemberFilter | undefined;
   /**
    * A metadata key, such as `zone`. As long as some healthy member has the same value for this key as this peer, only
-   * members with that value are called.
+   * members with that value are called. Default none.
    */
   readonly near?: string | undefined;
 }

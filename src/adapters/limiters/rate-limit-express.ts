@@ -52,8 +52,14 @@ export interface ExpressRateLimitStore {
 }
 
 /**
- * Creates a store for express-rate-limit and hono-rate-limiter: `rateLimit({ store: expressRateLimitStore(peer), … })`.
- * Each limiter needs its own store.
+ * Creates a store for express-rate-limit and hono-rate-limiter. Each limiter needs its own store.
+ *
+ * ```ts
+ * import { rateLimit } from "express-rate-limit";
+ * import { expressRateLimitStore } from "gossip/rate-limit";
+ *
+ * const limiter = rateLimit({ limit: 5, store: expressRateLimitStore(peer, { prefix: "login" }) });
+ * ```
  *
  * @throws GossipError INVALID_OPTION or STOPPED
  */

@@ -23,8 +23,9 @@ const SIGTERM_CODE = 143;
 
 /**
  * Returns the single peer of a Next.js server. The first call starts the peer, and later calls ignore their options.
- * Under `next start` and in a standalone server, the peer shuts down with the server. During a build, no peer starts
- * and the promise rejects with NOT_READY.
+ * Under `next start` and in a standalone server, the peer shuts down with the server. During a build, no peer starts.
+ *
+ * @throws `GossipError` NOT_READY during a build; otherwise as {@link Peer.start}.
  */
 export function nextPeer(
   options: PeerOptions,

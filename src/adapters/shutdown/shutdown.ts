@@ -91,7 +91,7 @@ export function shutDown(
   peer: PeerOrPromise,
   options?: Omit<ShutdownOptions, "signals">,
 ): Promise<void>;
-/** The signature that also takes servers with `stop`, such as Bun's. */
+/** This overload also takes servers with `stop`, such as Bun's. */
 export function shutDown(
   peer: PeerOrPromise,
   options?: Omit<AnyServerOptions, "signals">,

@@ -49,10 +49,18 @@ const repeat = processWide<{ expected?: NodeJS.Signals | undefined }>("repeat", 
  * `onShutdown`. For a `sharedPeer` with `dev`, the call replaces an earlier call with the same signals and the same
  * number of servers. Returns a function that removes the signal listeners.
  *
+ * ```ts
+ * import { createServer } from "node:http";
+ * import { shutDownOnSignal } from "gossip/http";
+ *
+ * const server = createServer().listen(3000);
+ * shutDownOnSignal(peer, { servers: [server] });
+ * ```
+ *
  * @throws GossipError INVALID_OPTION
  */
 export function shutDownOnSignal(peer: PeerOrPromise, options?: ShutdownOptions): () => void;
-/** The signature that also takes servers with `stop`, such as Bun's. */
+/** This overload also takes servers with `stop`, such as Bun's. */
 export function shutDownOnSignal(peer: PeerOrPromise, options?: AnyServerOptions): () => void;
 /** Repeats the first signature, because `Parameters` reads the last one. */
 export function shutDownOnSignal(peer: PeerOrPromise, options?: ShutdownOptions): () => void;

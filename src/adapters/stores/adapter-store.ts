@@ -48,8 +48,8 @@ const REDIS_OPTIONS = new Map([
 /** The options of an adapter's store. */
 export interface StoreAdapterOptions extends Omit<StoreOptions, "schema" | "codec"> {
   /**
-   * The name of the store. Each kind of adapter has its own default. Default: `sessions`, `rate-limits`, `cache` or
-   * `next`.
+   * The name of the store. Default: `sessions` for sessions, `rate-limits` for rate limiters, `cache` for Keyv, and
+   * `next` for Next.js.
    */
   readonly name?: string | undefined;
 }

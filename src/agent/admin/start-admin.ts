@@ -11,9 +11,10 @@ import { type AdminOptions, resolveAdminOptions } from "./common/options.js";
  * it listens. Closing the service does not stop the peer, and stopping the peer does not close the service.
  *
  * ```ts
- * const peer = await Peer.start({ address: "127.0.0.1:0" });
- * const admin = await startAdmin(peer, { address: "127.0.0.1:0" });
- * const { members } = await (await fetch(`${admin.url}/v1/members`)).json();
+ * import { startAdmin } from "gossip/admin";
+ *
+ * const admin = await startAdmin(peer, { isReadOnly: true });
+ * console.log(admin.url);
  * ```
  *
  * @throws `GossipError` INVALID_OPTION, INVALID_TLS or INVALID_ADDRESS for invalid options;

@@ -1,7 +1,7 @@
 // The package's public error class, which carries a code from GOSSIP_ERROR_CODES. The comments on the codes are copied
 // into the table in docs/reference/api.md.
 
-/** Every code that a {@link GossipError} can carry. docs/reference/api.md explains each. */
+/** Every code that a {@link GossipError} can carry. Each is explained under docs/reference/api.md#errors. */
 export const GOSSIP_ERROR_CODES = [
   /** An option is unknown, missing, of the wrong type or out of range. The message names it. */
   "INVALID_OPTION",
@@ -99,9 +99,13 @@ export type FailureReason =
   | "no-handler"
   /** The handler is overloaded, or rejects the value. */
   | "refused"
+  /** The handler ran and failed. */
   | "handler-failed"
+  /** No answer arrived within `timeoutMs`. */
   | "timed-out"
+  /** The member failed before it answered. */
   | "member-failed"
+  /** The member left before it answered. */
   | "member-left"
   /** The member is a legacy peer, or runs a version that lacks a feature that the request needs. */
   | "unsupported";
@@ -116,7 +120,9 @@ const BRAND = Symbol.for("gossip.GossipError");
 export interface GossipErrorOptions {
   /** The underlying error. */
   readonly cause?: unknown;
+  /** Why the request failed. */
   readonly reason?: FailureReason | undefined;
+  /** The `code` of the handler's error. */
   readonly handlerCode?: string | undefined;
 }
 
@@ -140,6 +146,7 @@ export class GossipError extends Error {
   /** For a request whose handler failed: the `code` of the handler's error, if it has one. */
   readonly handlerCode?: string;
 
+  /** Creates an error, for example in a test double. */
   constructor(code: GossipErrorCode, message: string, options: GossipErrorOptions = {}) {
     super(message, "cause" in options ? { cause: options.cause } : undefined);
     this.code = code;

@@ -1,8 +1,8 @@
 // The reasons for rejecting input from others. Bad input is never fatal: it is counted here.
 
 /**
- * The reasons for which a peer drops or distrusts input from other peers. docs/reference/api.md explains
- * each.
+ * The reasons for which a peer drops or distrusts input from other peers. The table of
+ * docs/reference/api.md#rejection-reasons explains each.
  */
 export const REJECTION_REASONS = [
   /** A message, frame or record cannot be decoded. */

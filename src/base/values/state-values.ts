@@ -17,7 +17,7 @@ import { borrowedPayloadOf, type Codec, checkCodec, decodePayload } from "./payl
 import { checkSchema, issuesText, type StandardSchema, validate } from "./standard-schema.js";
 import { checkName } from "./value-options.js";
 
-/** Selects the keys of a map or presence set by prefix. */
+/** Selects the keys of a store, map or presence set by prefix. */
 export interface KeyFilter {
   /** Selects only the keys that begin with this text. Default: all. */
   readonly prefix?: string | undefined;

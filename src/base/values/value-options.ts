@@ -8,31 +8,34 @@ import type { Codec } from "./payload-encoding.js";
 import type { SchemaInput, SchemaOutput, StandardSchema } from "./standard-schema.js";
 
 /**
- * The type of the values that can be published on a topic: the schema's input type, or without a schema the codec's
+ * The type of the values that can be published or written: the schema's input type, or without a schema the codec's
  * value type, or else `Uint8Array`.
  */
 export type PublishedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
   ? SchemaInput<Schema>
   : Value;
 /**
- * The type of the values that subscribers receive: the schema's output type, or without a schema the codec's value
+ * The type of the values that are received or read: the schema's output type, or without a schema the codec's value
  * type, or else `Uint8Array`.
  */
 export type ReceivedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
   ? SchemaOutput<Schema>
   : Value;
 
-/** How the values of a topic are encoded and checked. */
+/** How the values of a topic, store, map or presence set are encoded and checked. */
 export interface ValueOptions<
   Schema extends StandardSchema | undefined = undefined,
   Value = Uint8Array,
 > {
   /**
-   * The schema of values. `publish` refuses a value that does not match; a subscriber that receives such a value gets
-   * it as `invalid`.
+   * The schema of values. Default none. Writing or publishing a value that does not match fails with INVALID_VALUE. A
+   * subscriber or watcher that receives such a value gets an `invalid` event.
    */
   readonly schema?: Schema;
-  /** Replaces JSON, for example for dates, maps or protobuf. Publishers and subscribers need the same codec. */
+  /**
+   * Replaces JSON, for example for dates, maps or protobuf. All members need the same codec. Default none. Without a
+   * schema or a codec, a store takes bytes and JSON values, and the other features take only bytes.
+   */
   readonly codec?: Codec<Value> | undefined;
 }
 

@@ -18,7 +18,10 @@ import type { TopicQueue } from "../../topics/peer-topics.js";
 import type { TlsFigures } from "../security/handshake-log.js";
 import type { SnapshotFigures } from "../storage/snapshot-saving.js";
 
-/** The name of a bounded queue or table whose fill level `peer.stats()` reports. */
+/**
+ * The name of a bounded queue or table whose fill level `peer.stats()` reports. The keys of `stats().queues` are the
+ * complete list.
+ */
 export type QueueName =
   | SharedResource
   | EngineQueue

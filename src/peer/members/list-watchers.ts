@@ -26,6 +26,7 @@ import { type Change, CoalescedChanges } from "./coalesced-changes.js";
  * new iterator first yields one change for each member that it watches.
  */
 export interface MemberChange {
+  /** The member's address. */
   readonly address: string;
   /**
    * The member's state as this iterator last reported it. Undefined if the iterator has not reported the member before,

@@ -10,7 +10,10 @@ import { SEEN_QUESTION } from "../../requests/core/message.js";
 import { REQUEST_TIMEOUT_MS } from "../../requests/core/message-timing.js";
 import type { RequestOptions, Requests } from "../../requests/requests.js";
 
-/** Options of {@link Peer.update}, to wait until other members have the update. */
+/**
+ * Options of {@link Peer.update}, to wait until other members have the update. A timeout or an abort ends the wait, and
+ * does not undo the update.
+ */
 export interface SeenOptions extends Pick<RequestOptions, "signal" | "timeoutMs"> {
   /**
    * Which members must have received the update: `"neighbours"` (the members that this peer is linked to), `"all"`, or

@@ -22,7 +22,11 @@ export interface DeprecatedOptions {
   readonly goneRetentionMs?: number | undefined;
 }
 
-/** Limits on the input that a peer accepts, the state that it keeps, and the work that it does concurrently. */
+/**
+ * Limits on the input that a peer accepts, the state that it keeps, and the work that it does concurrently. Override
+ * them with `Peer.start({ limits })`. Each is a whole number of at least 1, unless stated otherwise. A limit on a rate
+ * allows a burst of one second's worth.
+ */
 export interface Limits extends CurrentLimits {
   /** @deprecated Use `maxDeadMembers`. */
   readonly maxGoneMembers: number;

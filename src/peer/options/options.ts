@@ -42,7 +42,7 @@ export type ReadyMode = "auto" | "manual";
 /** How a silent member is declared failed; see {@link PeerOptions.failureDetection}. */
 export type FailureDetection = "immediate" | "suspicion";
 
-/** The options of {@link Peer.start}. */
+/** The options of {@link Peer.start}. Most programs need only `address`, `seeds`, `keys` and `info`. */
 export interface PeerOptions extends DeprecatedOptions {
   /**
    * The `host:port` to listen on. Required. The host is a name, an IPv4 address, or an IPv6 address in brackets.
@@ -87,7 +87,7 @@ export interface PeerOptions extends DeprecatedOptions {
   readonly keys?: SharedKeys | undefined;
   /**
    * An alternative to `keys`: the path of a file with one key on each line. Other users must not be able to read the
-   * file.
+   * file. Default none.
    */
   readonly keysFile?: string | undefined;
   /**
@@ -178,7 +178,7 @@ export interface PeerOptions extends DeprecatedOptions {
   /**
    * A stable name, such as the name of a StatefulSet's pod, that replaces the address in the placement of keys and
    * shards. A member that restarts with the same `ownerId` gets its keys back. 1 to 200 characters, unique in the
-   * cluster.
+   * cluster. Default none.
    */
   readonly ownerId?: string | undefined;
   /**

@@ -37,11 +37,13 @@ const IN_PRODUCTION =
  * Reads the options of {@link Peer.start} from the same `GOSSIP_` variables as `gossip agent`, such as `GOSSIP_LISTEN`,
  * `GOSSIP_SEEDS` and `GOSSIP_KEYS`. It ignores the variables that concern only the agent. A probable mistake, such as a
  * misspelt name, causes a process warning. `GOSSIP_DEV=true` sets `dev`, and defaults to a free port and a data
- * directory inside the project. With `NODE_ENV=production`, the peer checks its set-up and warns of mistakes, except for
- * the checks named in `GOSSIP_IGNORE_CHECKS`.
+ * directory inside the project. With `NODE_ENV=production`, the peer checks its set-up and warns of mistakes, except
+ * for the checks named in `GOSSIP_IGNORE_CHECKS`. The variables are listed under docs/reference/command.md#settings.
  *
  * ```ts
- * const peer = await Peer.start({ ...optionsFromEnv(), logger });
+ * import { optionsFromEnv, Peer } from "gossip";
+ *
+ * const peer = await Peer.start({ ...optionsFromEnv(), logger: console });
  * ```
  *
  * @throws {@link GossipError} INVALID_OPTION, naming the variable.

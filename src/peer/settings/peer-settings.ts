@@ -198,7 +198,10 @@ export const PEER_SETTINGS = {
     description: "the process's memory near which stores evict or refuse (default: detected)",
   }),
   limits: pairs(
-    { flag: "--limit <name=number>", description: "a limit, as listed in docs/reference/api.md" },
+    {
+      flag: "--limit <name=number>",
+      description: "a limit, as listed in docs/reference/api/options.md",
+    },
     wholeNumber(0),
     itemsOf,
   ),

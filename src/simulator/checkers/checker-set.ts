@@ -74,6 +74,7 @@ export class CheckerSet implements StepObserver {
   /** Whether a hostile member is sending false records, or other peers may still hold such records. */
   #isDeceived = false;
 
+  /** Creates the checkers. Pass the set to {@link Simulator.observe} to start them. */
   constructor(sim: Simulator, options: CheckerSetOptions = {}) {
     knownOptions("CheckerSet", options, ["pingPeriodMs", "probeTimeoutMs", "limits", "clusterOf"]);
     const { pingPeriodMs = 1_000, probeTimeoutMs = 500, clusterOf = () => 0 } = options;
@@ -253,10 +254,8 @@ export class CheckerSet implements StepObserver {
     for (const checker of this.#observers) checker.onEnd?.(peer);
   }
 
-  /**
-   * Passes a fault to all checkers. `#calm` tracks the time since the last fault, and is updated last, so that the
-   * checkers still see how long the cluster was free of faults before this one.
-   */
+  // `#calm` tracks the time since the last fault, and is updated last, so that the checkers still see how long the
+  // cluster was free of faults before this one.
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
     for (const checker of this.#observers) checker.onFault?.(kind, processes);
     this.#calm.onFault(kind);

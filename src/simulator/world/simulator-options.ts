@@ -39,7 +39,7 @@ export interface SimulatorOptions {
    * one CPU for each peer.
    */
   readonly cpuOf?: (index: number) => number;
-  /** The `Peer.start` options of all peers. The simulator sets the address, info and seeds. */
+  /** The `Peer.start` options of all peers. The simulator sets the address, info and seeds. Default none. */
   readonly options?: Omit<Partial<PeerOptions>, "address" | "advertiseAddress" | "info" | "seeds">;
   /** Options that override `options` for one peer, by its index. */
   readonly optionsOf?: (
@@ -47,7 +47,7 @@ export interface SimulatorOptions {
   ) => Omit<Partial<PeerOptions>, "address" | "info" | "seeds"> | undefined;
   /** The CPU time and bytes of each operation. Default: as measured on the real transport. */
   readonly costs?: Costs;
-  /** The IP addresses to which each DNS name resolves, for seeds that are given by name. */
+  /** The IP addresses to which each DNS name resolves, for seeds that are given by name. Default none. */
   readonly dns?: Readonly<Record<string, readonly string[]>>;
 }
 

@@ -54,6 +54,11 @@ export class Simulator {
   readonly #dns: Map<string, readonly string[]>;
   readonly #processes: Processes;
 
+  /**
+   * Creates the cluster. Virtual time stands still until a method such as `runFor` advances it.
+   *
+   * @throws `GossipError` INVALID_OPTION for an unknown or invalid option.
+   */
   constructor(options: SimulatorOptions) {
     enableAssertions();
     checkSimulatorOptions(options);
@@ -250,7 +255,10 @@ export class Simulator {
     peer.host.sleep();
   }
 
-  /** Wakes the host. `countsSleep` sets whether its monotonic clock advanced during the sleep. On Linux it does not. */
+  /**
+   * Wakes the host. `countsSleep` sets whether its monotonic clock advanced during the sleep. On Linux it does not.
+   * Default false.
+   */
   wake(peer: SimPeer, { countsSleep = false }: { readonly countsSleep?: boolean } = {}): void {
     this.#observers.onFault("wake", [peer]);
     peer.host.wake(countsSleep);

@@ -2,8 +2,8 @@
 // refused.
 
 /**
- * The reasons for which this side can refuse a TLS handshake. docs/operate/security.md explains each, and what to do
- * about it.
+ * The reasons for which this side can refuse a TLS handshake. The page docs/operate/security.md explains each, and what
+ * to do about it.
  */
 export const TLS_REFUSAL_CAUSES = [
   "untrusted",

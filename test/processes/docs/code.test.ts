@@ -6,13 +6,15 @@ import type { Command } from "commander";
 import ts from "typescript";
 import { describe, expect, test } from "vitest";
 import { program } from "../../../src/agent/cli/program.js";
-import { blocksOf, DOCUMENTS, exists, read } from "../../support/markdown.js";
+import { API_PAGES, blocksOf, DOCUMENTS, exists, read } from "../../support/markdown.js";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const BLOCKS = new Map(
   DOCUMENTS.flatMap((document) => {
     return blocksOf(document, "ts").map((text, index) => {
-      return [`${document}, block ${index + 1}`, text] as const;
+      const assumesPeer = API_PAGES.includes(document) && !text.includes("const peer ");
+      const code = assumesPeer ? `${text}declare const peer: import("gossip").Peer;` : text;
+      return [`${document}, block ${index + 1}`, code] as const;
     });
   }),
 );

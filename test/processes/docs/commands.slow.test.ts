@@ -13,7 +13,7 @@ import { gossip, startGossip } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
 import { testFolder } from "../../support/folder.js";
 import { freePorts } from "../../support/hosts.js";
-import { blocksOf, DOCUMENTS } from "../../support/markdown.js";
+import { API_PAGES, blocksOf, DOCUMENTS } from "../../support/markdown.js";
 import { startPeer } from "../../support/peers.js";
 
 const BOUND_MS = 60_000;
@@ -97,6 +97,7 @@ describe.each(DOCUMENTS.filter((document) => programsOf(document).length > 0))("
  * no fixed port or external service.
  */
 function programsOf(document: string): string[] {
+  if (API_PAGES.includes(document)) return [];
   return blocksOf(document, "ts").filter(
     (block) =>
       /\.leave\(\)|new Simulator/.test(block) && !/:\d{4}\b|postgres|kubernetes/.test(block),

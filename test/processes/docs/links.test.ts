@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import {
+  API_PAGES,
   DOCUMENTS,
   exists,
   filesBelow,
@@ -9,6 +10,8 @@ import {
   linksOf,
   read,
 } from "../../support/markdown.js";
+
+const HEADINGS = new Map(DOCUMENTS.map((document) => [document, headingsOf(document)]));
 
 describe.each(DOCUMENTS)("%s", (document) => {
   const links = linksOf(document);
@@ -27,14 +30,16 @@ describe.each(DOCUMENTS)("%s", (document) => {
 
   test("a documentation page links only to headings that exist", () => {
     const lost = links.filter(({ file, heading }) => {
-      return heading !== undefined && file.endsWith(".md") && !headingsOf(file).has(heading);
+      return heading !== undefined && file.endsWith(".md") && !HEADINGS.get(file)?.has(heading);
     });
     expect(lost.map(({ to }) => to)).toEqual([]);
   });
 });
 
-test("docs/README.md links to every page of the manual", () => {
-  const listed = ["docs/README.md", ...linksOf("docs/README.md").map(({ file }) => file)];
+test("docs/README.md or the API index links to every page of the manual", () => {
+  const apiLinks = linksOf("docs/reference/api.md").filter(({ file }) => API_PAGES.includes(file));
+  const links = [...linksOf("docs/README.md"), ...apiLinks];
+  const listed = ["docs/README.md", ...links.map(({ file }) => file)];
   const pages = DOCUMENTS.filter((path) => path.startsWith("docs/"));
   expect(pages.filter((page) => !listed.includes(page))).toEqual([]);
 });

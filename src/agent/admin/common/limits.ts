@@ -1,6 +1,9 @@
 // The limits of the admin service and their defaults. They bound the resources that clients can use at the peer.
 
-/** The bounds on what clients of the admin service can use; see {@link AdminOptions.limits}. */
+/**
+ * The bounds on what clients of the admin service can use; see {@link AdminOptions.limits}. A call that exceeds a limit
+ * fails with a status that names the limit.
+ */
 export interface AdminLimits {
   /**
    * Open connections. Default 256. At the limit, the oldest idle connection is closed; if none is idle, the new

@@ -27,7 +27,7 @@ export interface AdminOptions {
   readonly address?: string | undefined;
   /**
    * Additional host names that are accepted in the `Host` header, without a port. Loopback and the bound address are
-   * always allowed.
+   * always allowed. Default none.
    */
   readonly allowedHosts?: readonly string[] | undefined;
   /**

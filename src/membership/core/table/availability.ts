@@ -27,7 +27,9 @@ export type CallReports = Readonly<Record<string, CallOutcome>>;
 
 /** The state that a member announces about itself, which determines whether it takes work. */
 export interface Availability {
+  /** Whether the member is joining, ready or cordoned. */
   readonly phase: MemberPhase;
+  /** Whether the member is serving, not serving or degraded. */
   readonly health: MemberHealth;
   /** Why the member is cordoned, not serving, or degraded. */
   readonly reason?: string;
