@@ -52,6 +52,11 @@ export class Losses {
     if (copies.some(({ state }) => state !== "partial")) this.#existing.add(shard);
   }
 
+  /** Whether the shard would open empty from this copy, although a complete copy had existed. */
+  wouldLose({ shard, versions }: Copy): boolean {
+    return !versions.isComplete && this.#existing.has(shard);
+  }
+
   /**
    * Called when the holder has merged all available copies of a shard and starts to serve it. Records a data loss if
    * the shard opens from an outdated copy, or opens empty although a complete copy had existed. `isUnsure` is true if
@@ -97,7 +102,7 @@ export class Losses {
   }
 
   #beginEmpty(copy: Copy, now: number): void {
-    const wasLost = this.#existing.has(copy.shard);
+    const wasLost = this.wouldLose(copy);
     copy.raiseStamp(this.#context.stamps.at(now));
     copy.versions.beginEmpty(copy.highestStamp, wasLost);
     copy.logSummary();

@@ -27,7 +27,15 @@ const START_SLACK_MS = 100;
 
 type Context = Pick<
   StoreContext,
-  "mesh" | "directory" | "rules" | "mayWriteAlone" | "silence" | "gate" | "missing" | "channelTo"
+  | "mesh"
+  | "directory"
+  | "rules"
+  | "mayWriteAlone"
+  | "silence"
+  | "gate"
+  | "missing"
+  | "channelTo"
+  | "isStalled"
 >;
 
 export interface ReplicasParts {
@@ -84,6 +92,11 @@ export class ShardReplicas {
    * and `open` that it need not wait. `passed` means that it gave up waiting, and serves without those journals.
    */
   #gate: "open" | "closed" | "passed" = "open";
+  /**
+   * Whether the shard's data seems lost, but this holder has stalled and has not yet confirmed its claims. The copies
+   * may have moved during the stall, and the registry may show their removal before it shows the new copies.
+   */
+  #isLossUnconfirmed = false;
   /** The number of merges that the journal has not yet synced, and that a power cut could therefore undo. */
   #unsyncedMerges = 0;
 
@@ -173,11 +186,11 @@ export class ShardReplicas {
     const refused = [...this.#replicas.values()].filter(({ stage }) => stage.name === "refused");
     for (const replica of refused) replica.restart(replica.channel);
     if (this.#gate === "closed" && this.#isOverdue(now)) return true;
-    return refused.length > 0 || this.#backups.isMissing;
+    return refused.length > 0 || this.#backups.isMissing || this.#isLossUnconfirmed;
   }
 
   update(now: number): void {
-    const { context, local } = this.#parts;
+    const { context, local, losses } = this.#parts;
     if (this.#chosen === undefined) return;
     this.#track(now);
     const all = [...this.#replicas.values()];
@@ -193,7 +206,8 @@ export class ShardReplicas {
     // time a member returns.
     const isGateOpen = needed.every(isUnpulledJournal) && this.#passesGate(now);
     this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
-    this.isServing = isGateOpen && needed.length === 0;
+    this.#isLossUnconfirmed = losses.wouldLose(local.copy) && context.isStalled(now);
+    this.isServing = isGateOpen && needed.length === 0 && !this.#isLossUnconfirmed;
     if (this.isServing && !local.isCurrent) this.#beginServing(now);
 
     this.#backups.add(chosen, chosen.length === 0 && context.mayWriteAlone());
