@@ -192,3 +192,10 @@ test("an idle service does not wait for the update of a busy one", async () => {
   await mesh.run(() => {}, idle);
   expect(idle.update).toHaveBeenCalledOnce();
 });
+
+test("a call notices that the machine has slept, although an update is already postponed", () => {
+  const { mesh, busy } = meshWithBusyService("simulated");
+  mesh.run(() => {}, busy);
+  using checkClock = vi.spyOn(LEGACY_BASE.links, "checkClock");
+  expect(mesh.run(() => checkClock.mock.calls.length, busy)).toBe(1);
+});

@@ -23,13 +23,9 @@ export class PostponedUpdate {
     this.#update = update;
   }
 
-  isWaiting(now: number): boolean {
-    return now < this.#requestedAtMs + LONGEST_TURN_MS;
-  }
-
   request(now: number): void {
     this.#hasMoreInput = true;
-    if (this.isWaiting(now)) return;
+    if (now < this.#requestedAtMs + LONGEST_TURN_MS) return;
     this.#requestedAtMs = now;
     this.#awaitTurnEnd();
   }
