@@ -3,11 +3,14 @@
 /** A rate is steady once this many steps in a row have not beaten the best earlier step by `GAIN`. */
 const STEADY_STEPS = 3;
 const GAIN = 1.05;
+/** A rate rises in jumps, and noise can hide one, so the first steps prove nothing. */
+const MIN_STEPS = 7;
 
 /** Repeats `step`, which returns a rate, until that rate has stopped rising. */
 export async function warmUp(step: () => Promise<number>): Promise<void> {
   let best = 0;
-  for (let steadySteps = 0; steadySteps < STEADY_STEPS; ) {
+  let steadySteps = 0;
+  for (let steps = 0; steps < MIN_STEPS || steadySteps < STEADY_STEPS; steps += 1) {
     const rate = await step();
     steadySteps = rate > GAIN * best ? 0 : steadySteps + 1;
     best = Math.max(best, rate);
