@@ -76,7 +76,8 @@ export class AdapterHost {
   }
 
   /** Marks the start of the application's graceful shutdown, and notifies the clients of the gRPC health check. */
-  beginShutdown(): void {
+  beginShutdown(noticeMs: number): void {
+    this.#runtime.noticeMs = noticeMs;
     this.#runtime.isShuttingDown = true;
     this.#runtime.announceShutdown();
   }

@@ -33,6 +33,7 @@ export interface FeatureHost
       | "metadataOf"
       | "hasMinMembersWithout"
       | "isServiceEnding"
+      | "noticeMs"
       | "isDev"
       | "isOneOff"
     > {

@@ -74,6 +74,8 @@ export class PeerRuntime {
   readonly #startWarning: StartWarning = new StartWarning(this);
   /** True if the application has begun a graceful shutdown. A call of `leave()` alone does not set it. */
   isShuttingDown = false;
+  /** The `noticeMs` of the running shutdown. A cordon without a shutdown is given the default. */
+  noticeMs = 1_000;
   readonly #shutdown = new AbortController();
   /**
    * This peer's name and metadata as the application set them. The copy sent to other members also contains reserved
@@ -318,6 +320,7 @@ export class PeerRuntime {
       waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
       refusalOf: (claim) => this.ownership.refusalOf(address, claim),
       hasMinMembersWithout: (addresses) => this.ownership.hasMinMembersWithout(addresses),
+      noticeMs: () => this.noticeMs,
       isServiceEnding: () => this.isShuttingDown || this.setup.isProduction === true,
       standing: () => ({
         isJoined: join.hasJoined() && !readiness.isJoining,

@@ -18,6 +18,7 @@ import { storeCodec } from "./codec/store-codec.js";
 import { LeasePrefetch } from "./core/cache/lease-prefetch.js";
 import { FrameLoad } from "./core/channels/frame-load.js";
 import { PROBATION_TABLE } from "./core/compat/hashed-probation.js";
+import { MoveQueue } from "./core/context/move-queue.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
@@ -172,6 +173,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       ...context,
       service: this,
       guard,
+      moveQueue: new MoveQueue(),
       blockedMembers,
       crashedHolders,
       leasePrefetch: new LeasePrefetch(),
@@ -278,11 +280,13 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     for (const member of this.members.values()) {
       if (!hadOnlyOwnInput || member.needsUpdate) member.update(now);
     }
+    this.#context.moveQueue.update(now);
     this.#context.blockedMembers.update(now);
   }
 
   nextAtMs(): number {
-    let atMs = Math.min(this.#context.guard.nextAtMs(), this.#context.blockedMembers.nextAtMs);
+    const { guard, blockedMembers, moveQueue } = this.#context;
+    let atMs = Math.min(guard.nextAtMs(), blockedMembers.nextAtMs, moveQueue.nextAtMs);
     for (const { core } of this.members.values()) atMs = Math.min(atMs, core.nextAtMs());
     return atMs;
   }

@@ -82,10 +82,13 @@ export class StoreMember implements StoreState {
       registry: {
         set: (...entry) => this.#announce(() => registry.core.set(...entry)),
         delete: (...entry) => registry.core.delete(...entry),
+        hurry: (now) => registry.core.hurry(now),
       },
       silenceMs: silenceMsOf(context),
       patience: context.blockedMembers,
       guard: context.guard,
+      moveQueue: context.moveQueue,
+      noticeMs: context.noticeMs,
       wallClockMs: environment.wallClockMs,
       wake: () => mesh.run(() => {}, context.service),
       confirm: (...call) => (this.#host as ShardHost).confirm(...call),

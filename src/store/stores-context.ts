@@ -8,6 +8,7 @@ import type { Requests } from "../requests/requests.js";
 import type { Standing } from "../shards/core/shard-candidate.js";
 import type { ShardGroups } from "../shards/shard-groups.js";
 import type { LeasePrefetch } from "./core/cache/lease-prefetch.js";
+import type { MoveQueue } from "./core/context/move-queue.js";
 import type { StoreDirectory } from "./core/directory/store-directory.js";
 import type { BlockedMembers } from "./core/liveness/blocked-members.js";
 import type { Exclusion } from "./core/liveness/exclusion.js";
@@ -39,6 +40,8 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
    * store's keys worth a warning, because tests and scripts expect to lose their keys when they stop.
    */
   isServiceEnding(): boolean;
+  /** How long this peer keeps running at least, once it has stopped taking work. */
+  noticeMs(): number;
   hasMinMembersWithout(addresses: ReadonlySet<string>): boolean;
   metadataOf(address: string, key: string): string | undefined;
 }
@@ -51,6 +54,7 @@ export interface MemberContext extends StoresContext {
    */
   readonly service: AnyService;
   readonly guard: MemoryGuard;
+  readonly moveQueue: MoveQueue;
   readonly blockedMembers: BlockedMembers;
   readonly crashedHolders: CrashedHolders;
   readonly leasePrefetch: LeasePrefetch;

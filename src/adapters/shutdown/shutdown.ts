@@ -180,8 +180,8 @@ export class Shutdown {
       new AdapterHost(this.peer).isDev &&
       areOthersObservers(this.peer.members(), this.peer.address);
     const { noticeMs = isHurried ? 0 : 1_000, timeoutMs, onShutdown } = this.#options;
-    if (this.peer === undefined) void this.#starting?.then(() => this.#announce());
-    else this.#announce();
+    if (this.peer === undefined) void this.#starting?.then(() => this.#announce(0));
+    else this.#announce(noticeMs);
     for (const closer of this.#closers) closer.endKeepAlive();
     requests?.endKeepAlive();
     await pause(noticeMs);
@@ -230,9 +230,9 @@ export class Shutdown {
     await nextTurn();
   }
 
-  #announce(): void {
+  #announce(noticeMs: number): void {
     if (this.peer === undefined) return;
-    new AdapterHost(this.peer).beginShutdown();
+    new AdapterHost(this.peer).beginShutdown(noticeMs);
     try {
       void this.peer.cordon(SHUTDOWN_REASON, { untilRestart: true });
     } catch {

@@ -14,21 +14,22 @@ function start(size, shape) {
   return { net, owner, last: others.at(-1), write, count };
 }
 
-test("only the first change of a burst in a lingering table is sent at once", () => {
+test("a burst of changes in a lingering table shares one frame", () => {
   const { net, owner, last, write, count } = start(2, "mesh");
   owner.linger("t");
   for (let key = 0; key < 5; key += 1) {
     write("t", key);
     net.run(3);
   }
-  expect(last.keyCount("t")).toBe(1);
-  net.run(10);
-  expect([last.keyCount("t"), count("changes")]).toEqual([5, 2]);
+  expect(last.keyCount("t")).toBe(0);
+  net.run(100);
+  expect([last.keyCount("t"), count("changes")]).toEqual([5, 1]);
 });
 
 test.each([
   ["a confirmation", ({ owner, net }) => owner.confirm(() => {}, net.now)],
   ["another member's confirmation", ({ last, net }) => last.confirm(() => {}, net.now)],
+  ["hurry()", ({ owner, net }) => owner.hurry(net.now)],
   ["a change of another table", ({ write }) => write("other", 0)],
 ])("%s takes lingering changes along", (_, act) => {
   const cluster = start(2, "mesh");

@@ -40,8 +40,8 @@ import { RegistryLinks } from "./registry-links.js";
 const SEQ_HEADROOM = 2 ** 40;
 /** Changes made in one event-loop iteration are sent as one batch, up to this many. */
 const MAX_UNSENT = 4_096;
-/** For this long after a batch, the changes of a lingering table wait for further changes. */
-const LINGER_MS = 20;
+/** A change of a lingering table waits this long for further changes. */
+const LINGER_MS = 100;
 
 /** One peer's registry: its own entries, its copies of other members' entries, and their replication. */
 export class Registry extends RegistryIndex implements Service<RegistryFrame> {
@@ -57,8 +57,6 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   readonly #batching = new Batching();
   #unsent: Change[] = [];
   #unsentDueAtMs = Number.POSITIVE_INFINITY;
-  /** When this peer last sent a batch with changes of its own. */
-  #sentAtMs = Number.NEGATIVE_INFINITY;
   readonly #lingering = new Set<string>();
   /**
    * False until the first local write, confirmation or incoming frame. Until then the registry does not even read the
@@ -165,6 +163,11 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
    */
   linger(table: string): void {
     this.#lingering.add(table);
+  }
+
+  /** Sends the lingering changes at once, because another member waits for one of them. */
+  hurry(now: number): void {
+    if (this.#unsent.length > 0) this.#unsentDueAtMs = Math.min(this.#unsentDueAtMs, now);
   }
 
   /**
@@ -295,7 +298,6 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     if (now < this.#batching.nextAtMs) return;
     const readyAtMs = Math.min(this.#ownAtMs, this.#relayAtMs);
     if (hasOwn) {
-      if (this.#unsent.length > 0) this.#sentAtMs = now;
       this.#commit();
       this.#confirmations.sendRequest(now);
       this.#confirmations.update(now);
@@ -358,8 +360,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     this.#context.updateAll();
     if (!this.#isActive) this.#activate(now);
     this.#recent.onWritten(change, this.#own.head.seq + 1, now);
-    const lingersUntilMs = this.#lingering.has(change.table) ? this.#sentAtMs + LINGER_MS : now;
-    this.#unsentDueAtMs = Math.min(this.#unsentDueAtMs, Math.max(now, lingersUntilMs));
+    const dueAtMs = this.#lingering.has(change.table) ? now + LINGER_MS : now;
+    this.#unsentDueAtMs = Math.min(this.#unsentDueAtMs, dueAtMs);
     this.#unsent.push(change);
     if (this.#unsent.length >= MAX_UNSENT) this.#commit();
     this.apply(this.#context.address, [change], now);

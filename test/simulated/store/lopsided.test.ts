@@ -10,7 +10,7 @@ const MAX_BYTES = 800_000;
 const CAPACITY_BYTES = 1.128 * MAX_BYTES;
 
 async function afterDeployStep() {
-  const sim = new Simulator({ seed: 1, peers: 4, start: "stopped" });
+  const sim = new Simulator({ seed: 2, peers: 4, start: "stopped" });
   const run = (promise) => settle(sim, promise);
   const storeOf = ({ peer }) => peer.store("uploads", { maxBytes: MAX_BYTES, onError() {} });
   const start = (replica) => {
@@ -19,7 +19,10 @@ async function afterDeployStep() {
   };
   await run(Promise.all(sim.peers.slice(0, 3).map(start)));
   await sim.runForAsync(190_000);
-  await run(start(sim.peer(3)));
+  void start(sim.peer(3));
+  // The old replica stops as soon as the new one takes work, before the store has rebalanced.
+  const { directory } = sim.peer(0).peer.runtime.features.stores.members.get("uploads");
+  while (directory.takers.size < 4) await sim.runForAsync(5);
   await run(sim.peer(0).peer.cordon());
   sim.leave(sim.peer(0));
   await sim.runForAsync(5_000);

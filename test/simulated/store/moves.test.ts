@@ -85,19 +85,3 @@ test("a member that leaves waits beyond leaveTimeoutMs until the remaining membe
   await sim.runForAsync(200);
   expect(stayers[0].peer.storeStats().map((each) => each.shardsWithoutBackup)).toEqual([0, 0]);
 });
-
-test.each([
-  ["in batches of eight", 64_000_000, 8],
-  ["all at once if memory is tight", 1_000_000, 32],
-])("a cordoned holder hands its shards over %s", async (_, maxBytes, batch) => {
-  const { sim, run } = await cluster(2);
-  const [store] = sim.peers.map(({ peer }) => peer.store("wide", { maxBytes }));
-  await run(Promise.all(range(500).map((key) => store.set(`${key}`, new Uint8Array(1_000)))));
-  await sim.runForAsync(2_000);
-  const { peer, address } = sim.peer(0);
-  const { directory } = peer.runtime.features.stores.members.get("wide");
-  void peer.cordon();
-  const named = () => directory.noticeOf(address).successors.size;
-  sim.runUntil(() => named() > 0, { withinMs: 1_000 });
-  expect(named()).toBe(batch);
-});

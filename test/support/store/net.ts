@@ -89,6 +89,7 @@ class Member {
       registry: {
         set: (table, _key, bytes) => list(table, textOfBytes(bytes)),
         delete: (table) => list(table),
+        hurry: () => {},
       },
       directory: this.directory,
       shardCount: 1,
@@ -96,6 +97,8 @@ class Member {
       patience: { factorAt: () => 1, onTick: () => {}, watch: () => {} },
       silenceMs: 500,
       guard: new MemoryGuard(UNLIMITED_MEMORY),
+      moveQueue: { onCall() {}, add() {}, delete() {}, beginAllBy() {}, isWaiting: () => false },
+      noticeMs: () => 0,
       wallClockMs: () => net.now + this.sleptMs,
       wake: () => {},
       isStalled: () => this.isPaused,

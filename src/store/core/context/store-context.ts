@@ -12,6 +12,7 @@ import type { Patience } from "../liveness/patience.js";
 import type { Silence } from "../liveness/silence.js";
 import type { GuardedStore, MemoryGuard } from "../memory/memory-guard.js";
 import type { Timers } from "../model/timers.js";
+import type { MoveQueue } from "./move-queue.js";
 
 /**
  * The options of a store at this member. A member may keep a departed holder's data for a store that its application
@@ -35,11 +36,12 @@ export interface StoreRules {
 /** The services that a store needs from its peer. */
 export interface StoreHost {
   readonly mesh: ServiceContext;
-  readonly registry: Pick<Registry, "set" | "delete">;
+  readonly registry: Pick<Registry, "set" | "delete" | "hurry">;
   readonly directory: StoreDirectory;
   readonly shardCount: number;
   readonly rules: StoreRules;
   readonly guard: MemoryGuard;
+  readonly moveQueue: MoveQueue;
   /** A member counts as silent if it sends nothing for this long while an answer is expected from it. */
   readonly silenceMs: number;
   readonly patience: Patience;
@@ -70,6 +72,8 @@ export interface StoreHost {
   wake(): void;
   /** Whether a write may be acknowledged without a backup, if no other holder exists. */
   mayWriteAlone(): boolean;
+  /** How long this peer keeps running at least, once it has stopped taking work. */
+  noticeMs(): number;
   /** Whether this peer has seeds but has not yet found any other member. */
   isSeeking(): boolean;
   /**

@@ -159,6 +159,7 @@ export class Holder implements Waiter {
 
   onCalls(channel: Channel, { calls, from, releases }: CallsFrame, now: number): void {
     const { caller } = from;
+    this.#context.moveQueue.onCall(now);
     for (const release of releases) {
       this.#open.get(release.shard)?.jobs.releaseReceipts(release);
       if (release.answer.outcome === "absent")

@@ -1,0 +1,100 @@
+// Splits the planned moves of all stores of one peer into batches. At each of its hops, a call to any shard waits
+// behind the moves in flight. So the duration of a batch decides how long calls wait.
+
+/** Each batch costs several frames to every member, so a batch has as many moves as fit into this time. */
+const SMOOTH_MS = 25;
+/** The bounds of that estimate. A batch whose moves were cancelled would otherwise look very fast. */
+const SMOOTH_MOVES = { least: 2, most: 32 };
+/** The next batch begins after this time, so that a slow member or a large shard does not hold up the queue. */
+const MAX_BATCH_MS = 500;
+const MAX_WAIT_MS = 2_500;
+/** This long after the last call, nobody would feel the moves, so they do not wait. */
+const IDLE_AFTER_MS = 10_000;
+
+/** A copy or a hand-over of one shard. */
+export interface Move {
+  /** The member that gets the shard or its copy. */
+  readonly to: string | undefined;
+  /** Called when the move stops waiting. */
+  onTurn(): void;
+}
+
+interface Batch {
+  readonly running: Set<Move>;
+  readonly size: number;
+  readonly begunAtMs: number;
+}
+
+/** The queue of one peer's moves. */
+export class MoveQueue {
+  readonly #waiting = new Set<Move>();
+  #batch: Batch | undefined;
+  /** All waiting moves begin by this time. */
+  #dueAtMs = 0;
+  #smoothSize = SMOOTH_MOVES.least;
+  #calledAtMs = Number.NEGATIVE_INFINITY;
+
+  get nextAtMs(): number {
+    if (this.#batch === undefined || this.#waiting.size === 0) return Infinity;
+    return Math.min(this.#dueAtMs, this.#batch.begunAtMs + MAX_BATCH_MS);
+  }
+
+  onCall(now: number): void {
+    this.#calledAtMs = now;
+  }
+
+  /** The move may begin as soon as `isWaiting` returns false for it. */
+  add(move: Move, now: number): void {
+    if (now >= this.#calledAtMs + IDLE_AFTER_MS) return;
+    if (this.#waiting.size === 0) this.#dueAtMs = now + MAX_WAIT_MS;
+    this.#waiting.add(move);
+  }
+
+  isWaiting(move: Move): boolean {
+    return this.#waiting.has(move);
+  }
+
+  /** Removes a move that has ended, or is no longer wanted. */
+  delete(move: Move): void {
+    this.#waiting.delete(move);
+    this.#batch?.running.delete(move);
+  }
+
+  beginAllBy(atMs: number): void {
+    this.#dueAtMs = Math.min(this.#dueAtMs, atMs);
+  }
+
+  update(now: number): void {
+    const batch = this.#batch;
+    if (batch !== undefined && batch.running.size > 0 && now < this.nextAtMs) return;
+    const batchMs = batch === undefined ? 0 : this.#endBatch(batch, now);
+    if (this.#waiting.size === 0) return;
+    // Slow batches grow, so that the deadline does not release most of the moves together.
+    const dueShare = now < this.#dueAtMs ? batchMs / (this.#dueAtMs - now) : 1;
+    this.#beginBatch(Math.max(this.#smoothSize, dueShare * this.#waiting.size), now);
+  }
+
+  /** Returns the batch's duration. */
+  #endBatch({ size, begunAtMs }: Batch, now: number): number {
+    const batchMs = Math.min(now - begunAtMs, MAX_BATCH_MS);
+    const fitting = Math.min((size * SMOOTH_MS) / batchMs, SMOOTH_MOVES.most);
+    // A quick batch may have been small only because few moves were waiting.
+    const least = batchMs < SMOOTH_MS ? this.#smoothSize : SMOOTH_MOVES.least;
+    this.#smoothSize = Math.max(least, fitting);
+    this.#batch = undefined;
+    return batchMs;
+  }
+
+  #beginBatch(size: number, now: number): void {
+    const waiting = [...this.#waiting];
+    // Moves to the same member share their frames and their changes of the registry.
+    const receivers = [...new Set(waiting.map(({ to }) => to))];
+    waiting.sort((a, b) => receivers.indexOf(a.to) - receivers.indexOf(b.to));
+    const moves = waiting.slice(0, Math.round(size));
+    this.#batch = { running: new Set(moves), size: moves.length, begunAtMs: now };
+    for (const move of moves) {
+      this.#waiting.delete(move);
+      move.onTurn();
+    }
+  }
+}
