@@ -239,7 +239,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * `untilRestart` is true.
    *
    * The promise resolves when this peer's shards and singletons have moved to other members; those that no other member
-   * can take remain here. It never rejects, and need not be awaited.
+   * can take remain here. It never rejects, and need not be awaited. The errors below are thrown synchronously.
    *
    * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot announce a cordon;
    * STOPPED.
@@ -328,14 +328,15 @@ export class Peer extends PeerView implements AsyncDisposable {
   /**
    * Sends a request to the handler with this name at one member, given as a `Member` or an address, and resolves with
    * the answer. Bytes are sent unchanged, and any other value as JSON. If the request fails, the error's `reason` shows
-   * whether the handler may have run.
+   * whether the handler may have run. The default timeout is 10 s.
    *
    * ```ts
    * const greeting = await peer.request("127.0.0.1:7946", "greet", "Ada", { timeoutMs: 2_000 });
    * ```
    *
-   * @throws {@link GossipError} REQUEST_FAILED; NOT_OWNER if the member does not own `key`; INVALID_VALUE if the value
-   * cannot be sent; INVALID_OPTION; STOPPED. If the signal aborts, the call rejects with the signal's reason.
+   * @throws {@link GossipError} REQUEST_FAILED with a {@link FailureReason}, such as `no-handler` if the member has no
+   * handler for the name; NOT_OWNER if the member does not own `key`; INVALID_VALUE if the value cannot be sent;
+   * INVALID_OPTION; STOPPED. If the signal aborts, the call rejects with the signal's reason.
    */
   request<
     Result extends StandardSchema | undefined = undefined,
@@ -543,6 +544,8 @@ export class Peer extends PeerView implements AsyncDisposable {
    * Runs `work` at one of the members that call this method with the same name. It keeps running there until that
    * member fails, leaves or is cordoned, and then starts at another member. Without a lease, it runs on both sides of a
    * network split.
+   *
+   * {@link Singleton.stop} withdraws only this member. To end the work everywhere, call it at every member.
    *
    * ```ts
    * peer.singleton("billing", ({ signal }) => {

@@ -120,7 +120,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   /**
    * Resolves with the value of a key. If the key is absent, one call in the whole cluster runs its loader and stores
-   * the result, while the other calls wait for it.
+   * the result, while the other calls wait for it. If a loader throws, only its own call rejects. The error is not
+   * cached, and a waiting call runs its own loader next.
    *
    * If the key is written or deleted during the load, the loaded value is not stored. While loads keep failing, several
    * loaders run concurrently. In a store that evicts, a stored value that does not match the schema is also reloaded.
