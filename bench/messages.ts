@@ -16,7 +16,7 @@ import { startBroker } from "./messages/brokers.js";
 import { checkoutOf } from "./support/builds.js";
 import { printTable } from "./support/report.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
-import { warmUp } from "./support/warm-up.js";
+import { STAY_WARM, warmUp } from "./support/warm-up.js";
 
 const { values: flags } = parseArgs({
   options: {
@@ -58,7 +58,8 @@ interface Team {
 async function startTeam(system: string, values: string, count: number): Promise<Team> {
   const broker = await startBroker(system);
   const isProfiled = flags.profile !== undefined && broker === undefined;
-  const execArgv = isProfiled ? ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`] : [];
+  const profiling = isProfiled ? ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`] : [];
+  const execArgv = [...STAY_WARM, ...profiling];
   const [name = "", build = "gossip"] = system.split("@");
   const library = pathToFileURL(`${await checkoutOf(build)}/dist/index.js`).href;
   const program = new URL("messages/host.ts", import.meta.url);

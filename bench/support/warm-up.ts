@@ -6,6 +6,12 @@ const GAIN = 1.05;
 /** A rate rises in jumps, and noise can hide one, so the first steps prove nothing. */
 const MIN_STEPS = 7;
 
+/**
+ * Node's flags for a process that is idle during the turns of others. V8 would shrink its heap then, which discards the
+ * optimised code of every function that handles short-lived objects.
+ */
+export const STAY_WARM = ["--no-memory-reducer"];
+
 /** Repeats `step`, which returns a rate, until that rate has stopped rising. */
 export async function warmUp(step: () => Promise<number>): Promise<void> {
   let best = 0;
