@@ -76,10 +76,14 @@ export class AdapterHost {
   }
 
   /** Marks the start of the application's graceful shutdown, and notifies the clients of the gRPC health check. */
-  beginShutdown(noticeMs: number): void {
-    this.#runtime.noticeMs = noticeMs;
+  beginShutdown(): void {
     this.#runtime.isShuttingDown = true;
     this.#runtime.announceShutdown();
+  }
+
+  /** Tells the stores how long a shutdown waits anyway, so that they can spread their moves over that time. */
+  setNoticeMs(noticeMs: number): void {
+    this.#runtime.noticeMs = noticeMs;
   }
 
   /**

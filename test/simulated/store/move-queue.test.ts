@@ -8,14 +8,14 @@ import { settle } from "../support/settle.js";
 import { range, SHARDS } from "./cluster.js";
 
 /** Starts members with two stores, and writes to them once no move is left. */
-async function start({ peers = 2, maxBytes = 64_000_000, idleMs = 2_000 } = {}) {
+async function start({ peers = 2, maxBytes = 64_000_000, idleMs = 2_000, bytes = 4_000 } = {}) {
   const sim = new Simulator({ seed: 1, peers });
   const [stores] = sim.peers.map(({ peer }) =>
     ["a", "b"].map((name) => peer.runtime.features.stores.open(name, { maxBytes }, SHARDS)),
   );
   await sim.runForAsync(5_000);
   for (const store of stores)
-    await settle(sim, Promise.all(range(100).map((key) => store.set(`${key}`, "x".repeat(4_000)))));
+    await settle(sim, Promise.all(range(100).map((key) => store.set(`${key}`, "x".repeat(bytes)))));
   await sim.runForAsync(idleMs);
   const { peer } = sim.peer(0);
   const members = [...peer.runtime.features.stores.members.values()];
@@ -30,7 +30,7 @@ async function start({ peers = 2, maxBytes = 64_000_000, idleMs = 2_000 } = {}) 
 
 const cordon = (peer) => peer.cordon();
 function shutDownAtOnce(peer) {
-  new AdapterHost(peer).beginShutdown(0);
+  new AdapterHost(peer).setNoticeMs(0);
   return peer.cordon();
 }
 
@@ -54,4 +54,26 @@ test("lost backups are rebuilt while no queued move gets its turn", async () => 
   await sim.runForAsync(2_000);
   for (const { holders, shardsWithoutBackup } of peer.storeStats())
     expect([holders.length, shardsWithoutBackup]).toEqual([2, 0]);
+});
+
+test("large shards are copied while no queued move gets its turn", async () => {
+  const { sim, peer } = await start({ peers: 3, bytes: 50_000 });
+  using _ = vi.spyOn(MoveQueue.prototype, "update").mockImplementation(() => {});
+  const sentBytes = () => peer.storeStats()[0].own.movedBytes;
+  const before = sentBytes();
+  void sim.peer(2).peer.cordon();
+  await sim.runForAsync(500);
+  expect(sentBytes()).toBeGreaterThan(before);
+});
+
+test("the other holders also finish their moves within a shutdown's notice", async () => {
+  const { sim } = await start({ peers: 3 });
+  // No batch ends by itself, so only the deadline can release the moves.
+  using _ = vi.spyOn(MoveQueue.prototype, "delete").mockImplementation(() => {});
+  for (const { peer } of sim.peers) new AdapterHost(peer).setNoticeMs(100);
+  const { peer } = sim.peer(2);
+  void peer.cordon();
+  await sim.runForAsync(300);
+  for (const { core } of peer.runtime.features.stores.members.values())
+    expect(core.copies.all.size).toBe(0);
 });

@@ -36,9 +36,9 @@ test.each([
 test("slow batches grow evenly to meet a deadline", () => {
   const batches = batchesOf(() => 100, 1_000);
   expect(batches.at(-1).atMs).toBeLessThan(1_000);
-  expect(Math.max(...batches.map(({ size }) => size))).toBe(11);
+  expect(Math.max(...batches.map(({ size }) => size))).toBe(13);
 });
 
 test("moves that never end do not hold up the others", () => {
-  expect(batchesOf(() => Infinity).map(({ atMs }) => atMs)).toEqual([0, 500, 1_000, 1_500, 2_000]);
+  expect(batchesOf(() => Infinity).map(({ atMs }) => atMs)).toEqual([0, 500, 1_000, 1_500]);
 });

@@ -69,8 +69,10 @@ export class MoveQueue {
     if (batch !== undefined && batch.running.size > 0 && now < this.nextAtMs) return;
     const batchMs = batch === undefined ? 0 : this.#endBatch(batch, now);
     if (this.#waiting.size === 0) return;
-    // Slow batches grow, so that the deadline does not release most of the moves together.
-    const dueShare = now < this.#dueAtMs ? batchMs / (this.#dueAtMs - now) : 1;
+    // Slow batches grow, so that the deadline does not release most of the moves together. The time of one batch
+    // is left over for the new backups that follow the last hand-overs.
+    const leftMs = this.#dueAtMs - now - batchMs;
+    const dueShare = leftMs > 0 ? batchMs / leftMs : 1;
     this.#beginBatch(Math.max(this.#smoothSize, dueShare * this.#waiting.size), now);
   }
 
