@@ -76,14 +76,10 @@ export class AdapterHost {
   }
 
   /** Marks the start of the application's graceful shutdown, and notifies the clients of the gRPC health check. */
-  beginShutdown(): void {
+  beginShutdown(noticeMs: number): void {
+    this.#runtime.noticeMs = noticeMs;
     this.#runtime.isShuttingDown = true;
     this.#runtime.announceShutdown();
-  }
-
-  /** Tells the stores how long a shutdown waits anyway, so that they can spread their moves over that time. */
-  setNoticeMs(noticeMs: number): void {
-    this.#runtime.noticeMs = noticeMs;
   }
 
   /**

@@ -74,7 +74,7 @@ export class PeerRuntime {
   readonly #startWarning: StartWarning = new StartWarning(this);
   /** True if the application has begun a graceful shutdown. A call of `leave()` alone does not set it. */
   isShuttingDown = false;
-  /** The option `noticeMs` of this peer's shutdown, or its default. */
+  /** The `noticeMs` of the running shutdown. A cordon without a shutdown is given the default. */
   noticeMs = 1_000;
   readonly #shutdown = new AbortController();
   /**

@@ -40,7 +40,7 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
    * store's keys worth a warning, because tests and scripts expect to lose their keys when they stop.
    */
   isServiceEnding(): boolean;
-  /** How long this peer's shutdown waits after it has stopped taking work. */
+  /** How long this peer keeps running at least, once it has stopped taking work. */
   noticeMs(): number;
   hasMinMembersWithout(addresses: ReadonlySet<string>): boolean;
   metadataOf(address: string, key: string): string | undefined;

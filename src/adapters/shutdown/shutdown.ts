@@ -140,7 +140,6 @@ export class Shutdown {
         const message = `${call} ignores a server in place of its options: give { servers: [server] }`;
         warnOnce(running.logger, message);
       } else knownOptions(call, options, [...OPTIONS, ...otherNames], running.logger);
-      if (options.noticeMs !== undefined) new AdapterHost(running).setNoticeMs(options.noticeMs);
       this.peer = running;
     };
     if (isPromise(peer)) this.#starting = started(peer).then(onStarted, () => {});
@@ -181,8 +180,8 @@ export class Shutdown {
       new AdapterHost(this.peer).isDev &&
       areOthersObservers(this.peer.members(), this.peer.address);
     const { noticeMs = isHurried ? 0 : 1_000, timeoutMs, onShutdown } = this.#options;
-    if (this.peer === undefined) void this.#starting?.then(() => this.#announce());
-    else this.#announce();
+    if (this.peer === undefined) void this.#starting?.then(() => this.#announce(0));
+    else this.#announce(noticeMs);
     for (const closer of this.#closers) closer.endKeepAlive();
     requests?.endKeepAlive();
     await pause(noticeMs);
@@ -231,9 +230,9 @@ export class Shutdown {
     await nextTurn();
   }
 
-  #announce(): void {
+  #announce(noticeMs: number): void {
     if (this.peer === undefined) return;
-    new AdapterHost(this.peer).beginShutdown();
+    new AdapterHost(this.peer).beginShutdown(noticeMs);
     try {
       void this.peer.cordon(SHUTDOWN_REASON, { untilRestart: true });
     } catch {

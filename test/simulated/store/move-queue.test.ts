@@ -30,12 +30,12 @@ async function start({ peers = 2, maxBytes = 64_000_000, idleMs = 2_000, bytes =
 
 const cordon = (peer) => peer.cordon();
 function shutDownAtOnce(peer) {
-  new AdapterHost(peer).setNoticeMs(0);
+  new AdapterHost(peer).beginShutdown(0);
   return peer.cordon();
 }
 
 test.each([
-  ["two shards of all its stores at a cordon", {}, cordon, 2],
+  ["three shards of all its stores at a cordon", {}, cordon, 3],
   ["all shards if memory is tight", { maxBytes: 1_000_000 }, cordon, SHARDS],
   ["all shards if nobody calls", { idleMs: 11_000 }, cordon, SHARDS],
   ["all shards at a shutdown without notice", {}, shutDownAtOnce, SHARDS],
@@ -64,16 +64,4 @@ test("large shards are copied while no queued move gets its turn", async () => {
   void sim.peer(2).peer.cordon();
   await sim.runForAsync(500);
   expect(sentBytes()).toBeGreaterThan(before);
-});
-
-test("the other holders also finish their moves within a shutdown's notice", async () => {
-  const { sim } = await start({ peers: 3 });
-  // No batch ends by itself, so only the deadline can release the moves.
-  using _ = vi.spyOn(MoveQueue.prototype, "delete").mockImplementation(() => {});
-  for (const { peer } of sim.peers) new AdapterHost(peer).setNoticeMs(100);
-  const { peer } = sim.peer(2);
-  void peer.cordon();
-  await sim.runForAsync(300);
-  for (const { core } of peer.runtime.features.stores.members.values())
-    expect(core.copies.all.size).toBe(0);
 });

@@ -106,6 +106,13 @@ export class MemoryBudget {
     return this.pendingBytes + (isRoomy ? 0 : this.#usedBytes) > this.#maxBytes / factor;
   }
 
+  /** Levelling reads all claims, and at most halves a share. So a nearly empty holder does not compute it. */
+  get #isOverBudget(): boolean {
+    const { rules, shardCount } = this.#context;
+    const leastBytes = (rules.maxBytes * this.#open.size) / shardCount / 2;
+    return this.#usedBytes > leastBytes && this.#usedBytes > this.#maxBytes;
+  }
+
   get #usedBytes(): number {
     return this.#context.usage.heldBytes - this.#reservedBytes;
   }
@@ -160,7 +167,7 @@ export class MemoryBudget {
   update(now: number): void {
     this.#evictionsLeft = STEP.evictions;
     this.share.update(now);
-    if (this.#usedBytes > this.#maxBytes) this.#shrinkShare(now);
+    if (this.#isOverBudget) this.#shrinkShare(now);
     if (this.#context.directory.shortages.size > 0)
       for (const shard of this.#open.values()) this.#shrinkShard(shard, now);
     if (this.#evictionsLeft === 0) this.#context.timers.setIfEarlier("eviction", now + 1);

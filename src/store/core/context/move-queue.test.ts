@@ -24,9 +24,9 @@ function batchesOf(durationOf, dueAtMs = Infinity) {
 }
 
 test.each([
-  [5, [2, 5, 5]],
-  [1, [2, 25, 25]],
-  [0, [2, 32, 32]],
+  [5, [3, 5, 5]],
+  [1, [3, 25, 25]],
+  [0, [3, 32, 32]],
 ])("moves of %i ms each go in batches of %j", (moveMs, sizes) => {
   const batches = batchesOf((size) => size * moveMs);
   expect(batches.slice(0, 3).map(({ size }) => size)).toEqual(sizes);
@@ -36,9 +36,9 @@ test.each([
 test("slow batches grow evenly to meet a deadline", () => {
   const batches = batchesOf(() => 100, 1_000);
   expect(batches.at(-1).atMs).toBeLessThan(1_000);
-  expect(Math.max(...batches.map(({ size }) => size))).toBe(13);
+  expect(Math.max(...batches.map(({ size }) => size))).toBe(11);
 });
 
 test("moves that never end do not hold up the others", () => {
-  expect(batchesOf(() => Infinity).map(({ atMs }) => atMs)).toEqual([0, 500, 1_000, 1_500]);
+  expect(batchesOf(() => Infinity).map(({ atMs }) => atMs)).toEqual([0, 500, 1_000, 1_500, 2_000]);
 });

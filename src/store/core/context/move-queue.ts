@@ -4,7 +4,7 @@
 /** Each batch costs several frames to every member, so a batch has as many moves as fit into this time. */
 const SMOOTH_MS = 25;
 /** The bounds of that estimate. A batch whose moves were cancelled would otherwise look very fast. */
-const SMOOTH_MOVES = { least: 2, most: 32 };
+const SMOOTH_MOVES = { least: 3, most: 32 };
 /** The next batch begins after this time, so that a slow member or a large shard does not hold up the queue. */
 const MAX_BATCH_MS = 500;
 const MAX_WAIT_MS = 2_500;
@@ -69,10 +69,8 @@ export class MoveQueue {
     if (batch !== undefined && batch.running.size > 0 && now < this.nextAtMs) return;
     const batchMs = batch === undefined ? 0 : this.#endBatch(batch, now);
     if (this.#waiting.size === 0) return;
-    // Slow batches grow, so that the deadline does not release most of the moves together. The time of one batch
-    // is left over for the new backups that follow the last hand-overs.
-    const leftMs = this.#dueAtMs - now - batchMs;
-    const dueShare = leftMs > 0 ? batchMs / leftMs : 1;
+    // Slow batches grow, so that the deadline does not release most of the moves together.
+    const dueShare = now < this.#dueAtMs ? batchMs / (this.#dueAtMs - now) : 1;
     this.#beginBatch(Math.max(this.#smoothSize, dueShare * this.#waiting.size), now);
   }
 

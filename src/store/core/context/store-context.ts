@@ -72,7 +72,7 @@ export interface StoreHost {
   wake(): void;
   /** Whether a write may be acknowledged without a backup, if no other holder exists. */
   mayWriteAlone(): boolean;
-  /** How long this peer's shutdown waits after it has stopped taking work. */
+  /** How long this peer keeps running at least, once it has stopped taking work. */
   noticeMs(): number;
   /** Whether this peer has seeds but has not yet found any other member. */
   isSeeking(): boolean;

@@ -368,9 +368,14 @@ export class StoreDirectory {
    * move.
    */
   isAtRest(shardCount: number): boolean {
+    return !this.isMoving && this.hasAllCopies(shardCount);
+  }
+
+  /** Whether a holder reports a pending move. */
+  get isMoving(): boolean {
     for (const [address, { isMoving }] of this.#notices)
-      if (isMoving && !this.excluded.has(address)) return false;
-    return this.hasAllCopies(shardCount);
+      if (isMoving && !this.excluded.has(address)) return true;
+    return false;
   }
 
   placeOf(address: string): { zone: string | undefined; machine: string } {

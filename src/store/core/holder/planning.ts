@@ -21,9 +21,10 @@ const SMALL_STORE_BYTES = 1_024 * 1_024;
 /**
  * The minimum interval between two computations of the shard placement plan, unless a change affects this holder's own
  * shards: `perPairMs` times the square of the number of holders, up to `mostMs`. It is quadratic because each
- * additional holder both makes a plan more expensive and computes plans itself.
+ * additional holder both makes a plan more expensive and computes plans itself. While shards move, the
+ * interval is at least `whileMovingMs`, because nearly all changes are then steps of the present plan.
  */
-const PAUSE = { perPairMs: 15, mostMs: 5_000 };
+const PAUSE = { perPairMs: 15, mostMs: 5_000, whileMovingMs: 1_000 };
 
 type Context = Pick<StoreContext, "mesh" | "directory" | "shardCount" | "silence" | "timers">;
 
@@ -90,7 +91,9 @@ export class Planning {
   isDue(now: number): boolean {
     if (!this.#hasChanges) return false;
     const count = this.#plan?.survey.sites.size ?? 0;
-    const dueAtMs = this.#madeAtMs + Math.min(PAUSE.mostMs, PAUSE.perPairMs * count * count);
+    const pauseMs = Math.min(PAUSE.mostMs, PAUSE.perPairMs * count * count);
+    const leastMs = this.#context.directory.isMoving ? PAUSE.whileMovingMs : 0;
+    const dueAtMs = this.#madeAtMs + Math.max(leastMs, pauseMs);
     if (now < dueAtMs) this.#context.timers.setIfEarlier("plan", dueAtMs);
     return now >= dueAtMs;
   }
@@ -181,9 +184,10 @@ export class Planning {
     if (changed.size > 0 && survey.sites.size <= FEW_HOLDERS) return false;
     for (const [shard, { replicas }] of this.#parts.held) {
       if (replicas === undefined) continue;
-      const listers = plan.listers.get(replicas);
+      const { sites, holder } = plan.shards[shard] as ShardPlan;
+      // A shard that has arrived as planned needs no new plan.
+      const listers = plan.listers.get(replicas) ?? (holder === plan.survey.own ? [] : undefined);
       if (listers === undefined) return false;
-      const { sites } = plan.shards[shard] as ShardPlan;
       const { copies } = plan.situation.shards[shard] as ShardState;
       const known = [...sites, ...copies.keys()].map(({ address }) => address);
       const isNew = (address: string): boolean =>
