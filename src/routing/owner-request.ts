@@ -9,7 +9,9 @@ import { checkTimeout, type RequestOptions } from "../requests/requests.js";
 
 /** Options of {@link Peer.requestOwner}. */
 export interface OwnerRequestOptions<Result extends StandardSchema | undefined = undefined>
-  extends Omit<RequestOptions<Result>, "key" | "epoch"> {
+  extends Omit<RequestOptions<Result>, "key" | "epoch" | "where"> {
+  /** A text filter that selects the members among which keys are distributed. Default: all. */
+  readonly where?: string | undefined;
   /**
    * Whether the request may safely run twice. If true, the peer retries it when the owner fails, leaves or loses the
    * key before answering. Default false.
