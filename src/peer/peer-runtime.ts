@@ -16,7 +16,7 @@ import { Mesh } from "../mesh/mesh.js";
 import { AnyRequests } from "../requests/any-request.js";
 import { CallReports } from "../routing/call-reports.js";
 import { weightOf } from "../routing/core/owner-candidates.js";
-import { BLOCKED_REASON } from "../routing/core/working-members.js";
+import { BLOCKED_REASON, DEFAULT_NOTICE_MS } from "../routing/core/working-members.js";
 import { Ownership } from "../routing/ownership.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { PeerStats } from "./engine/stats.js";
@@ -75,7 +75,7 @@ export class PeerRuntime {
   /** True if the application has begun a graceful shutdown. A call of `leave()` alone does not set it. */
   isShuttingDown = false;
   /** The `noticeMs` of the running shutdown. A cordon without a shutdown is given the default. */
-  noticeMs = 1_000;
+  noticeMs = DEFAULT_NOTICE_MS;
   readonly #shutdown = new AbortController();
   /**
    * This peer's name and metadata as the application set them. The copy sent to other members also contains reserved

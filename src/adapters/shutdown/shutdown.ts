@@ -7,7 +7,7 @@ import { monotonicMs, nextTurn, pause } from "../../base/platform-timers.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import { areOthersObservers } from "../../routing/core/owner-candidates.js";
-import { SHUTDOWN_REASON } from "../../routing/core/working-members.js";
+import { DEFAULT_NOTICE_MS, SHUTDOWN_REASON } from "../../routing/core/working-members.js";
 import { checkDuration, checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
 import { exitWatch } from "./early-exit.js";
@@ -179,7 +179,7 @@ export class Shutdown {
       this.peer !== undefined &&
       new AdapterHost(this.peer).isDev &&
       areOthersObservers(this.peer.members(), this.peer.address);
-    const { noticeMs = isHurried ? 0 : 1_000, timeoutMs, onShutdown } = this.#options;
+    const { noticeMs = isHurried ? 0 : DEFAULT_NOTICE_MS, timeoutMs, onShutdown } = this.#options;
     if (this.peer === undefined) void this.#starting?.then(() => this.#announce(0));
     else this.#announce(noticeMs);
     for (const closer of this.#closers) closer.endKeepAlive();

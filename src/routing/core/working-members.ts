@@ -6,6 +6,8 @@ import type { Availability } from "../../membership/core/table/availability.js";
 export const BLOCKED_REASON = "its event loop is blocked";
 /** The reason that a peer announces when it cordons itself (stops taking work) at the start of a graceful shutdown. */
 export const SHUTDOWN_REASON = "it shuts down";
+/** How long a member goes on serving after a shutdown has cordoned it, unless `noticeMs` is set. */
+export const DEFAULT_NOTICE_MS = 1_000;
 
 /**
  * Whether a member announces that it takes work. Failures that its callers have reported (the health `degraded`) are

@@ -10,6 +10,9 @@ import type { OwnRoom } from "../placement/own-room.js";
 
 type Context = Pick<StoreContext, "mesh" | "directory" | "shardCount">;
 
+/** Levelling at most halves a share, because it adds at most the number of shards to the total of all shares. */
+export const LEAST_FACTOR = 0.5;
+
 /** One holder's part of a store's capacity. */
 export class BudgetShare {
   readonly #context: Context;

@@ -10,7 +10,7 @@ import { NO_SHORTAGE } from "../directory/store-directory.js";
 import { clockAt } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { sizeOf } from "../model/store-record.js";
-import type { BudgetShare } from "./budget-share.js";
+import { type BudgetShare, LEAST_FACTOR } from "./budget-share.js";
 import type { Eviction } from "./eviction.js";
 import type { OpenShard } from "./tombstones.js";
 import { Tombstones } from "./tombstones.js";
@@ -106,10 +106,10 @@ export class MemoryBudget {
     return this.pendingBytes + (isRoomy ? 0 : this.#usedBytes) > this.#maxBytes / factor;
   }
 
-  /** Levelling reads all claims, and at most halves a share. So a nearly empty holder does not compute it. */
+  /** Levelling reads all claims, so a nearly empty holder does not compute it. */
   get #isOverBudget(): boolean {
     const { rules, shardCount } = this.#context;
-    const leastBytes = (rules.maxBytes * this.#open.size) / shardCount / 2;
+    const leastBytes = (rules.maxBytes * this.#open.size * LEAST_FACTOR) / shardCount;
     return this.#usedBytes > leastBytes && this.#usedBytes > this.#maxBytes;
   }
 
