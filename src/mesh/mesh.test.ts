@@ -191,6 +191,7 @@ test("an idle service does not wait for the update of a busy one", async () => {
   await mesh.run(() => {}, busy);
   await mesh.run(() => {}, idle);
   expect(idle.update).toHaveBeenCalledOnce();
+  expect(busy.update).not.toHaveBeenCalled();
 });
 
 test("a call notices that the machine has slept, although an update is already postponed", () => {
