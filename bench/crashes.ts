@@ -1,5 +1,5 @@
 // Kills the processes of a store under load, and exits with 1 if a key is not linearizable. Needs faketime.
-//   --only NAME   one incident: restart, lost-disk, old-disk or bad-release
+//   --only NAMES  some of restart, lost-disk, old-disk and bad-release
 //   --rounds N    how often each incident happens
 // The members listen on loopback, from port 21000 on. The timeline goes to stderr.
 
@@ -12,7 +12,7 @@ import { callAll } from "../test/support/process-cluster.js";
 import { Checker } from "./crashes/checker.js";
 import { Cluster, type Member, note } from "./crashes/cluster.js";
 import { newFolder } from "./support/folder.js";
-import { type Figures, printColumns } from "./support/report.js";
+import { chosenParts, type Figures, printColumns } from "./support/report.js";
 
 interface Round {
   readonly cluster: Cluster;
@@ -130,8 +130,7 @@ async function measure(incident: Incident, rounds: number): Promise<Figures> {
 const { values: flags } = parseArgs({
   options: { only: { type: "string" }, rounds: { type: "string" } },
 });
-const chosen = Object.entries(INCIDENTS).filter(([name]) => name === (flags.only ?? name));
-if (chosen.length === 0) throw new Error(`--only takes ${Object.keys(INCIDENTS).join(", ")}`);
+const chosen = chosenParts(INCIDENTS, flags.only);
 if (!/^[1-9]\d*$/.test(flags.rounds ?? "1")) throw new Error("--rounds takes a positive integer");
 
 const columns: Record<string, Figures> = {};

@@ -2,7 +2,7 @@
 // `http2` is a bare echo over node:http2. Needs nats-server and redis-server, which it starts on loopback.
 // The systems take short turns, and each figure is a median of the rounds.
 // `gossip-pubsub` is our client with the shape of ioredis. `SYSTEM@BUILD` is ours in another revision, or in a folder.
-//   --only topics|latency|requests
+//   --only topics,latency,requests
 //   --systems gossip,gossip-unretained,gossip-pubsub,nats,redis,http2   --processes 3,8
 //   --values bytes,json   --rounds 8   --messages 100000   --requests 1000 (both in each round)
 //   --profile FOLDER (writes CPU profiles of our processes)
@@ -14,7 +14,7 @@ import type { Child } from "../test/support/child.js";
 import { callAll, ProcessCluster } from "../test/support/process-cluster.js";
 import { startBroker } from "./messages/brokers.js";
 import { checkoutOf } from "./support/builds.js";
-import { printTable } from "./support/report.js";
+import { chosenParts, printTable } from "./support/report.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
 import { STAY_WARM, warmUp } from "./support/warm-up.js";
 
@@ -169,15 +169,15 @@ async function measureRequests(): Promise<void> {
   for (const team of teams) await team.stop();
 }
 
-const isWanted = (part: string): boolean => flags.only === undefined || flags.only === part;
-if (isWanted("topics")) {
+async function measureAllTopics(): Promise<void> {
   for (const count of flags.processes.split(","))
     for (const values of flags.values.split(",")) await measureTopics(values, Number(count));
   if (SYSTEMS.includes("gossip-pubsub"))
     await inTurns(["gossip-pubsub"], ROUNDS, measurePausedMember);
 }
-if (isWanted("latency")) await measureLatency();
-if (isWanted("requests")) await measureRequests();
+
+const PARTS = { topics: measureAllTopics, latency: measureLatency, requests: measureRequests };
+for (const [, measure] of chosenParts(PARTS, flags.only)) await measure();
 
 const base = SYSTEMS.includes("nats") ? "nats" : SYSTEMS[0];
 printTable(

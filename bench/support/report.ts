@@ -43,12 +43,19 @@ export function medians(rounds: readonly Figures[]): Figures {
 /** The parts of a suite. Each gives the columns of one table. */
 export type Parts = Readonly<Record<string, () => Promise<Record<string, Figures>>>>;
 
-/** Runs the parts that `--only` names, or all. */
-export async function printParts(parts: Parts, only: string | undefined): Promise<void> {
+/** Returns the parts that `--only` names, or all, each with its name. */
+export function chosenParts<Part>(
+  parts: Readonly<Record<string, Part>>,
+  only: string | undefined,
+): [string, Part][] {
   const all = Object.keys(parts);
-  for (const name of only?.split(",") ?? all) {
-    const measure = parts[name];
-    if (measure === undefined) throw new Error(`there is no part ${name}: give some of ${all}`);
-    printColumns(await measure());
-  }
+  return (only?.split(",") ?? all).map((name) => {
+    const part = parts[name];
+    if (part === undefined) throw new Error(`there is no part ${name}: give some of ${all}`);
+    return [name, part];
+  });
+}
+
+export async function printParts(parts: Parts, only: string | undefined): Promise<void> {
+  for (const [, measure] of chosenParts(parts, only)) printColumns(await measure());
 }
