@@ -3,7 +3,7 @@
 import { setLatest } from "../base/core/collections/latest-entries.js";
 import { PrefixObservers } from "../base/core/collections/prefix-index.js";
 import { GossipError } from "../base/core/errors.js";
-import { GENERATION_EPOCH_MS } from "../base/core/members/own-record.js";
+import { GENERATION_EPOCH_MS, MAX_CLOCK_ERROR_MS } from "../base/core/members/own-record.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { StateStats } from "../base/values/state-stats.js";
 import type { ValuesContext } from "../base/values/state-values.js";
@@ -67,8 +67,15 @@ export class PeerMaps implements Feature {
   constructor(context: MapsContext) {
     const { mesh, environment, file } = context;
     this.#context = context;
-    const systemMs = (): number => environment.wallClockMs() - GENERATION_EPOCH_MS;
-    const maps = new Maps(mesh.context, this.#listener(), systemMs);
+    // Timestamp writes with the system clock, because the membership layer's clock ignores small corrections. But if
+    // the two clocks differ by more than `MAX_CLOCK_ERROR_MS`, the system clock is wrong, so use the membership layer's
+    // clock.
+    const wallMs = (now: number): number => {
+      const systemMs = environment.wallClockMs() - GENERATION_EPOCH_MS;
+      const agreedMs = mesh.context.membership.wallMs(now);
+      return Math.abs(systemMs - agreedMs) > MAX_CLOCK_ERROR_MS ? agreedMs : systemMs;
+    };
+    const maps = new Maps(mesh.context, this.#listener(), wallMs);
     mesh.add(maps, mapCodec);
     this.#parts = {
       ...context,

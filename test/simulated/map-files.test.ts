@@ -173,37 +173,6 @@ test("a member that starts with its clock behind does not revive expired map key
   expect(sim.peers.map((each) => map(each).keys())).toEqual([["new"], ["new"]]);
 });
 
-test.each([
-  ["started with its clock behind", { disk: "lost" }],
-  ["restarted with its clock behind", {}],
-  ["had its clock set back", undefined],
-])("an expiring map key survives a full restart if its writer %s", async (_, start) => {
-  const { sim, peer, map, set, restart } = await saved(3, EXPIRING);
-  sim.jumpClock(peer, -2 * HOUR_MS);
-  if (start !== undefined) sim.restart(peer, start);
-  await sim.runForAsync(5_000);
-  await set("late");
-  for (const each of sim.peers) sim.crash(each);
-  sim.jumpClock(peer, 2 * HOUR_MS);
-  for (const each of sim.peers) await restart(each);
-  expect(sim.peers.map((each) => map(each).has("late"))).toEqual([true, true, true]);
-});
-
-test.each([1, 3])(
-  "a map key that is written after a fast clock was corrected expires on time on disk (%i members)",
-  async (peers) => {
-    const { sim, peer, set, restart } = await saved(peers, EXPIRING);
-    sim.jumpClock(peer, 2 * HOUR_MS);
-    await restart();
-    sim.jumpClock(peer, -2 * HOUR_MS);
-    await sim.runForAsync(5_000);
-    await set("late");
-    for (const each of sim.peers) sim.crash(each);
-    await sim.runForAsync(HOUR_MS);
-    expect(await restart()).toEqual([]);
-  },
-);
-
 test("maps that finish loading from disk only after the peer has joined still replicate to other members", async () => {
   const { sim, peer, map } = await saved(2);
   sim.restart(peer);

@@ -49,7 +49,6 @@ export class LoneMessagesCore {
           liveMembers: () => this.liveMembers,
           overlay: () => new Map(Object.entries(this.overlay)),
           wallMs: (now) => now,
-          commonMs: (now) => now,
           neighbours: () => this.neighbours,
           statusOf: (address) => this.statuses.get(address) ?? "unknown",
         },

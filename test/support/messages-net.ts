@@ -184,7 +184,6 @@ export class MessagesNet {
           liveMembers: () => this.#membersOf(node),
           overlay: () => new Map(),
           wallMs: (now) => START_WALL_MS + now + node.skewMs,
-          commonMs: (now) => START_WALL_MS + now + node.skewMs,
           neighbours: () => node.neighbours,
           statusOf: (address) =>
             address === node.address || this.#membersOf(node).has(address) ? "live" : "failed",

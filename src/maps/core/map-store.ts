@@ -3,7 +3,6 @@
 
 import { GossipError } from "../../base/core/errors.js";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
-import { MAX_SKEW_MS, type MapClock } from "./map-clock.js";
 import { type MapDelta, type MapEntry, type MapId, mapIdKey, sizeOf } from "./map-frames.js";
 import { HEAD_BYTES, MapTable, TABLE_BYTES } from "./map-table.js";
 
@@ -12,6 +11,11 @@ import { HEAD_BYTES, MapTable, TABLE_BYTES } from "./map-table.js";
  * its default if that is larger.
  */
 const FULL_MAPS = 8;
+/**
+ * The threshold for reporting clock skew. If a replicated write's timestamp is more than this far ahead of our clock,
+ * the listener's `onStampAhead` is called.
+ */
+const MAX_AHEAD_MS = 60_000;
 
 /**
  * The callbacks of `MapStore`. They run in the middle of a state change, so they must not call methods of the
@@ -20,7 +24,6 @@ const FULL_MAPS = 8;
 export interface StoreListener {
   onChanged(table: MapTable, key: string): void;
   onCreated(id: MapId): void;
-  /** Called if a replicated write's timestamp is more than `MAX_SKEW_MS` ahead of our clock. */
   onStampAhead(id: MapId, key: string, aheadMs: number): void;
 }
 
@@ -29,7 +32,8 @@ export interface MapStoreContext {
   readonly maxMapBytes: number;
   /** A random id that is unique to this process. The writer ids of its map writes are derived from it. */
   readonly process: number;
-  readonly clock: MapClock;
+  /** Returns the wall-clock time, in milliseconds since 2024. */
+  wallMs(now: number): number;
 }
 
 /** Holds one peer's copies of all maps, and enforces their size limits. */
@@ -69,7 +73,7 @@ export class MapStore {
     // A local write that overwrites an existing key may take the map up to 1.5 times its size limit. This uses part of
     // the headroom that is reserved for replicated entries.
     const share = held?.value === undefined ? 1 : 1.5;
-    const { maxMapBytes, clock } = this.#context;
+    const { maxMapBytes } = this.#context;
     const isMapFull = (existing?.byteLength ?? 0) + growth > share * maxMapBytes;
     if (growth > 0 && (isMapFull || this.byteLength + growth > (share * this.maxBytes) / 2)) {
       if (value === undefined) return undefined;
@@ -79,8 +83,7 @@ export class MapStore {
       throw new GossipError("MAP_FULL", message);
     }
     const table = existing ?? this.#create(id);
-    const stampMs = id.lifetimeMs > 0 ? clock.expiringStampMs(now) : clock.wallMs(now);
-    const entry = table.write(key, value, wholeMs(stampMs), now);
+    const entry = table.write(key, value, this.#wallMs(now), now);
     this.#expiresAtMs = Math.min(this.#expiresAtMs, table.expiresAtMs);
     return entry;
   }
@@ -101,7 +104,7 @@ export class MapStore {
     const wallMs = this.#wallMs(now);
     target.apply(delta, wallMs, now);
     this.#expiresAtMs = Math.min(this.#expiresAtMs, target.expiresAtMs);
-    const ahead = delta.entries.find(({ ms }) => ms > wallMs + MAX_SKEW_MS);
+    const ahead = delta.entries.find(({ ms }) => ms > wallMs + MAX_AHEAD_MS);
     if (ahead !== undefined) this.#listener.onStampAhead(delta.id, ahead.key, ahead.ms - wallMs);
     return target;
   }
@@ -155,11 +158,6 @@ export class MapStore {
   }
 
   #wallMs(now: number): number {
-    return wholeMs(this.#context.clock.wallMs(now));
+    return Math.max(0, Math.floor(this.#context.wallMs(now)));
   }
-}
-
-/** Timestamps are stored as unsigned integers. */
-function wholeMs(timeMs: number): number {
-  return Math.max(0, Math.floor(timeMs));
 }

@@ -13,7 +13,6 @@ import type {
   ServiceFrames,
 } from "../../mesh/core/service.js";
 import { StartupClockCorrection } from "./boot-clock.js";
-import { MapClock } from "./map-clock.js";
 import {
   type MapDelta,
   type MapEntry,
@@ -52,7 +51,7 @@ export class Maps implements Service<MapFrame> {
   readonly store: MapStore;
   readonly #context: ServiceContext;
   readonly #listener: MapsListener;
-  readonly #clock: MapClock;
+  readonly #wallMs: (now: number) => number;
   readonly #sleep: SleepWatch;
   readonly #members: CapableMembers;
   readonly #links: ReplicaLinks<MapLink>;
@@ -95,10 +94,10 @@ export class Maps implements Service<MapFrame> {
 
   readonly facts: ServiceFacts;
 
-  /** `systemMs` returns the time on the system clock, in milliseconds since 2024. */
-  constructor(context: ServiceContext, listener: MapsListener, systemMs: (now: number) => number) {
+  /** `wallMs` returns the wall-clock time with which writes are timestamped, in milliseconds since 2024. */
+  constructor(context: ServiceContext, listener: MapsListener, wallMs: (now: number) => number) {
     const { limits, process } = context;
-    this.#clock = new MapClock(context.membership, systemMs);
+    this.#wallMs = wallMs;
     this.#context = context;
     this.#listener = listener;
     this.#members = new CapableMembers(context, this.capability);
@@ -114,7 +113,7 @@ export class Maps implements Service<MapFrame> {
       "clock-stepped": ({ byMs }, now) => this.#onClockStep(byMs, now),
     };
     const { maxMapBytes } = limits;
-    this.store = new MapStore({ maxMapBytes, process, clock: this.#clock }, listener);
+    this.store = new MapStore({ maxMapBytes, process, wallMs }, listener);
     const onDoubt = (beforeMs: number): void => {
       for (const table of this.store.expiring()) {
         table.unsureBeforeMs = beforeMs;
@@ -131,7 +130,7 @@ export class Maps implements Service<MapFrame> {
   load(saved: readonly MapDelta[], now: number): boolean {
     const expiring = saved.filter(({ id }) => id.lifetimeMs > 0);
     if (expiring.length > 0) {
-      this.#startupClock = new StartupClockCorrection(expiring, this.#clock.wallMs(now), now);
+      this.#startupClock = new StartupClockCorrection(expiring, this.#wallMs(now), now);
       // Postpone pruning while the wall clock may still be corrected. A wrong clock can expire all keys of a map, and
       // pruning would then drop that map.
       this.#pruneAtMs = this.#startupClock.untilMs;
@@ -271,7 +270,7 @@ export class Maps implements Service<MapFrame> {
    * timestamp implies. Returns the largest increase.
    */
   #convertWriteTimes({ entries }: MapFrame, lateMs: number, now: number): number {
-    const wallMs = this.#clock.wallMs(now);
+    const wallMs = this.#wallMs(now);
     let mostMs = 0;
     for (const entry of entries) {
       if (entry.writtenAtMs === undefined) continue;
@@ -294,7 +293,7 @@ export class Maps implements Service<MapFrame> {
   #onClockStep(byMs: number, now: number): void {
     const tables = this.store.expiring();
     if (tables.length === 0) return;
-    const redated = this.#startupClock?.onStep(byMs, this.#clock.wallMs(now), now) ?? [];
+    const redated = this.#startupClock?.onStep(byMs, this.#wallMs(now), now) ?? [];
     // Treat the clock jump as a sign that the machine may have been suspended. The exception is a forward jump that
     // corrects a wrong clock after startup.
     if (redated.length === 0 || byMs < 0) this.#sleep.onJump(byMs, now);
