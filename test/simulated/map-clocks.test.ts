@@ -8,8 +8,8 @@ const sessions = ({ peer }) => peer.map("sessions", { expireAfterMs: 60_000 });
 const set = (process, key, byte = 1) => sessions(process).set(key, Uint8Array.of(byte));
 const keysIn = (sim) => sim.running.map((process) => sessions(process).keys().join());
 
-function cluster(peers) {
-  const sim = new Simulator({ seed: 1, peers, start: "converged" });
+function cluster(peers, options = {}) {
+  const sim = new Simulator({ seed: 1, peers, start: "converged", options });
   sim.runFor(1_000);
   set(sim.peer(0), "old");
   sim.runFor(1_000);
@@ -93,4 +93,19 @@ test("a joining member receives the unexpired map keys of a lone peer whose cloc
   sim.restart(sim.peer(1));
   sim.runFor(20_000);
   expect(keysIn(sim)).toEqual(["old", "old"]);
+});
+
+test("a member warns of an expiring write from a clock that is behind, but not of a write that is merely old", () => {
+  const warnings = [];
+  const warn = ({ map }, message) => map && warnings.push(message);
+  const sim = cluster(2, { logger: { debug() {}, info() {}, warn, error() {} } });
+  sim.peer(0).peer.map("lasting", { expireAfterMs: HOUR_MS }).set("k", Uint8Array.of(1));
+  sim.runFor(120_000);
+  sim.restart(sim.peer(1));
+  sim.runFor(5_000);
+  expect(warnings).toEqual([]);
+  sim.jumpClock(sim.peer(0), -HOUR_MS);
+  set(sim.peer(0), "new");
+  sim.runFor(1_000);
+  expect(warnings).toContainEqual(expect.stringMatching(/"new".* 3600 s behind/));
 });

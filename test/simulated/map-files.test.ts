@@ -173,6 +173,24 @@ test("a member that starts with its clock behind does not revive expired map key
   expect(sim.peers.map((each) => map(each).keys())).toEqual([["new"], ["new"]]);
 });
 
+test("a member drops an expired map key that it fetched while its clock was behind, once the clock is corrected", async () => {
+  const { sim, peer, map, set, restart } = await saved(2, EXPIRING);
+  const other = sim.peer(1);
+  sim.crash(other);
+  await sim.runForAsync(60_000);
+  await set("missed");
+  sim.crash(peer);
+  await sim.runForAsync(2 * HOUR_MS);
+  const errorMs = 2 * HOUR_MS + 30_000;
+  for (const each of sim.peers) sim.jumpClock(each, -errorMs);
+  for (const each of sim.peers) await restart(each);
+  await sim.runForAsync(5_000);
+  expect(map(other).has("missed")).toBe(true);
+  for (const each of sim.peers) sim.jumpClock(each, errorMs);
+  await sim.runForAsync(15_000);
+  expect(sim.peers.map((each) => map(each).keys())).toEqual([[], []]);
+});
+
 test("maps that finish loading from disk only after the peer has joined still replicate to other members", async () => {
   const { sim, peer, map } = await saved(2);
   sim.restart(peer);

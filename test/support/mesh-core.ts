@@ -25,6 +25,7 @@ export class WholeCore extends MeshCore {
       onChanged: ignore,
       onCreated: ignore,
       onStampAhead: ignore,
+      onStampBehind: ignore,
       onProgress: ignore,
     };
     const registry = new Registry(context);

@@ -2,7 +2,7 @@
 // wrong right after a host reboot and is corrected soon afterwards. The loaded entries are therefore kept for a few
 // minutes, and their ages are recomputed if the clock is corrected.
 
-import type { MapDelta } from "./map-frames.js";
+import type { MapDelta, MapEntry } from "./map-frames.js";
 import { CLOCK_SLACK_MS } from "./sleep-watch.js";
 
 const CORRECTED_WITHIN_MS = 300_000;
@@ -16,15 +16,29 @@ export class StartupClockCorrection {
   /**
    * A time on the monotonic clock. The ages of entries that were written before this time are underestimated, because
    * the wall clock is behind. Undefined unless the clock is known to be behind, which shows as a future timestamp in an
-   * entry loaded from disk.
+   * entry that came without its age.
    */
   tooYoungBeforeMs: number | undefined;
-  readonly #saved: readonly MapDelta[];
+  readonly #saved: MapDelta[];
 
   constructor(saved: readonly MapDelta[], wallMs: number, now: number) {
-    this.#saved = saved;
+    this.#saved = [...saved];
     this.untilMs = now + CORRECTED_WITHIN_MS;
     if (this.#isBehind(wallMs)) this.tooYoungBeforeMs = now + 1;
+  }
+
+  /**
+   * A member that has just restarted sends entries without their ages, so they are dated by our wall clock, like those
+   * from disk. If their timestamps show that this clock is behind, they need the same correction.
+   */
+  onFetched({ id, entries }: MapDelta, wallMs: number, now: number): void {
+    if (id.lifetimeMs === 0) return;
+    const misdated = entries.filter(
+      (entry) => entry.writtenAtMs === undefined && isInFuture(entry, wallMs),
+    );
+    if (misdated.length === 0) return;
+    this.#saved.push({ id, heads: [], entries: misdated });
+    this.tooYoungBeforeMs = now + 1;
   }
 
   /**
@@ -45,8 +59,10 @@ export class StartupClockCorrection {
   }
 
   #isBehind(wallMs: number): boolean {
-    return this.#saved.some(({ entries }) =>
-      entries.some(({ ms }) => ms > wallMs + CLOCK_SLACK_MS),
-    );
+    return this.#saved.some(({ entries }) => entries.some((entry) => isInFuture(entry, wallMs)));
   }
+}
+
+function isInFuture({ ms }: MapEntry, wallMs: number): boolean {
+  return ms > wallMs + CLOCK_SLACK_MS;
 }

@@ -373,6 +373,7 @@ export class Maps implements Service<MapFrame> {
     if (delta.heads.length === 0) return;
     const table = this.store.apply(delta, now);
     if (table === undefined) return source.refuse(delta.id, now);
+    this.#startupClock?.onFetched(delta, this.#wallMs(now), now);
     if (delta.isWhole) table.unsureBeforeMs = undefined;
     // A fetched entry arrived without its age, so it was dated by our wall clock, and then dropped as expired. Fetch
     // the whole map again, because another neighbour may know the entry's true age.
