@@ -95,12 +95,16 @@ test("a joining member receives the unexpired map keys of a lone peer whose cloc
   expect(keysIn(sim)).toEqual(["old", "old"]);
 });
 
-test("a member warns of an expiring write from a clock that is behind, but not of a write that is merely old", () => {
+test("a member warns of an expiring write from a clock that is behind, but not of an old write after a sleep", () => {
   const warnings = [];
   const warn = ({ map }, message) => map && warnings.push(message);
   const sim = cluster(2, { logger: { debug() {}, info() {}, warn, error() {} } });
   sim.peer(0).peer.map("lasting", { expireAfterMs: HOUR_MS }).set("k", Uint8Array.of(1));
-  sim.runFor(120_000);
+  sim.runFor(1_000);
+  for (const each of sim.peers) sim.sleep(each);
+  sim.runFor(600_000);
+  for (const each of sim.peers) sim.wake(each);
+  sim.runFor(40_000);
   sim.restart(sim.peer(1));
   sim.runFor(5_000);
   expect(warnings).toEqual([]);

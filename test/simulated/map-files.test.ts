@@ -181,7 +181,7 @@ test("a member drops an expired map key that it fetched while its clock was behi
   await set("missed");
   sim.crash(peer);
   await sim.runForAsync(2 * HOUR_MS);
-  const errorMs = 2 * HOUR_MS + 30_000;
+  const errorMs = 3 * HOUR_MS;
   for (const each of sim.peers) sim.jumpClock(each, -errorMs);
   for (const each of sim.peers) await restart(each);
   await sim.runForAsync(5_000);
@@ -189,6 +189,22 @@ test("a member drops an expired map key that it fetched while its clock was behi
   for (const each of sim.peers) sim.jumpClock(each, errorMs);
   await sim.runForAsync(15_000);
   expect(sim.peers.map((each) => map(each).keys())).toEqual([[], []]);
+});
+
+test("a fetched write from a fast clock does not prevent the correction of a member's own clock", async () => {
+  const { sim, peer, map, restart } = await saved(2, EXPIRING);
+  const fast = sim.peer(1);
+  sim.crash(peer);
+  await sim.runForAsync(2 * HOUR_MS);
+  sim.jumpClock(fast, 120_000);
+  map(fast).set("new", Uint8Array.of(1));
+  await sim.runForAsync(1_500);
+  sim.jumpClock(peer, -3 * HOUR_MS);
+  for (const each of [fast, peer]) await restart(each);
+  await sim.runForAsync(5_000);
+  sim.jumpClock(peer, 3 * HOUR_MS);
+  await sim.runForAsync(15_000);
+  expect(sim.peers.map((each) => map(each).keys())).toEqual([["new"], ["new"]]);
 });
 
 test("maps that finish loading from disk only after the peer has joined still replicate to other members", async () => {

@@ -3,6 +3,7 @@
 // minutes, and their ages are recomputed if the clock is corrected.
 
 import type { MapDelta, MapEntry } from "./map-frames.js";
+import type { MapTable } from "./map-table.js";
 import { CLOCK_SLACK_MS } from "./sleep-watch.js";
 
 const CORRECTED_WITHIN_MS = 300_000;
@@ -16,40 +17,45 @@ export class StartupClockCorrection {
   /**
    * A time on the monotonic clock. The ages of entries that were written before this time are underestimated, because
    * the wall clock is behind. Undefined unless the clock is known to be behind, which shows as a future timestamp in an
-   * entry that came without its age.
+   * entry loaded from disk.
    */
   tooYoungBeforeMs: number | undefined;
-  readonly #saved: MapDelta[];
+  readonly #saved: readonly MapDelta[];
+  /** Fetched entries that our slow clock has dated. Only those that a table still holds are corrected. */
+  readonly #fetched = new WeakSet<MapEntry>();
 
   constructor(saved: readonly MapDelta[], wallMs: number, now: number) {
-    this.#saved = [...saved];
+    this.#saved = saved;
     this.untilMs = now + CORRECTED_WITHIN_MS;
     if (this.#isBehind(wallMs)) this.tooYoungBeforeMs = now + 1;
   }
 
   /**
-   * A member that has just restarted sends entries without their ages, so they are dated by our wall clock, like those
-   * from disk. If their timestamps show that this clock is behind, they need the same correction.
+   * A member that has just restarted sends entries without their ages, so they are dated by our wall clock and need the
+   * same correction. Their timestamps are not used to judge this clock, because their writer's clock may be ahead.
    */
-  onFetched({ id, entries }: MapDelta, wallMs: number, now: number): void {
-    if (id.lifetimeMs === 0) return;
-    const misdated = entries.filter(
-      (entry) => entry.writtenAtMs === undefined && isInFuture(entry, wallMs),
-    );
-    if (misdated.length === 0) return;
-    this.#saved.push({ id, heads: [], entries: misdated });
-    this.tooYoungBeforeMs = now + 1;
+  onFetched({ entries }: MapDelta, table: MapTable): void {
+    if (this.tooYoungBeforeMs === undefined) return;
+    for (const { key, ms, writtenAtMs } of entries) {
+      const held = table.entries.get(key);
+      if (writtenAtMs === undefined && held?.ms === ms) this.#fetched.add(held);
+    }
   }
 
   /**
    * Handles a jump of the wall clock. If the jump may be a correction, returns the loaded maps with recomputed ages. A
    * forward jump, which can expire keys, counts as a correction only if the clock was known to be behind.
    */
-  onStep(byMs: number, wallMs: number, now: number): MapDelta[] {
+  onStep(byMs: number, tables: readonly MapTable[], wallMs: number, now: number): MapDelta[] {
     const mayBeCorrection = byMs < 0 || this.tooYoungBeforeMs !== undefined;
     if (!mayBeCorrection || this.#isBehind(wallMs)) return [];
     this.tooYoungBeforeMs = undefined;
-    return this.#saved.map((delta) => ({
+    const fetched = tables.map(({ id, entries }) => ({
+      id,
+      heads: [],
+      entries: [...entries.values()].filter((entry) => this.#fetched.has(entry)),
+    }));
+    return [...this.#saved, ...fetched].map((delta) => ({
       ...delta,
       entries: delta.entries.map((entry) => ({
         ...entry,
@@ -59,10 +65,8 @@ export class StartupClockCorrection {
   }
 
   #isBehind(wallMs: number): boolean {
-    return this.#saved.some(({ entries }) => entries.some((entry) => isInFuture(entry, wallMs)));
+    return this.#saved.some(({ entries }) =>
+      entries.some(({ ms }) => ms > wallMs + CLOCK_SLACK_MS),
+    );
   }
-}
-
-function isInFuture({ ms }: MapEntry, wallMs: number): boolean {
-  return ms > wallMs + CLOCK_SLACK_MS;
 }

@@ -12,7 +12,7 @@ import { HEAD_BYTES, MapTable, TABLE_BYTES } from "./map-table.js";
  */
 const FULL_MAPS = 8;
 /** The listener is told if a replicated write shows that its writer's clock differs from ours by more than this. */
-const MAX_SKEW_MS = 60_000;
+export const MAX_SKEW_MS = 60_000;
 
 /**
  * The callbacks of `MapStore`. They run in the middle of a state change, so they must not call methods of the
@@ -22,7 +22,6 @@ export interface StoreListener {
   onChanged(table: MapTable, key: string): void;
   onCreated(id: MapId): void;
   onStampAhead(id: MapId, key: string, aheadMs: number): void;
-  onStampBehind(id: MapId, key: string, behindMs: number): void;
 }
 
 /** The size limit, process id and clock that `MapStore` needs from its peer. */
@@ -102,7 +101,8 @@ export class MapStore {
     const wallMs = this.#wallMs(now);
     target.apply(delta, wallMs, now);
     this.#expiresAtMs = Math.min(this.#expiresAtMs, target.expiresAtMs);
-    this.#reportSkew(delta, wallMs, now);
+    const ahead = delta.entries.find(({ ms }) => ms > wallMs + MAX_SKEW_MS);
+    if (ahead !== undefined) this.#listener.onStampAhead(delta.id, ahead.key, ahead.ms - wallMs);
     return target;
   }
 
@@ -135,16 +135,6 @@ export class MapStore {
   prune(now: number): void {
     for (const [text, table] of this.tables) {
       if (table.prune(now) && this.tables.delete(text)) this.byteLength -= TABLE_BYTES;
-    }
-  }
-
-  #reportSkew({ id, entries }: MapDelta, wallMs: number, now: number): void {
-    for (const { key, ms, writtenAtMs } of entries) {
-      if (ms - wallMs > MAX_SKEW_MS) return this.#listener.onStampAhead(id, key, ms - wallMs);
-      // Without its age, a write from a slow clock looks like an old write.
-      if (writtenAtMs === undefined) continue;
-      const behindMs = wallMs - (now - writtenAtMs) - ms;
-      if (behindMs > MAX_SKEW_MS) return this.#listener.onStampBehind(id, key, behindMs);
     }
   }
 

@@ -24,7 +24,7 @@ import {
 } from "./map-frames.js";
 import { type Fetch, MapLink } from "./map-link.js";
 import type { StoreListener } from "./map-store.js";
-import { MapStore } from "./map-store.js";
+import { MAX_SKEW_MS, MapStore } from "./map-store.js";
 import type { MapTable } from "./map-table.js";
 import { CLOCK_SLACK_MS, SleepWatch } from "./sleep-watch.js";
 
@@ -43,6 +43,7 @@ export interface MapsListener extends StoreListener {
    * conditions.
    */
   onProgress(): void;
+  onStampBehind(id: MapId, key: string, behindMs: number): void;
 }
 
 /** Replicates one peer's maps with its neighbours. */
@@ -293,7 +294,7 @@ export class Maps implements Service<MapFrame> {
   #onClockStep(byMs: number, now: number): void {
     const tables = this.store.expiring();
     if (tables.length === 0) return;
-    const redated = this.#startupClock?.onStep(byMs, this.#wallMs(now), now) ?? [];
+    const redated = this.#startupClock?.onStep(byMs, tables, this.#wallMs(now), now) ?? [];
     // Treat the clock jump as a sign that the machine may have been suspended. The exception is a forward jump that
     // corrects a wrong clock after startup.
     if (redated.length === 0 || byMs < 0) this.#sleep.onJump(byMs, now);
@@ -364,16 +365,26 @@ export class Maps implements Service<MapFrame> {
     // ahead of ours, which triggers a fetch.
     source.onOffer(push.id, push.heads);
     if (table === undefined) return;
+    this.#reportSlowWriter(push, now);
     const { generations, neighbours } = this.#members;
     const isMesh = generations.size <= neighbours.size;
     this.#spread(table, push, (link) => !isMesh && link !== source, LAZY_ANNOUNCE_MS, now);
+  }
+
+  /** Only pushed writes are checked. The age of an older write omits any time during which its holders slept. */
+  #reportSlowWriter({ id, entries }: MapFrame, now: number): void {
+    for (const { key, value, ms, writtenAtMs } of entries) {
+      if (value === undefined || writtenAtMs === undefined) continue;
+      const behindMs = this.#wallMs(now) - (now - writtenAtMs) - ms;
+      if (behindMs > MAX_SKEW_MS) return this.#listener.onStampBehind(id, key, behindMs);
+    }
   }
 
   #onFetched(source: MapLink, delta: Fetch, now: number): void {
     if (delta.heads.length === 0) return;
     const table = this.store.apply(delta, now);
     if (table === undefined) return source.refuse(delta.id, now);
-    this.#startupClock?.onFetched(delta, this.#wallMs(now), now);
+    this.#startupClock?.onFetched(delta, table);
     if (delta.isWhole) table.unsureBeforeMs = undefined;
     // A fetched entry arrived without its age, so it was dated by our wall clock, and then dropped as expired. Fetch
     // the whole map again, because another neighbour may know the entry's true age.
