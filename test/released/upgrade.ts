@@ -18,6 +18,7 @@ interface Member {
   readonly name: string;
   readonly address: string;
   readonly child: Child;
+  readonly isUpgraded: boolean;
 }
 
 /**
@@ -45,7 +46,8 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
     };
     const argv = [entriesOf(of).get("gossip")?.url ?? "", JSON.stringify(options)];
     const child = fork(program, argv);
-    const member = { name, child, address: await child.call<string>("address") };
+    const address = await child.call<string>("address");
+    const member = { name, child, address, isUpgraded: of === build };
     members.add(member);
     return member;
   }
@@ -91,7 +93,8 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
 
 /**
  * Waits until every member lists exactly these members, and has received the updates and messages sent so far. Then
- * sends a request between every pair of members that support requests.
+ * sends a request between every pair of members that support requests, unless both run the release. Such a pair says
+ * nothing about this build, and release 070bc21 can lose an answer while two links join the pair.
  */
 async function checkCluster(members: readonly Member[]): Promise<void> {
   const sent = await viewsOf(members);
@@ -111,8 +114,9 @@ async function checkCluster(members: readonly Member[]): Promise<void> {
     }),
   );
   const capable = sent.filter(({ hasMessages }) => hasMessages);
-  for (const { name, address } of capable) {
-    const answers = await Promise.all(capable.map(({ child }) => child.call("askName", address)));
+  for (const { name, address, isUpgraded } of capable) {
+    const askers = capable.filter((asker) => asker.isUpgraded || isUpgraded);
+    const answers = await Promise.all(askers.map(({ child }) => child.call("askName", address)));
     for (const answer of answers) equal(answer, name);
   }
 }
