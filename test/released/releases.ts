@@ -9,6 +9,7 @@ export const RELEASES = [
   "82411be", // 0.6.0
   "4586a24", // 0.7.0
   "1ebfa3c", // 0.8.0
+  "3ac5bb1", // 0.9.0
 ];
 
 /** Returns true if `release` is `first` or a later release. */
