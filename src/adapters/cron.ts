@@ -35,8 +35,8 @@ const STAND_IN_WITNESSES = WITNESSES + 2;
 /**
  * Returns a coordinator that runs each job on the member that owns the job's name. Before each execution, the owner
  * requests permission from the next two members in ownership order, so that no execution happens twice while the job
- * moves to another member. Those two members stand in for an owner that is still starting, or that has never run the
- * job in a whole period. In a network split, each side runs the job. An execution is lost if it is due while the job's
+ * moves to another member. Those two members stand in for an owner that is still starting, or that evidently lacks
+ * the job. In a network split, each side runs the job. An execution is lost if it is due while the job's
  * owner is dead. A job that must run exactly once needs a lock.
  *
  * @throws `GossipError` INVALID_OPTION with `failureDetection: "immediate"`, which does not support requests; STOPPED
@@ -72,8 +72,9 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
       return claimAsStandIn(peer, run, line, {
         isNeeded,
         isOverdue,
-        onOverdueRun: () => checks.onOverdueRun(job, owner),
-        onLeftToOwner: () => checks.onLeftToOwner(job, owner),
+        onOwnerLacksJob: () => checks.onOwnerLacksJob(job, owner),
+        onLeftToOwner: () =>
+          checks.onLeftToOwner(job, owner, () => witness?.awaitsOwner?.(run) ?? isNeeded()),
       });
     },
   };

@@ -126,11 +126,11 @@ async function startSettled() {
   };
   await settle();
   const warnings = () => warn.mock.calls.filter(([, message]) => message.includes('"report"'));
-  return { due, replaceOwner, warnings };
+  return { sim, line, due, replaceOwner, warnings };
 }
 
 test("a job whose due time differs between members runs only at its owner, also after a deploy", async () => {
-  const { due, replaceOwner, warnings } = await startSettled();
+  const { sim, line, due, replaceOwner, warnings } = await startSettled();
   for (const day of [1, 2]) {
     for (const [minute, place] of [1, 2, 0].entries())
       expect(await due(`report:2030-01-0${day}T03:0${minute}:00.000Z`, [place])).toEqual([
@@ -138,12 +138,13 @@ test("a job whose due time differs between members runs only at its owner, also 
       ]);
     await replaceOwner();
   }
+  await Promise.all([...line.map(({ peer }) => peer.stop()), sim.runForAsync(100)]);
   expect(warnings()).toEqual([]);
 });
 
 test("a member stands in and warns once the owner has let a period pass, and goes on after a deploy", async () => {
   const { due, replaceOwner, warnings } = await startSettled();
-  expect(await due(FIRST, [1, 1, 2])).toEqual([false, false, false]);
+  expect(await due(FIRST, [1, 1])).toEqual([false, false]);
   expect(await due(SECOND, [1, 2])).toEqual([true, false]);
   await replaceOwner();
   expect(await due(THIRD, [1, 2])).toEqual([true, false]);
@@ -157,11 +158,39 @@ test("an owner of an earlier release, which does not tell its coordinator's age,
   expect(await due(SECOND, [1])).toEqual([true]);
 });
 
-test("a member logs a run that it leaves to an owner that may lack the job", async () => {
-  const info = vi.fn();
-  const { sim, line, due } = start({ logger: { debug() {}, info, warn() {}, error() {} } });
-  runCoordinator(line[0].peer);
-  await sim.runForAsync(6_000);
+test("a job that both stand-ins have at the same due time runs once from the first due time on, also with a late clock", async () => {
+  const { due, warnings } = await startSettled();
+  expect(await due(FIRST, [2])).toEqual([false]);
+  expect(await due(FIRST, [1])).toEqual([true]);
+  expect(await due(FIRST, [0])).toEqual([false]);
+  expect(await due(SECOND, [1, 2])).toEqual([true, false]);
+  expect(warnings()).toHaveLength(1);
+});
+
+test("a run that a stand-in leaves to the owner stays free for the owner, however long the job's name is", async () => {
+  const { sim } = await startSettled();
+  const job = "x".repeat(2_000);
+  const [owner, standIn] = sim.peer(0).peer.owners(job, { count: 2 });
+  const decisions = [];
+  for (const { address } of [standIn, owner]) {
+    const { peer } = sim.peers.find((each) => each.address === address);
+    decisions.push(runCoordinator(peer).shouldRun(FIRST.replace("report", job)));
+    await sim.runForAsync(999);
+  }
+  expect(await Promise.all(decisions)).toEqual([false, true]);
+});
+
+test.each([
+  ["after an hour", ({ sim }) => sim.runForAsync(60_000), 3_550_000],
+  ["when it stops", ({ sim, line }) => Promise.all([line[1].peer.stop(), sim.runForAsync(100)]), 0],
+])("the only stand-in warns of a run that the owner never claims, %s", async (_, end, quietMs) => {
+  const cluster = await startSettled();
+  const { sim, line, due, warnings } = cluster;
+  for (const spare of line.slice(2)) sim.crash(spare);
+  await sim.runForAsync(5_000);
   expect(await due(FIRST, [1])).toEqual([false]);
-  expect(info.mock.calls.join()).toContain('leaves the scheduled job "report"');
+  await sim.runForAsync(quietMs);
+  expect(warnings()).toEqual([]);
+  await end(cluster);
+  expect(warnings()).toEqual([[expect.anything(), expect.stringContaining("option where")]]);
 });

@@ -4,7 +4,7 @@
 import { GossipError } from "../../base/core/errors.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import { CLAIM, LATEST_RUNNER, probeKeyOf, STARTING } from "./witness.js";
+import { CLAIM, dueKeyOf, LATEST_RUNNER, probeKeyOf, STARTING } from "./witness.js";
 
 /**
  * The number of members that must give permission before each execution of a job: the job's owner, and the two members
@@ -53,9 +53,9 @@ interface StandIn {
   isNeeded(): boolean;
   /** Whether the owner has let a whole period of the job pass. */
   readonly isOverdue: boolean;
-  /** Called if the run is granted for that reason alone. */
-  onOverdueRun(): void;
-  /** Called if the run is left to an owner that may lack the job, because that period has not passed. */
+  /** Called if the run is granted although the owner has finished starting. */
+  onOwnerLacksJob(): void;
+  /** Called if the run is left to the owner, which may have the job at another due time. */
   onLeftToOwner(): void;
 }
 
@@ -67,21 +67,22 @@ export async function claimAsStandIn(
   peer: Peer,
   key: Uint8Array,
   witnesses: readonly string[],
-  { isNeeded, isOverdue, onOverdueRun, onLeftToOwner }: StandIn,
+  { isNeeded, isOverdue, onOwnerLacksJob, onLeftToOwner }: StandIn,
 ): Promise<boolean> {
   const waitMs = TURN_MS * witnesses.indexOf(peer.address);
   if (!(await staysOpen(peer, waitMs)) || !isNeeded()) return false;
   // Probe first, because a claim that is given up halfway would keep a paused or late owner from running the job.
-  const probes = witnesses.map((witness) =>
-    ask(peer, witness, probeKeyOf(key), PROBED_WITHIN_MS - waitMs),
-  );
+  const timeoutMs = PROBED_WITHIN_MS - waitMs;
+  const probes = witnesses.map((witness) => ask(peer, witness, probeKeyOf(key), timeoutMs));
   const verdicts = await Promise.all(probes);
   if (verdicts.includes("unknown")) return false;
   // Leave the job to its latest runner if that member may still run it. Only it knows whether its last run has ended.
   if (verdicts.slice(0, WITNESSES).includes(LATEST_RUNNER)) return false;
-  // An owner that has finished starting may have the job at another due time, such as a random minute.
+  // An owner that has finished starting may have the job at another due time, such as a random minute. That is
+  // unlikely if it has let a whole period pass, or if both stand-ins have the same due time.
   const isOwnerStarting = verdicts[0] === "absent" || verdicts[0] === STARTING;
-  if (!isOwnerStarting && !isOverdue) {
+  const [owner = ""] = witnesses;
+  if (!isOwnerStarting && !isOverdue && !(await isDueElsewhere(peer, owner, key, timeoutMs))) {
     onLeftToOwner();
     return false;
   }
@@ -89,8 +90,21 @@ export async function claimAsStandIn(
     const verdict = await ask(peer, witness, key);
     if (verdict === "refused" || verdict === "unknown") return false;
   }
-  if (!isOwnerStarting) onOverdueRun();
+  if (!isOwnerStarting) onOwnerLacksJob();
   return true;
+}
+
+/**
+ * Records at the owner that the run is due here, and returns whether another stand-in has recorded that first. The
+ * record is an ordinary claim under another key, so an owner of any release keeps it.
+ */
+async function isDueElsewhere(
+  peer: Peer,
+  owner: string,
+  key: Uint8Array,
+  timeoutMs: number,
+): Promise<boolean> {
+  return (await ask(peer, owner, dueKeyOf(key), timeoutMs)) === "refused";
 }
 
 async function ask(
@@ -111,7 +125,7 @@ async function ask(
 }
 
 /** Resolves with true after `durationMs`, or with false as soon as the peer begins to shut down. */
-function staysOpen(peer: Peer, durationMs: number): Promise<boolean> {
+export function staysOpen(peer: Peer, durationMs: number): Promise<boolean> {
   const host = new AdapterHost(peer);
   return new Promise((resolve) => {
     if (host.isClosing) return resolve(false);

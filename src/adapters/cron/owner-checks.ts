@@ -5,7 +5,7 @@ import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { warnOnce } from "../../base/logger.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import { probe } from "./claims.js";
+import { probe, staysOpen } from "./claims.js";
 
 /**
  * How long a job's owner may take to call `runCoordinator` before this peer logs a warning. `older` applies to an owner
@@ -14,15 +14,18 @@ import { probe } from "./claims.js";
  * still be starting.
  */
 const GRACE_MS = { older: 3_000, newer: 60_000 };
+/** How long an owner may take to claim a job that was left to it. It may have picked any minute of the hour. */
+const OTHER_DUE_TIME_MS = 3_600_000;
 const MAX_CONFIRMED = 1_024;
+const MAX_LEFT_JOBS = 1_024;
 const CURE =
   'set the option where to the members that have the schedule, such as { where: "role=worker" }';
 
 type OwnerOf = (job: string) => string | undefined;
 
 /**
- * Checks that a job's owner has called `runCoordinator`. A check starts when this member skips a job because another
- * member owns it.
+ * Checks that a job's owner has called `runCoordinator`, and runs the job. A check starts when this member skips a job
+ * because another member owns it.
  */
 export class OwnerChecks {
   readonly #peer: Peer;
@@ -35,6 +38,8 @@ export class OwnerChecks {
   readonly #pending = new Map<string, string>();
   /** For each job owner that is known to have called `runCoordinator`, the start time of its process. */
   readonly #confirmed = new Map<string, number>();
+  /** The jobs that this member has left to their owners, and whose wait for a claim has not ended. */
+  readonly #leftJobs = new Set<string>();
   #hasWarned = false;
 
   constructor(peer: Peer, ownerOf: OwnerOf) {
@@ -59,16 +64,25 @@ export class OwnerChecks {
     host.beforeClosing.add(cancel);
   }
 
-  /** Called when this member runs a job whose owner has a coordinator, but has let a whole period pass. */
-  onOverdueRun(job: string, owner: string): void {
-    const message = `this member stands in for the scheduled job ${JSON.stringify(job)}, because its owner ${owner} has not run it for a whole period: ${CURE}`;
+  /** Warns of an owner that has a coordinator, but does not run the job. */
+  onOwnerLacksJob(job: string, owner: string): void {
+    const message = `the scheduled job ${JSON.stringify(job)} was due here, but its owner ${owner} has not run it. If the owner lacks the job, runs can be skipped: ${CURE}`;
     warnOnce(this.#peer.logger, message, "an owner without the schedule");
   }
 
-  /** Logs a run that may be skipped. It is no warning, because the owner may have the job at another due time. */
-  onLeftToOwner(job: string, owner: string): void {
-    const message = `this member leaves the scheduled job ${JSON.stringify(job)} to its owner ${owner}, which has not run it yet. If the owner lacks the job, this run is skipped: ${CURE}`;
-    this.#peer.logger.info({ job, owner }, message);
+  /**
+   * Warns if a run that this member has left to the owner stays unclaimed. A shutdown ends the wait, because frequent
+   * deploys would otherwise hide every skipped run.
+   */
+  onLeftToOwner(job: string, owner: string, awaitsOwner: () => boolean): void {
+    if (this.#leftJobs.has(job) || this.#leftJobs.size >= MAX_LEFT_JOBS) return;
+    this.#leftJobs.add(job);
+    void kept(
+      staysOpen(this.#peer, OTHER_DUE_TIME_MS).then(() => {
+        this.#leftJobs.delete(job);
+        if (awaitsOwner()) this.onOwnerLacksJob(job, owner);
+      }),
+    );
   }
 
   async #check(owner: string, startedAtMs: number): Promise<void> {

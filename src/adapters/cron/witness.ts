@@ -31,6 +31,11 @@ export function probeKeyOf(key: Uint8Array): Uint8Array {
   return Buffer.from(jobOf(runOf(key)));
 }
 
+/** Returns the key with which a stand-in records that a run is due. It names no real job, so it reserves no run. */
+export function dueKeyOf(key: Uint8Array): Uint8Array {
+  return Buffer.from(runOf(key).replace(DUE_TIME, "\0due$&"));
+}
+
 /** A run that fell due at this member before the job's owner had ever claimed the job. */
 interface AwaitedRun {
   readonly run: string;
@@ -39,8 +44,8 @@ interface AwaitedRun {
   readonly isOverdue: boolean;
 }
 
-/** A witness that a bundle with release 0.8.0 has created lacks `noteDue`. */
-type SharedWitness = Omit<Witness, "noteDue"> & Partial<Witness>;
+/** A witness that a bundle with an earlier release has created may lack these methods. */
+type SharedWitness = Omit<Witness, "noteDue" | "awaitsOwner"> & Partial<Witness>;
 
 /** The runs that one peer has granted. */
 export class Witness {
@@ -111,6 +116,11 @@ export class Witness {
       MAX_CLAIMS,
     );
     return isOverdue;
+  }
+
+  /** Whether no owner has claimed the run's job since the run was due here. */
+  awaitsOwner(key: Uint8Array): boolean {
+    return this.#awaited.has(jobOf(runOf(key)));
   }
 
   #answer(key: Uint8Array, from: string): boolean | string {
