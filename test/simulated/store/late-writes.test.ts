@@ -1,6 +1,6 @@
 // Tests writes whose first attempt is delayed until the caller has turned to another holder.
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { StoreNet } from "../../support/store/net.js";
 
 function netWithDelays() {
@@ -71,4 +71,74 @@ test("a write that only its holder's stall has delayed runs at once", () => {
   net.skip(3_000);
   while (net.deliver(({ kind }, { from }) => kind !== "ack" || from !== net.caller));
   expect(write.result?.outcome).toBe("done");
+});
+
+/** Leaves a write waiting at a holder that has not heard from the caller for seconds, and has asked it for an answer. */
+function writeOfUnreachableCaller(beforeAsking = () => {}) {
+  const net = netWithDelays();
+  const { holder, caller } = net;
+  holder.isPaused = true;
+  caller.call("set", "k", { value: 1 });
+  net.runFor(50);
+  beforeAsking(caller);
+  net.runFor(3_000, (_, { from }) => from !== caller);
+  holder.isPaused = false;
+  return { net, holder, caller };
+}
+
+test("one old frame of a caller that was out of reach does not release its withdrawn write", () => {
+  const { net, holder, caller } = writeOfUnreachableCaller((each) => each.call("get", "other"));
+  net.runFor(200, (_, { from, to }) => from !== caller && to !== caller);
+  turnAway(net, caller);
+  expect(net.deliver((_, { from, to }) => from === caller && to === holder)).toBe(true);
+  net.runFor(200, (_, { from }) => from !== caller);
+  net.settle();
+  expect(holder.run("get", "k")).toBeUndefined();
+});
+
+test("a delayed acknowledgement that arrives just before the withdrawal does not release the write", () => {
+  const { net, holder, caller } = writeOfUnreachableCaller();
+  net.runFor(3_000, (_, { from }) => from !== caller);
+  turnAway(net, caller);
+  expect(net.deliver(({ kind }, { to }) => kind === "ack" && to === holder)).toBe(true);
+  net.runFor(200, (_, { from }) => from !== caller);
+  net.settle();
+  expect(holder.run("get", "k")).toBeUndefined();
+});
+
+test("a write runs after the second acknowledgement, even if that is delayed too", () => {
+  const { net, holder, caller } = writeOfUnreachableCaller();
+  for (const delayMs of [2_000, 4_000]) {
+    net.runFor(delayMs, (_, { from }) => from !== caller);
+    expect(holder.copy.records.get("k")).toBeUndefined();
+    while (net.deliver(({ kind }, { from }) => kind === "ack" && from === caller));
+  }
+  net.runFor(200, (_, { from }) => from !== caller);
+  expect(holder.copy.records.get("k")).toBeDefined();
+});
+
+test("a withdrawal does not overtake a call that is still being batched", () => {
+  const net = netWithDelays();
+  const { holder, caller } = net;
+  const update = vi.spyOn(net, "update").mockReturnValue();
+  caller.call("set", "k", { value: 1 });
+  turnAway(net, caller);
+  update.mockRestore();
+  net.update();
+  net.runFor(3_000, () => false);
+  net.settle();
+  expect(holder.run("get", "k")).toBeUndefined();
+});
+
+test.each([
+  ["once, if the caller has excluded a holder that still claims the shard", true, 1],
+  ["not at all, if the holder has given up its claim", false, 0],
+])("pending calls that go elsewhere are withdrawn %s", (_, isExcluded, count) => {
+  const net = netWithDelays();
+  const { holder, caller } = net;
+  for (const key of ["a", "b"]) caller.call("set", key, { value: 1 });
+  if (isExcluded) turnAway(net, caller);
+  else net.moveTo(net.backup);
+  const { frames } = net.ways.find(({ from, to }) => from === caller && to === holder);
+  expect(frames.flatMap(({ releases = [] }) => releases)).toHaveLength(count);
 });

@@ -1,17 +1,25 @@
-// Keeps a holder from running a write that its caller has completed elsewhere. A first attempt can wait through a
-// split, while its retry and a later delete succeed on the caller's side. Running it then would undo the delete.
+// Keeps a holder from running a write that its caller has since completed at another holder. For example, the first
+// attempt of a `set` waits in the network through a split, while its retry and a later `delete` succeed on the caller's
+// side. If the first attempt then ran, it would undo the delete.
 //
-// A caller that turns to another holder closes the link or withdraws its calls, and either drops them here. So the
-// holder only has to read what the caller has sent since. It asks for an acknowledgement, which arrives behind that.
+// A caller that turns to another holder closes the link or withdraws its calls. Either makes this holder drop them, so
+// it only has to read the caller's later frames before it runs the write. To know that it has read them, it sends a
+// frame and waits for the acknowledgement, which the link delivers after everything that the caller sent earlier.
+//
+// The check is not a proof. docs/start/guarantees.md lists the late writes that can still run.
 
 import { type Silence, TICKS_UNTIL_SILENT } from "../liveness/silence.js";
 
 /**
- * A healed link delivers its backlog within `ms`. A late write waits no longer, nor more than `ofTimeout`, because on a
- * slow link the acknowledgement queues behind all later calls.
+ * A write that arrived late waits for the acknowledgement for at most `ms`, in which a healed link should deliver its
+ * backlog, and for at most the fraction `ofTimeout` of its timeout. Without these limits, writes would time out on a
+ * slow link, where the acknowledgement queues behind all later calls.
  */
 const BACKLOG = { ms: 500, ofTimeout: 0.25 };
-/** A caller may be out of reach if it sends nothing for this many ticks. A stall of the holder counts as one tick. */
+/**
+ * A caller counts as out of reach if it sends nothing for this many ticks of {@link Silence}, which is a second by
+ * default. Ticks are counted instead of time, so that the holder does not blame its own stall on the caller.
+ */
 const OUT_OF_REACH_TICKS = 2 * TICKS_UNTIL_SILENT;
 
 /** Sends a frame that the caller acknowledges, and calls back at the acknowledgement. */
@@ -24,6 +32,7 @@ export class CallerCheck {
   #heardAtTick = 0;
   #lateAtMs = Number.NEGATIVE_INFINITY;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
+  /** Only an acknowledgement resets this. Any other frame may be old, and have a withdrawal behind it. */
   #isOutOfReach = false;
   #isAsking = false;
 
@@ -37,20 +46,32 @@ export class CallerCheck {
     if (mayBeLate) this.#lateAtMs = now;
   }
 
-  /** Whether a write that arrived with `timeoutMs` left may run. If not, asks the caller. */
+  /** Returns whether a write that arrived with `timeoutMs` left may run. If not, asks for an acknowledgement. */
   confirm(arrivedAtMs: number, timeoutMs: number, now: number): boolean {
     this.#isOutOfReach ||= this.#silence.tickCount - this.#heardAtTick >= OUT_OF_REACH_TICKS;
     if (!this.#isOutOfReach && !this.#awaitsBacklog(arrivedAtMs, timeoutMs, now)) return true;
-    if (!this.#isAsking) this.#ask((answeredAtMs) => this.#onAnswer(answeredAtMs));
+    if (!this.#isAsking) this.#ask((atMs) => this.#onFirstAnswer(atMs));
     this.#isAsking = true;
     return false;
   }
 
-  /** The frames that follow a late frame count as late too, because they look punctual beside it. */
+  /**
+   * Whether the write may belong to a backlog that the link is still delivering. That includes the writes that arrive
+   * just after a late frame, because a frame's delay is measured against the frames before it.
+   */
   #awaitsBacklog(arrivedAtMs: number, timeoutMs: number, now: number): boolean {
     const sinceMs = Math.min(arrivedAtMs, this.#lateAtMs);
     const waitMs = Math.min(BACKLOG.ms, BACKLOG.ofTimeout * timeoutMs);
     return this.#answeredAtMs < sinceMs && now < sinceMs + waitMs;
+  }
+
+  /**
+   * An acknowledgement that was itself delayed may have a withdrawal behind it, so the holder asks again. It does so
+   * only once, because every acknowledgement can be late on a congested link.
+   */
+  #onFirstAnswer(now: number): void {
+    if (this.#lateAtMs === now) this.#ask((atMs) => this.#onAnswer(atMs));
+    else this.#onAnswer(now);
   }
 
   #onAnswer(now: number): void {
