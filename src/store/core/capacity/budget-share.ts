@@ -1,8 +1,9 @@
-// Divides a store's capacity between its holders. A holder's share follows the number of its shards. But a deploy can
-// leave it so few shards that it would refuse one large value, although the store is empty. So while the store has
-// room, the shares are levelled: each holder counts as serving at least half of its fair share.
+// Divides a store's capacity between its holders. Normally a holder's share is proportional to the number of shards
+// that it serves. But a deploy can leave a holder so few shards that it would refuse one large value, although the
+// store is empty. So while the store is mostly empty, the shares are "levelled": each holder gets the capacity for at
+// least half of the shards that it would serve in a balanced store, and all shares are scaled down to pay for that.
 //
-// Invariant: levelling only moves capacity between holders. Their shares still add up to the number of shards.
+// Invariant: levelling only moves capacity between holders. Counted in shards, the shares add up to the shard count.
 
 import type { StoreContext } from "../context/store-context.js";
 import { QUIET_MS } from "../placement/balance-clock.js";
@@ -10,14 +11,14 @@ import type { OwnRoom } from "../placement/own-room.js";
 
 type Context = Pick<StoreContext, "mesh" | "directory" | "shardCount">;
 
-/** Levelling at most halves a share, because it adds at most the number of shards to the total of all shares. */
+/** A lower bound of `factor`. Raising the small shares at most doubles the total, so scaling at most halves a share. */
 export const LEAST_FACTOR = 0.5;
 
 /** One holder's part of a store's capacity. */
 export class BudgetShare {
   readonly #context: Context;
   readonly #room: OwnRoom;
-  /** The factor by which levelling changes this holder's share. Undefined after a claim has changed. */
+  /** The cached result of `#level`. A change of any shard's holder clears it. */
   #levelling: number | undefined;
   #levelledUntilMs = 0;
   #isLevelled = false;
@@ -27,7 +28,7 @@ export class BudgetShare {
     this.#room = room;
   }
 
-  /** The factor by which this holder's share differs from the number of its open shards. */
+  /** This holder's share, divided by the number of shards that it serves. It is 1 without levelling. */
   get factor(): number {
     if (!this.#isLevelled) return 1;
     this.#levelling ??= this.#level();
@@ -43,8 +44,9 @@ export class BudgetShare {
   }
 
   /**
-   * A tight store does not begin levelling, because the holders with many shards need their whole shares. A store that
-   * fills up while it is levelled stays so until it has rebalanced, for at most the length of the pause.
+   * Levelling begins only in a mostly empty store, because in a fuller one the holders with many shards need their
+   * whole shares. If the store then fills up, levelling lasts until the shards are balanced, or for `QUIET_MS`, the
+   * time for which a deploy delays that. Ending it earlier would put a holder with few shards over its budget at once.
    */
   update(now: number): void {
     if (this.isRoomy) this.#levelledUntilMs = now + QUIET_MS;

@@ -1,14 +1,18 @@
-// Splits the planned moves of all stores of one peer into batches. At each of its hops, a call to any shard waits
-// behind the moves in flight. So the duration of a batch decides how long calls wait.
+// Runs the planned shard moves of all stores of one peer in batches. Calls share links and CPU time with the moves, so
+// a call to any shard can be delayed by all moves that are running. Small batches keep that delay short.
 
-/** Each batch costs several frames to every member, so a batch has as many moves as fit into this time. */
+/** A batch should take about this long. Shorter batches would waste work, because each is announced to every member. */
 const SMOOTH_MS = 25;
-/** The bounds of that estimate. A batch whose moves were cancelled would otherwise look very fast. */
+/**
+ * The limits of the number of moves that are estimated to fit into `SMOOTH_MS`. The upper limit is needed because a
+ * batch whose moves were cancelled ends at once, which would suggest that any number of moves fits.
+ */
 const SMOOTH_MOVES = { least: 3, most: 32 };
-/** The next batch begins after this time, so that a slow member or a large shard does not hold up the queue. */
+/** After this time the next batch begins anyway, so that a slow member or a large shard does not hold up the queue. */
 const MAX_BATCH_MS = 500;
+/** No move waits longer than this for its batch. */
 const MAX_WAIT_MS = 2_500;
-/** This long after the last call, nobody would feel the moves, so they do not wait. */
+/** If no call has arrived for this long, moves begin at once, because they have no calls to delay. */
 const IDLE_AFTER_MS = 10_000;
 
 /** A copy or a hand-over of one shard. */
@@ -69,16 +73,17 @@ export class MoveQueue {
     if (batch !== undefined && batch.running.size > 0 && now < this.nextAtMs) return;
     const batchMs = batch === undefined ? 0 : this.#endBatch(batch, now);
     if (this.#waiting.size === 0) return;
-    // Slow batches grow, so that the deadline does not release most of the moves together.
+    // If batches are slow, enlarge them so that the queue is empty by its deadline. Otherwise most moves would still be
+    // waiting then, and would all begin together.
     const dueShare = now < this.#dueAtMs ? batchMs / (this.#dueAtMs - now) : 1;
     this.#beginBatch(Math.max(this.#smoothSize, dueShare * this.#waiting.size), now);
   }
 
-  /** Returns the batch's duration. */
+  /** Estimates the size of the next batch from this batch's duration, and returns that duration. */
   #endBatch({ size, begunAtMs }: Batch, now: number): number {
     const batchMs = Math.min(now - begunAtMs, MAX_BATCH_MS);
     const fitting = Math.min((size * SMOOTH_MS) / batchMs, SMOOTH_MOVES.most);
-    // A quick batch may have been small only because few moves were waiting.
+    // A quick batch never lowers the estimate. It may have been small only because few moves were waiting.
     const least = batchMs < SMOOTH_MS ? this.#smoothSize : SMOOTH_MOVES.least;
     this.#smoothSize = Math.max(least, fitting);
     this.#batch = undefined;
@@ -87,7 +92,7 @@ export class MoveQueue {
 
   #beginBatch(size: number, now: number): void {
     const waiting = [...this.#waiting];
-    // Moves to the same member share their frames and their changes of the registry.
+    // Group the moves by receiver, because moves to one member can share frames and registry updates.
     const receivers = [...new Set(waiting.map(({ to }) => to))];
     waiting.sort((a, b) => receivers.indexOf(a.to) - receivers.indexOf(b.to));
     const moves = waiting.slice(0, Math.round(size));
