@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { PostponedUpdate } from "./postponed-update.js";
+import { LONGEST_TURN_MS, PostponedUpdate } from "./postponed-update.js";
 
 test.each([
   ["an iteration brings no input", [2, 1, 0, 0], 1.5],
@@ -18,4 +18,13 @@ test.each([
     ends.shift()?.();
   }
   expect(update).toHaveNthReturnedWith(1, expectedMs);
+});
+
+test("requests share one update, unless the end of their iteration is never reported", () => {
+  const setTimer = vi.fn();
+  const postponed = new PostponedUpdate({ setTimer }, () => {});
+  for (const now of [0, 1, LONGEST_TURN_MS - 1]) postponed.request(now);
+  expect(setTimer).toHaveBeenCalledTimes(1);
+  postponed.request(LONGEST_TURN_MS);
+  expect(setTimer).toHaveBeenCalledTimes(2);
 });

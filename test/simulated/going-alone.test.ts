@@ -41,7 +41,7 @@ test.each([
 ] as const)(
   "a peer goes on alone after aloneAfterMs if the only other member crashes in the stage %s (ready: %s)",
   async (stage, ready) => {
-    const { sim, start } = twoHosts({ ready });
+    const { sim, logger, start } = twoHosts({ ready });
     start(0);
     const peer = start(1);
     sim.runUntil(() => peer.health().stage === stage, { withinMs: 5_000 });
@@ -50,6 +50,7 @@ test.each([
     await sim.runForAsync(4_900);
     expect(peer.health().isJoined).toBe(false);
     await settle(sim, peer.ready({ timeoutMs: 3_000 }));
+    expect(logger.messages.join()).toContain("the members that it met earlier have failed");
     await settle(sim, peer.store("sessions").set("ada", 1));
   },
 );

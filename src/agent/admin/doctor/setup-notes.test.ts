@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { setupNotes, survivalOf } from "./setup-notes.js";
+import { isSingleProcess, setupNotes, survivalOf } from "./setup-notes.js";
 
 const SETUP = { isChecked: true, isAgent: false, failedChecks: [], backedStores: [] };
 const member = (setup = {}, metadata = {}) => ({
@@ -48,3 +48,27 @@ test.each([
     });
   },
 );
+
+test("a store without a holder does not survive a stop of all", () => {
+  const store = { name: "s", holders: [], shares: [], shardsWithoutBackup: 64 };
+  expect(survivalOf(store, byAddress([member()])).stopOfAll).toBe(false);
+});
+
+test("the remedy for an older holder's missing checks is an upgrade", () => {
+  expect(setupNotes(byAddress([{ info: {} }]), [STORE])[0].remedy).toBe("upgrade it");
+});
+
+test("holders that do not know their machines get no note about sharing one", () => {
+  expect(setupNotes(byAddress([on(undefined), on(undefined), on("b")]), [STORE])).toEqual([]);
+});
+
+test.each([
+  ["a checked holder with a disk and no seeds", true, 1, {}],
+  ["one of two holders", false, 2, {}],
+  ["a holder with seeds", false, 1, { hasSeeds: true }],
+  ["a holder without a disk", false, 1, { hasDataDir: false }],
+  ["an unchecked holder", false, 1, { isChecked: false }],
+])("%s counts as a single process: %s", (_, isSingle, count, setup) => {
+  const members = byAddress([member({ hasDataDir: true, ...setup })]);
+  expect(isSingleProcess(STORE.holders.slice(0, count), members)).toBe(isSingle);
+});

@@ -15,3 +15,12 @@ test("the backlog after a blocked event loop does not make the stores busy", () 
   for (const now of [0, 2_000]) load.onFrame({ kind: "calls", calls: Array(100) }, now);
   expect(load.isBusy(2_000)).toBe(false);
 });
+
+test.each([
+  ["answers", "answers"],
+  ["writes", "records"],
+])("each item of a frame of %s counts towards the load", (kind, field) => {
+  const load = new FrameLoad();
+  for (let now = 0; now <= 100; now += 10) load.onFrame({ kind, [field]: Array(10) }, now);
+  expect(load.isBusy(100)).toBe(true);
+});

@@ -12,3 +12,10 @@ test.each([
     expect(sent.map((ms, index) => clock.offsetOf(ms, read[index]))).toEqual(offsets);
   },
 );
+
+test("a frame's delay cannot be judged without an earlier frame, or after minutes in which the clocks may have drifted", () => {
+  const clock = new SenderClock();
+  expect(clock.canJudgeAt(0)).toBe(false);
+  clock.offsetOf(0, 0);
+  expect([clock.canJudgeAt(400_000), clock.canJudgeAt(600_000)]).toEqual([true, false]);
+});

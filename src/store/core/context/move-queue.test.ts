@@ -42,3 +42,41 @@ test("slow batches grow evenly to meet a deadline", () => {
 test("moves that never end do not hold up the others", () => {
   expect(batchesOf(() => Infinity).map(({ atMs }) => atMs)).toEqual([0, 500, 1_000, 1_500, 2_000]);
 });
+
+/** Returns a queue whose first batch has begun, and a function that adds moves. */
+function queueWith(count) {
+  const queue = new MoveQueue();
+  const begun = [];
+  const add = (added, now) => {
+    for (let index = 0; index < added; index += 1) {
+      const move = { to: "member", onTurn: () => begun.push(move) };
+      queue.add(move, now);
+    }
+    queue.update(now);
+  };
+  const endBatch = (now) => {
+    for (const move of begun.splice(0)) queue.delete(move);
+    queue.update(now);
+  };
+  queue.onCall(0);
+  add(count, 0);
+  return { queue, begun, add, endBatch };
+}
+
+test("the next batch begins as soon as all moves of a batch have ended", () => {
+  const { begun, endBatch } = queueWith(6);
+  endBatch(25);
+  expect(begun).toHaveLength(3);
+});
+
+test("a queue without waiting moves needs no timer", () => {
+  expect(queueWith(3).queue.nextAtMs).toBe(Infinity);
+});
+
+test("a quick batch of few moves does not shrink the next batch", () => {
+  const { begun, add, endBatch } = queueWith(4);
+  endBatch(1);
+  endBatch(11);
+  add(100, 20);
+  expect(begun).toHaveLength(32);
+});

@@ -1,0 +1,62 @@
+// Tests the facts that the checks read from a peer. The conditions are tested beside their table.
+
+import { expect, test, vi } from "vitest";
+import { SetupChecks } from "./setup-checks.js";
+
+const OWN = "10.0.0.1:7946";
+const STORE = {
+  name: "auth",
+  role: "holder",
+  core: { holder: { keyCount: 1 } },
+  rules: { whenFull: "refuse" },
+  directory: { holders: new Set([OWN]) },
+};
+
+/** Returns the checks of a correctly configured peer, to which the arguments make changes. */
+function checksOf({ options = {}, store, found = [], ignored = [], isShuttingDown = false } = {}) {
+  const warn = vi.fn();
+  const own = { address: OWN, keys: ["key"], seeds: ["web"], seedSources: [], logger: { warn } };
+  const checks = new SetupChecks({
+    setup: { options: { ...own, ...options }, checks: { isEnabled: true, ignored } },
+    engine: { address: OWN },
+    members: { others: "none" },
+    join: {},
+    seeds: { latest: found },
+    features: { stores: { members: new Map(store && [["auth", { ...STORE, ...store }]]) } },
+    shutdown: { aborted: isShuttingDown },
+  });
+  const failed = () => checks.report().failedChecks.map(({ check }) => check);
+  return { checks, failed, warn };
+}
+
+test.each([
+  ["keys", [], {}],
+  ["certificates", [], { options: { keys: undefined, tls: {} } }],
+  ["neither keys nor certificates", ["no-keys"], { options: { keys: undefined } }],
+  ["a mistake, during its shutdown", [], { options: { keys: undefined }, isShuttingDown: true }],
+  ["no seeds", ["no-seeds"], { options: { seeds: [] } }],
+  ["a source of seeds", [], { options: { seeds: [], seedSources: [() => []] } }],
+  ["seeds that it got after its start", [], { options: { seeds: [] }, found: ["web"] }],
+  ["a store's only copy", ["no-backup"], { store: {} }],
+  ["a cache's only copy", [], { store: { rules: { whenFull: "evict" } } }],
+  ["a second holder", [], { store: { directory: { holders: new Set([OWN, "other:1"]) } } }],
+])("a peer with %s fails the checks %j", (_, expected, changes) => {
+  expect(checksOf({ ...changes, ignored: ["no-shutdown"] }).failed()).toEqual(expected);
+});
+
+test.each([
+  [0, true],
+  [1, false],
+])("with %i listeners for SIGTERM, a holder fails no-shutdown: %s", (count, isFailing) => {
+  using _ = vi.spyOn(process, "listenerCount").mockReturnValue(count);
+  expect(checksOf({ store: {} }).failed().includes("no-shutdown")).toBe(isFailing);
+});
+
+test.each([
+  [[], 1],
+  [["lost-signal"], 0],
+])("with the ignored checks %j, a lost SIGINT is reported %i times", (ignored, count) => {
+  const { checks, failed, warn } = checksOf({ ignored });
+  checks.onInterruptLost();
+  expect([failed().length, warn.mock.calls.length]).toEqual([count, count]);
+});
