@@ -44,6 +44,22 @@ test("a cluster's certificate authority can be replaced with reloadTls() without
   await eventually(() => expect(peers[0]?.stats().tlsRefused.untrusted).toBeGreaterThan(0));
 });
 
+test.each([undefined, "worker"])(
+  "reloadTls() keeps the options of the last successful reload, and does not trust a removed CA again (detector %s)",
+  async (detector) => {
+    const next = await TestAuthority.make("the next authority");
+    const { peer } = await startTlsPeer(await next.issue({}, [authority, next]), { detector });
+    await peer.reloadTls(await next.issue());
+    await errorOf(peer.reloadTls({ ...sound, cert: "/nowhere/peer.pem" }));
+    await peer.reloadTls();
+    const removed = await startTlsPeer(await authority.issue({}, [authority, next]));
+    await errorOf(removed.peer.addSeed(peer.address));
+    await eventually(() => expect(peer.stats().tlsRefused.untrusted).toBeGreaterThan(0));
+    const trusted = await startTlsPeer(await next.issue());
+    await trusted.peer.addSeed(peer.address);
+  },
+);
+
 test("an existing TLS connection stays open when reloadTls() adds a CA and changes the peer's certificate", async () => {
   const next = await TestAuthority.make("the next authority");
   const renewed = await next.issue({}, [authority, next]);
