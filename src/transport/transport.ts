@@ -172,6 +172,8 @@ export interface LinkRequest {
   readonly address: string;
   /** The host name that resolved to the address, if any. The certificate may name either. */
   readonly foundBy?: string | undefined;
+  /** True if the address belongs to one of this peer's seeds, and so was not chosen by another member. */
+  readonly isSeed?: boolean | undefined;
   /** The gRPC path. */
   readonly method: string;
   /** How long to wait for the other side's first frame. */

@@ -167,3 +167,16 @@ forEachFailureDetection((kind) => {
     expect(peer.stats()).toMatchObject({ exchangesStarted: 0, linksOpened: 0 });
   });
 });
+
+test("a restarted seed is reached by the next dial, however many dials it has refused", async () => {
+  const address = await unusedAddress();
+  const seed = await startPeer({ address });
+  const survivor = await startPeer({ seeds: [address] });
+  await eventually(() => expectAllSeeAll([seed, survivor]));
+  await seed.leave();
+  await eventually(() => expect(survivor.links()).toEqual([]));
+  // The transport backs off from a member's port after 48 unanswered dials.
+  for (let count = 0; count < 60; count += 1) await errorOf(survivor.addSeed(address));
+  await startPeer({ address });
+  await expect(survivor.addSeed(address)).resolves.toBeUndefined();
+});

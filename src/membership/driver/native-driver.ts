@@ -173,8 +173,8 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   }
 
   #openLink(effect: Extract<NodeEffect, { type: "open-link" }>): void {
-    const { linkId, address, timeoutMs, graceMs, foundBy } = effect;
-    const request = { address, method: LINK_METHOD, timeoutMs, graceMs, foundBy };
+    const { linkId, address, timeoutMs, graceMs, foundBy, isSeed } = effect;
+    const request = { address, method: LINK_METHOD, timeoutMs, graceMs, foundBy, isSeed };
     const link = this.environment.transport.openLink(request, this.#listenerOf(linkId));
     this.links.add(linkId, link, address);
   }

@@ -93,3 +93,21 @@ test.each(["we had linked to", "had linked to us"])(
     expect(made).toBeLessThan(50);
   },
 );
+
+test("the dials of a seed ignore the port's backoff, and do not lengthen it", () => {
+  const { clock, dials } = budget();
+  const seed = { host: VICTIM, port: 1 };
+  while (dials.take(seed));
+  for (let count = 0; count < 20; count += 1) expect(dials.take(seed, true)).toBe(true);
+  expect(dials.take(seed)).toBe(false);
+  clock.ms += 250;
+  expect(dials.take(seed)).toBe(true);
+  clock.ms += 500;
+  expect(dials.take(seed)).toBe(true);
+});
+
+test("the unanswered dials of a seed count against the rate limit of its IP address", () => {
+  const { dials } = budget();
+  const allowed = Array.from({ length: 250 }, () => dials.take({ host: VICTIM, port: 1 }, true));
+  expect(allowed.filter(Boolean)).toHaveLength(PER_SECOND / 2);
+});

@@ -73,19 +73,23 @@ export class DialBudget {
   /**
    * Whether the rate limits and the port's backoff allow the endpoint to be dialled now. If so, counts the dial against
    * those limits.
+   *
+   * The dial of a seed neither waits for the port's backoff nor lengthens it. The user chose that address, and
+   * `SeedSchedule` paces its dials so that a restarted seed is found before it continues alone.
    */
-  take({ host, port }: Endpoint): boolean {
+  take({ host, port }: Endpoint, isSeed = false): boolean {
     const now = this.#now();
     const endpoint = `${host} ${port}`;
     const { count, charged, untilMs, ...last } = this.#attempts.get(endpoint) ?? UNTRIED;
     const isPeer = last.isPeer || this.#linkers.has(callerAt(host));
-    if (now < untilMs) return false;
+    if (now < untilMs && !isSeed) return false;
     if (!last.isPeer && !(isPeer ? this.#linkerRate(host, now).take(now) : this.#charge(host, now)))
       return false;
+    const free = isPeer ? FREE_ATTEMPTS_AT_PEER : FREE_ATTEMPTS;
     const next = {
-      count: count + 1,
+      count: isSeed ? count : count + 1,
       charged: charged + (isPeer ? 0 : 1),
-      untilMs: now + portBackoffMs(count + 1, isPeer ? FREE_ATTEMPTS_AT_PEER : FREE_ATTEMPTS),
+      untilMs: isSeed ? untilMs : now + portBackoffMs(count + 1, free),
       isPeer: last.isPeer,
     };
     setLatest(this.#attempts, endpoint, next, MAX_REMEMBERED);

@@ -27,6 +27,8 @@ export interface DialSetup {
   readonly filter?: AddressFilter | undefined;
   /** The rate limit on dials that go unanswered. If undefined, dials are not rate-limited. */
   readonly budget?: DialBudget | undefined;
+  /** True if the address belongs to a seed. See {@link DialBudget.take}. */
+  readonly isSeed?: boolean | undefined;
 }
 
 /** The result of a dial: a connection, or the error of each attempt (at least one). */
@@ -50,11 +52,14 @@ type Connect<Connection> = (to: Endpoint, connecting: Connecting) => Connection;
  * Opens a TCP socket, after applying the address allowlist and the rate limit on unanswered dials, if they are given.
  * The connections of calls, links and port probes all start here.
  */
-export function openSocket(to: Endpoint, { filter, budget }: Omit<DialSetup, "names">): Socket {
+export function openSocket(
+  to: Endpoint,
+  { filter, budget, isSeed }: Omit<DialSetup, "names">,
+): Socket {
   const socket = connect({ ...to, ...SOCKET_OPTIONS });
   // Destroying the socket here still prevents the connection attempt, because Node connects only on the next tick.
   if (filter?.allows(to.host) === false) socket.destroy(new Error(NOT_ALLOWED));
-  else if (budget?.take(to) === false) socket.destroy(new Error(TOO_OFTEN));
+  else if (budget?.take(to, isSeed) === false) socket.destroy(new Error(TOO_OFTEN));
   return socket;
 }
 

@@ -129,7 +129,8 @@ export class GrpcTransport implements Transport {
       this.#links.delete(link),
     );
     this.#links.add(link);
-    if (this.#closing === undefined) link.start({ ...this.#dialSetup, isShared: false });
+    const setup = { ...this.#dialSetup, isShared: false, isSeed: request.isSeed };
+    if (this.#closing === undefined) link.start(setup);
     else link.abandon();
     return link;
   }

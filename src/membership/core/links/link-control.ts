@@ -80,14 +80,23 @@ export class LinkControl implements Module {
     link.isMerging = this.#mergesBy(purpose, address) || seedSchedule.leadsTo(address);
     link.purpose = purpose;
     counters.linksOpened += 1;
-    const timeoutMs = purpose.type === "seed" ? timing.seedTimeoutMs : timing.linkTimeoutMs;
-    const foundBy = purpose.type === "seed" ? parseAddress(purpose.seed)?.host : undefined;
+    const isSeed = purpose.type === "seed";
+    const timeoutMs = isSeed ? timing.seedTimeoutMs : timing.linkTimeoutMs;
+    const foundBy = isSeed ? parseAddress(purpose.seed)?.host : undefined;
     // A dial with the purpose `other` or `dial` keeps waiting for a late hello after its timeout. Dials with any other
     // purpose get no grace period, because a caller is waiting for the outcome.
     const graceMs =
       purpose.type === "other" || purpose.type === "dial" ? HELLO_GRACE_MS : undefined;
     this.congestion.onDial(link);
-    outbox.emit({ type: "open-link", linkId: link.id, address, timeoutMs, graceMs, foundBy });
+    outbox.emit({
+      type: "open-link",
+      linkId: link.id,
+      address,
+      timeoutMs,
+      graceMs,
+      foundBy,
+      isSeed,
+    });
     this.send(link, this.hello(link, now));
     if (wantsExchange) outbox.report({ type: "exchange", link, address });
     return link;

@@ -80,6 +80,8 @@ export type NodeEffect =
       readonly timeoutMs: number;
       /** How much longer the link waits for a hello after it has become overdue. */
       readonly graceMs?: number | undefined;
+      /** True if the link is an attempt to reach a seed. */
+      readonly isSeed?: boolean | undefined;
       /** If the address was resolved from a seed, the host name in that seed. */
       readonly foundBy?: string | undefined;
     }
