@@ -13,6 +13,7 @@ import {
   type StoreAdapterOptions,
 } from "./stores/adapter-store.js";
 import { DEFAULT_STORES } from "./stores/default-stores.js";
+import { readInBatches } from "./stores/read-batches.js";
 import { toStoreKey } from "./stores/store-keys.js";
 
 export type { PeerOrPromise } from "./common/starting-peer.js";
@@ -100,10 +101,13 @@ export class KeyvStore extends EventEmitter {
 
   /** Resolves with the values of the given keys, in the same order. */
   async getMany(keys: readonly string[]): Promise<KeyvData[]> {
-    return await Promise.all(keys.map((key) => this.get(key)));
+    return await readInBatches(keys, (key) => this.get(key));
   }
 
-  /** Writes several values. */
+  /**
+   * Writes several values. Like `deleteMany`, it starts all writes at once, so that no later call overtakes them. Pass
+   * at most a few thousand entries at a time.
+   */
   async setMany(
     entries: readonly { key: string; value: KeyvData; ttl?: number }[],
   ): Promise<KeyvData> {
@@ -112,7 +116,7 @@ export class KeyvStore extends EventEmitter {
 
   /** Resolves with one boolean for each key, which is true if the key exists. */
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
-    return await Promise.all(keys.map((key) => this.has(key)));
+    return await readInBatches(keys, (key) => this.has(key));
   }
 
   /** Deletes the given keys. Resolves with true if any of them existed. */

@@ -293,3 +293,30 @@ test("stopping the peer cancels the timer of a deferred session touch", async ()
   await peer.stop();
   expect(cancel).toHaveBeenCalledOnce();
 });
+
+test.each([
+  ["all", sessionStore, "recentEntry", (id) => ({ cookie: {}, id })],
+  ["getMany", keyvStore, "get", (id) => ({ cookie: {}, id })],
+  ["hasMany", keyvStore, "get", () => true],
+])(
+  "%s() reads 500 keys at a time, and returns every result",
+  async (method, open, read, resultOf) => {
+    const adapter = open(await startPeer());
+    const ids = Array.from({ length: 1_001 }, (_, index) => `key ${index}`);
+    await Promise.all(ids.map((id) => adapter.set(id, { cookie: {}, id })));
+    const original = adapter.store[read].bind(adapter.store);
+    let pending = 0;
+    let mostPending = 0;
+    vi.spyOn(adapter.store, read).mockImplementation((...given) => {
+      pending += 1;
+      mostPending = Math.max(mostPending, pending);
+      return original(...given).finally(() => {
+        pending -= 1;
+      });
+    });
+    const results = await (method === "all" ? adapter.all() : adapter[method](ids));
+    expect(results).toEqual((method === "all" ? await adapter.ids() : ids).map(resultOf));
+    expect(results).toHaveLength(ids.length);
+    expect(mostPending).toBe(500);
+  },
+);
