@@ -46,6 +46,13 @@ export type { PubSubGap, PubSubListener };
 const OBJECT_WARNING =
   'publish sends an object as "[object Object]", as ioredis does: use JSON.stringify';
 
+const UNHEARD_WARNINGS = {
+  channels:
+    'a pub/sub client drops messages, because nothing listens for them. As in ioredis, the function in subscribe(channel, fn) only reports that the call has completed: use client.on("message", (channel, message) => …), or subscribe(channel, listener, false) for a listener as in node-redis',
+  globs:
+    'a pub/sub client drops messages, because nothing listens for them. As in ioredis, the function in psubscribe(pattern, fn) only reports that the call has completed: use client.on("pmessage", (pattern, channel, message) => …)',
+};
+
 /** A Node-style callback that receives the outcome of a call. The call also returns a promise. */
 export type PubSubCallback<Result> = (error: Error | null, result?: Result) => void;
 
@@ -114,6 +121,8 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     onStopped: () => this.#end(),
   };
   readonly #listeners = { channels: new ChannelListeners(), globs: new ChannelListeners() };
+  /** True from a subscription with a completion callback until the next message shows whether anything listens. */
+  readonly #mayMistakeCallback = { channels: false, globs: false };
   #published: Promise<number> | undefined;
   #quitting: Promise<"OK"> | undefined;
 
@@ -324,6 +333,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
           return hub.unsubscribe(subscriber, kind, ended);
         }
         if (listener !== undefined) listeners.add(keys, listener, isBuffer);
+        else if (typeof given.at(-1) === "function") this.#mayMistakeCallback[kind] = true;
         return hub.subscribe(subscriber, kind, keys);
       });
     });
@@ -386,8 +396,10 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   #onMessage(message: ChannelMessage, pattern: string | undefined): void {
     if (this.status === "end") return;
-    const listeners = pattern === undefined ? this.#listeners.channels : this.#listeners.globs;
-    for (const deliver of listeners.match(message.channel, pattern))
+    const kind = pattern === undefined ? "channels" : "globs";
+    const deliveries = this.#listeners[kind].match(message.channel, pattern);
+    if (deliveries.length === 0) this.#warnIfUnheard(kind);
+    for (const deliver of deliveries)
       this.#guard(() => Promise.resolve(deliver(message)).catch(this.#log));
     this.#guard(() => {
       if (pattern === undefined) {
@@ -401,6 +413,15 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
       if (this.listenerCount("pmessageBuffer") > 0)
         this.emit("pmessageBuffer", text, ...buffersOf(message));
     });
+  }
+
+  /** Warns if a subscription's callback was probably meant as a listener, because its messages reach no listener. */
+  #warnIfUnheard(kind: Kind): void {
+    if (!this.#mayMistakeCallback[kind]) return;
+    this.#mayMistakeCallback[kind] = false;
+    const event = kind === "channels" ? "message" : "pmessage";
+    if (this.listenerCount(event) + this.listenerCount(`${event}Buffer`) === 0)
+      void this.#withPeer(async ({ logger }) => warnOnce(logger, UNHEARD_WARNINGS[kind]));
   }
 
   #guard(emit: () => void): void {

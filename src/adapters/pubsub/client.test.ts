@@ -189,6 +189,36 @@ test("the pub/sub client warns when a published object would be sent as [object 
 });
 
 test.each([
+  ["subscribe", 'on("message"'],
+  ["psubscribe", 'on("pmessage"'],
+])(
+  "the pub/sub client warns once if messages arrive for %s(name, callback) and nothing listens",
+  async (method, cure) => {
+    const { peer, client, after, receive } = rig();
+    const callback = vi.fn();
+    await after(client[method]("news", callback));
+    expect(peer.logger.warn).not.toHaveBeenCalled();
+    await receive("first");
+    await receive("second");
+    expect(callback.mock.calls).toEqual([[null, 1]]);
+    expect(peer.logger.warn.mock.calls).toEqual([[{}, expect.stringContaining(cure)]]);
+  },
+);
+
+test.each([
+  ["a message listener", (client, fn) => client.on("message", fn).subscribe("news", fn)],
+  ["a buffer listener", (client, fn) => client.on("messageBuffer", fn).subscribe("news", fn)],
+  ["a pattern listener", (client, fn) => client.on("pmessage", fn).psubscribe("n*", fn)],
+  ["a node-redis listener", (client, fn) => client.subscribe("news", fn, false)],
+  ["no callback", (client) => client.subscribe("news")],
+])("the pub/sub client does not warn of unheard messages with %s", async (_, subscribe) => {
+  const { peer, client, after, receive } = rig();
+  await after(subscribe(client, () => {}));
+  await receive("first");
+  expect(peer.logger.warn).not.toHaveBeenCalled();
+});
+
+test.each([
   ["publisher-failed", 0, ["may have missed"], ["message news x"]],
   ["publisher-restarted", 0, [], []],
   ["publisher-restarted", 1, ["have missed"], []],
