@@ -79,7 +79,7 @@ function obstacleOf(peer: Watched): string | undefined {
   const reason = whyNotJoined(peer);
   if (reason !== undefined) return reason;
   if (join.stage === "met")
-    return "its member list matches no other member's: check that the members can dial each other's advertised addresses, and have enough CPU time";
+    return `its member list matches no other member's: ${setup.environment.descriptorShortage?.() ?? "check that the members can dial each other's advertised addresses, and have enough CPU time"}`;
   if (readiness.isAwaitedInCordon)
     return "it is cordoned, which a dataDir keeps across restarts: call uncordon()";
   const { minMembers } = setup.options;

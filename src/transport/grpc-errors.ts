@@ -2,6 +2,7 @@
 
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
 import { parseAddress } from "../base/core/members/address.js";
+import { descriptorAdvice } from "../base/system/descriptors.js";
 import { type GrpcStatus, STATUS, statusName } from "./grpc-status.js";
 import type { LinkEnd } from "./transport.js";
 
@@ -79,7 +80,7 @@ export function listenError(address: string, cause: NodeJS.ErrnoException): Goss
   const advice =
     cause.code === "EACCES"
       ? "choose a port above 1023, or run with the right to listen there"
-      : "choose an address of this machine";
+      : (descriptorAdvice(cause.code) ?? "choose an address of this machine");
   const message = `cannot listen on ${address} (${cause.code ?? cause.message}): ${advice}`;
   return new GossipError("LISTEN_FAILED", message, { cause });
 }

@@ -144,7 +144,9 @@ describe.each([
     async (_, security) => {
       const proxy = createTcpServer((socket) => drop(socket.on("error", () => {})));
       const options = { ...(await security()), seeds: [await addressOf(proxy)] };
-      expect(await warningWith(options)).toMatch(/sidecar.*exclude the peers' port/);
+      const warning = await warningWith(options);
+      expect(warning).toMatch(/EMFILE.*sidecar.*exclude the peers' port/);
+      expect(warning).not.toContain("this process has no free file descriptor");
     },
   );
 });

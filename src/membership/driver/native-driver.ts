@@ -4,6 +4,7 @@ import type { Limits } from "../../base/core/limits.js";
 import { RejectionCounter } from "../../base/core/rejection.js";
 import type { CallerAccounts } from "../../base/core/throttling/caller-accounts.js";
 import { RateLimit } from "../../base/core/throttling/rate-limit.js";
+import { warnOnce } from "../../base/logger.js";
 import { afterInput } from "../../transport/host/environment.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "../../transport/transport.js";
 import { LINK_METHOD, type NativeCodec } from "../codec/native-dialect.js";
@@ -290,6 +291,9 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   }
 
   #onLinkEnd(linkId: number, end: LinkEnd): void {
+    const shortage = end.type === "broken" ? this.environment.descriptorShortage?.() : undefined;
+    if (shortage !== undefined)
+      warnOnce(this.#options.logger, `this peer cannot open or accept links, because ${shortage}`);
     if (end.type === "unserved" && this.#options.isSeedDialectOff) {
       this.handle({ type: "link-ended", linkId, end: "refused", reason: SEED_DIALECT_ONLY });
       return;

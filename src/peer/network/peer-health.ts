@@ -1,5 +1,6 @@
 // Computes a peer's health: whether it is part of a cluster, and any warnings for the operator.
 
+import { descriptorAdvice } from "../../base/system/descriptors.js";
 import type { Join, JoinStage } from "../../mesh/core/join.js";
 import type { EngineApi } from "../engine/engine.js";
 import { GONE_ALONE } from "../members/going-alone.js";
@@ -59,7 +60,11 @@ const CUT_OFF = "all others that it listed have failed, or it is cut off from th
 /** Computes a peer's current health. */
 export function healthOf(sources: HealthSources): PeerHealth {
   const { healthScore } = sources.engine;
-  const warnings = [...sources.engine.warnings, ...(sources.join.hasGoneAlone ? [GONE_ALONE] : [])];
+  const warnings = [
+    sources.setup.environment.descriptorShortage?.() ?? [],
+    sources.engine.warnings,
+    sources.join.hasGoneAlone ? [GONE_ALONE] : [],
+  ].flat();
   const reason = whyNotJoined(sources);
   const { stage, waitsFor } = sources.join;
   return {
@@ -75,7 +80,7 @@ export function healthOf(sources: HealthSources): PeerHealth {
 
 /** Why a peer is not part of a cluster; undefined if it is. */
 export function whyNotJoined(sources: HealthSources): string | undefined {
-  const { engine, members, join, setup } = sources;
+  const { engine, members, join, seeds, setup } = sources;
   if (sources.isEnding) return "it is leaving or has stopped";
   const fault = setup.network.tls?.fault(setup.environment.wallClockMs()) ?? engine.whyUnlisted;
   if (fault !== undefined) return fault;
@@ -83,5 +88,8 @@ export function whyNotJoined(sources: HealthSources): string | undefined {
   // exit without leaving.
   if (members.others === "failed" && !setup.options.isDev) return CUT_OFF;
   if (!join.isSeeking) return undefined;
-  return `it has met no member: ${seekingAdvice(sources.seeds, setup.options)}`;
+  // Check the seeds' errors too, because a descriptor may have been freed since the last dial.
+  const dialCode = /\bconnect (E[MN]FILE)\b/.exec(seeds.faults)?.[1];
+  const shortage = setup.environment.descriptorShortage?.() ?? descriptorAdvice(dialCode);
+  return `it has met no member: ${shortage ?? seekingAdvice(seeds, setup.options)}`;
 }

@@ -14,6 +14,7 @@ import {
   nextTurn,
   setTimer,
 } from "../../base/platform-timers.js";
+import { descriptorShortage, noteDescriptorLimit } from "../../base/system/descriptors.js";
 import { PROCESS_MEMORY } from "../../base/system/process-memory.js";
 import type { Clock } from "../../base/time/clock.js";
 import { NameResolver } from "../dns/name-resolver.js";
@@ -25,6 +26,8 @@ export interface Environment extends Clock {
   readonly random: Random;
   /** Reports the process's memory use and limit. If undefined, memory is treated as unlimited. */
   readonly memory?: Memory | undefined;
+  /** Returns the cause and the remedy if the process has no free file descriptor. */
+  descriptorShortage?(): string | undefined;
   /** Returns a random number from 1 to 2^52, which in practice no other peer gets. */
   uniqueId(): number;
   /** Looks up the IP addresses of a DNS name. On failure, `onEnd` receives an empty list and the error. */
@@ -41,10 +44,12 @@ export function realEnvironment(
   transport: Transport,
   names: NameResolver = new NameResolver(),
 ): Environment {
+  noteDescriptorLimit();
   return {
     transport,
     random: Math.random,
     memory: PROCESS_MEMORY,
+    descriptorShortage,
     uniqueId: () => 1 + Number(randomBytes(8).readBigUInt64LE() >> 12n),
     now: monotonicMs,
     wallClockMs: () => Date.now(),

@@ -174,7 +174,7 @@ export class Detector implements Module {
       ask: (...asked) => this.#ask(...asked),
       clear: (...cleared) => this.#clear(...cleared),
       onReachedBy: (watcher, address, now) => {
-        const message = `${table.own.address} cannot reach ${address}, though ${watcher} can: check the routes and firewalls between the two`;
+        const message = `${table.own.address} cannot reach ${address}, though ${watcher} can: check the routes and firewalls between the two, and that neither has reached its limit of open files (EMFILE, ulimit -n)`;
         if (!table.isOneOff(address))
           context.warnings.raise("member-unreachable", address, message, now, "may-settle");
         // Close our unresponsive link to the suspected member. Messages to it are relayed through other members only

@@ -21,6 +21,8 @@ const DROPPED =
  */
 const DROPPED_EARLY =
   /connect ECONNRESET|broke off the handshake \((ECONNRESET|EPIPE)\)|disconnected before secure TLS|HTTP status code 50[23]/;
+const FULL =
+  "A seed also drops connections once it has reached its limit of open files (EMFILE, ulimit -n)";
 const PROXY =
   "A proxy, such as the sidecar of a service mesh, drops connections where no peer listens yet: exclude the peers' port from the proxy";
 
@@ -45,8 +47,8 @@ export function findingOf(reason: string): SeedFinding {
 /** Adds the likely cause, such as missing keys or a proxy, to a dial's error message that names only a symptom. */
 export function withLikelyCause(reason: string): string {
   if (DROPPED.test(reason))
-    return `${reason.split(" ", 1)[0]} it drops the connection, so this peer probably lacks its keys (GOSSIP_KEYS) or its TLS, or that is the port of an HTTP server. ${PROXY}`;
-  if (DROPPED_EARLY.test(reason)) return `${reason}. ${PROXY}`;
+    return `${reason.split(" ", 1)[0]} it drops the connection, so this peer probably lacks its keys (GOSSIP_KEYS) or its TLS, or that is the port of an HTTP server. ${FULL}. ${PROXY}`;
+  if (DROPPED_EARLY.test(reason)) return `${reason}. ${FULL}. ${PROXY}`;
   if (reason.includes("HTTP status code"))
     return `${reason} (no peer is there: is it the port of an admin service?)`;
   return reason.includes("does not speak TLS")
