@@ -8,6 +8,7 @@ import { clearTimeout, queueMicrotask, setTimeout } from "../../base/platform-ti
 import type { NameResolver } from "../dns/name-resolver.js";
 import { type AddressFilter, NOT_ALLOWED } from "./address-filter.js";
 import { type DialBudget, TOO_OFTEN } from "./dial-budget.js";
+import { uninstrumented } from "./uninstrumented.js";
 
 /** Delay before the next address is tried in parallel. */
 const NEXT_ATTEMPT_MS = 250;
@@ -56,7 +57,7 @@ export function openSocket(
   to: Endpoint,
   { filter, budget, isSeed }: Omit<DialSetup, "names">,
 ): Socket {
-  const socket = connect({ ...to, ...SOCKET_OPTIONS });
+  const socket = uninstrumented(() => connect({ ...to, ...SOCKET_OPTIONS }));
   // Destroying the socket here still prevents the connection attempt, because Node connects only on the next tick.
   if (filter?.allows(to.host) === false) socket.destroy(new Error(NOT_ALLOWED));
   else if (budget?.take(to, isSeed) === false) socket.destroy(new Error(TOO_OFTEN));

@@ -3,22 +3,18 @@
 // node:http2 directly, because the grpc-js server doubles the cost of each frame of a link, and triples the cost of
 // each link.
 
-import {
-  createServer as createHttp2Server,
-  type Http2Server,
-  type IncomingHttpHeaders,
-  type ServerHttp2Session,
-  type ServerHttp2Stream,
-} from "node:http2";
+import type { IncomingHttpHeaders, ServerHttp2Stream, ServerOptions } from "node:http2";
 import { createServer, type Server as NetServer, type Socket } from "node:net";
 import { type CallerAccounts, callerAt } from "../../base/core/throttling/caller-accounts.js";
 import type { CallerShares } from "../../base/core/throttling/caller-shares.js";
 import { monotonicMs } from "../../base/platform-timers.js";
+import { descriptorAdvice } from "../../base/system/descriptors.js";
 import type { AddressFilter } from "../connections/address-filter.js";
 import { ConnectionSlot } from "../connections/connection-slot.js";
 import { WINDOW_BYTES } from "../connections/flow-control.js";
 import { InboundConnection, type InboundLimits } from "../connections/inbound-connection.js";
 import { listenAt } from "../connections/listening.js";
+import { startServerSession } from "../connections/server-session.js";
 import type { NameResolver } from "../dns/name-resolver.js";
 import { STATUS } from "../grpc-status.js";
 import { TlsAcceptor } from "../tls/tls-acceptor.js";
@@ -97,7 +93,7 @@ export class GrpcServer {
   readonly #maxMessageBytes: number;
   readonly #maxLinkMessageBytes: number;
   readonly #methods = new Map<string, Service>();
-  readonly #http2: Http2Server;
+  readonly #sessionOptions: ServerOptions;
   readonly #acceptor: TlsAcceptor | undefined;
   readonly #filter: AddressFilter | undefined;
   readonly #names: GrpcServerOptions["names"];
@@ -139,12 +135,12 @@ export class GrpcServer {
     const secrets = tls ?? options.keys;
     if (secrets !== undefined)
       this.#acceptor = this.#createAcceptor(secrets, options.maxHandshakes);
-    this.#http2 = createHttp2Server({
+    this.#sessionOptions = {
       settings: { maxConcurrentStreams: maxCallsPerConnection, initialWindowSize: WINDOW_BYTES },
       // Disable Node's session memory limit. Flow control already limits what a client sends, and our senders limit
       // their own queued data.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
-    });
+    };
     this.#addMethods(listen);
     const socketOptions = {
       noDelay: true,
@@ -153,7 +149,9 @@ export class GrpcServer {
     };
     this.#listener = createServer(socketOptions, (socket) => this.#onConnection(socket));
     // A failed accept must not end the process.
-    this.#listener.on("error", (error) => this.#onNotAccepted(acceptFailure(error)));
+    this.#listener.on("error", ({ code, message }: NodeJS.ErrnoException) =>
+      this.#onNotAccepted(descriptorAdvice(code) ?? message),
+    );
   }
 
   /** Starts listening, and resolves with the port. */
@@ -248,13 +246,11 @@ export class GrpcServer {
   }
 
   #beginSession(socket: Socket, connection: InboundConnection): void {
-    // The `session` event fires synchronously, during the `emit` below.
-    this.#http2.once("session", (session: ServerHttp2Session) => {
+    startServerSession(socket, this.#sessionOptions, (session) => {
       connection.onSession(session);
       session.setLocalWindowSize(WINDOW_BYTES);
       session.on("stream", (stream, headers) => this.#onStream(connection, stream, headers));
     });
-    this.#http2.emit("connection", socket);
   }
 
   #onStream(
@@ -339,9 +335,4 @@ function nameOf({ remoteAddress, remotePort }: Socket): string {
 
 function onceClosed(socket: Socket): Promise<void> {
   return new Promise((resolve) => socket.once("close", () => resolve()));
-}
-
-function acceptFailure({ code, message }: NodeJS.ErrnoException): string {
-  if (code !== "EMFILE" && code !== "ENFILE") return message;
-  return `no file descriptor is left (${code}): raise the limit of open files (ulimit -n)`;
 }

@@ -72,6 +72,21 @@ test("an existing TLS connection stays open when reloadTls() adds a CA and chang
   expect(session.closed).toBe(false);
 });
 
+test("a TLS client that does not negotiate HTTP/2 is told so, and does not disturb the next connection", async () => {
+  const { peer } = await startTlsPeer(sound);
+  const port = Number(peer.address.split(":")[1]);
+  const socket = tls.connect({ ...sound, port, host: "127.0.0.1", allowHalfOpen: true });
+  onTestFinished(() => void socket.destroy());
+  const [answer] = await once(
+    socket.on("error", () => {}),
+    "data",
+  );
+  expect(String(answer)).toContain("Missing ALPN Protocol");
+  const other = await startTlsPeer(sound);
+  await other.peer.addSeed(peer.address);
+  await eventually(() => expectAllSeeAll([peer, other.peer]));
+});
+
 test("a link closes when reloadTls() removes the CA of the other peer's certificate", async () => {
   const next = await TestAuthority.make("the next authority");
   const [old, changed, other] = await startTlsCluster([
