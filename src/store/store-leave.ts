@@ -3,8 +3,9 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { SILENT_LOGGER } from "../base/logger.js";
+import type { Member } from "../membership/core/table/member.js";
 import { isOneOff } from "../membership/core/table/one-off.js";
-import { areOthersObservers, isWorker } from "../routing/core/owner-candidates.js";
+import { areOthersObservers, isWorker, weightOf } from "../routing/core/owner-candidates.js";
 import { SHUTDOWN_REASON } from "../routing/core/working-members.js";
 import { dialectOf } from "./core/compat/dialect.js";
 import type { Copy } from "./core/copy/copy.js";
@@ -27,9 +28,8 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
   await new Promise<void>((resolve) =>
     context.mesh.run(() => store.core.handOffLastCopies(candidates, resolve)),
   );
-  // Wait once more for holders to take over this member's copies, because one of the recipients may have opened the
-  // store during the handoff.
-  await drain(store, context);
+  // A recipient that has become a holder during the handoff refuses the copies, and takes the shards over instead.
+  if (store.core.handoff?.heirCount === 0) await drain(store, context);
 }
 
 /**
@@ -120,18 +120,24 @@ function copiesWithKeys({ core }: StoreState): Copy[] {
 /**
  * Returns the members that could take over the last copies of this member's shards when it leaves. The oldest member
  * comes first, because it is the most likely to survive a bad application release. The rest follow from youngest to
- * oldest, because the youngest is the most likely to survive a deploy.
+ * oldest, because the youngest is the most likely to survive a deploy. Members that are still starting come last.
  */
 function heirCandidates(context: Pick<Context, "mesh" | "members">): string[] {
   const { membership } = context.mesh.context;
-  const youngestFirst = [...context.members().values()]
-    .filter(isWorker)
-    .map(({ address }) => address)
-    .filter((address) => address !== membership.address)
-    .filter((address) => dialectOf(membership.capabilitiesOf(address)).canInherit)
-    .sort((a, b) => membership.generationOf(b) - membership.generationOf(a));
-  const oldest = youngestFirst.splice(-1);
-  return [...oldest, ...youngestFirst].slice(0, MAX_HEIR_CANDIDATES);
+  const youngestFirst = (isPicked: (member: Member) => boolean): string[] =>
+    [...context.members().values()]
+      .filter(isPicked)
+      .map(({ address }) => address)
+      .filter((address) => address !== membership.address)
+      .filter((address) => dialectOf(membership.capabilitiesOf(address)).canInherit)
+      .sort((a, b) => membership.generationOf(b) - membership.generationOf(a));
+  const workers = youngestFirst(isWorker);
+  const oldest = workers.splice(-1);
+  return [...oldest, ...workers, ...youngestFirst(isStartingWorker)].slice(0, MAX_HEIR_CANDIDATES);
+}
+
+function isStartingWorker(member: Member): boolean {
+  return member.phase === "joining" && member.ownsKeys === undefined && weightOf(member) > 0;
 }
 
 /**

@@ -99,10 +99,10 @@ export class StoreMember implements StoreState {
       checkCrash: (address, now) => context.crashedHolders.check(address, now),
       isStalled: (now) => this.#host?.isStalled(now) !== false,
       isPaused: (shard, now) =>
-        this.core.handoff !== undefined || this.#host?.isPaused(shard, now) !== false,
+        this.core.handoff?.pausesHolder === true || this.#host?.isPaused(shard, now) !== false,
       mayWriteAlone: () => context.standing().mayTakeOver,
       isSeeking: () => context.join.isSeeking,
-      mayInherit: () => this.role === "heir" && this.stage === "running",
+      mayInherit: () => this.#mayInherit,
       hasUrgentMove: context.hasUrgentMove,
       afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
       report: (code, message) =>
@@ -158,6 +158,16 @@ export class StoreMember implements StoreState {
 
   get isLoading(): boolean {
     return this.role === "holder" && this.#host === undefined;
+  }
+
+  /**
+   * Whether this member accepts the last copies of a leaving member. A new holder accepts them until all members know
+   * that it takes shards, because until then the leaving member would not wait for it.
+   */
+  get #mayInherit(): boolean {
+    if (this.role === "caller" || this.stage !== "running") return false;
+    const { address } = this.#context;
+    return !(this.directory.isAdmitted(address) && this.directory.hasWorked(address));
   }
 
   /**

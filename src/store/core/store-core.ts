@@ -195,7 +195,7 @@ export class StoreCore {
     this.calls.update(now);
     // While this leaving member hands its last shard copies to other members, do not run its holder logic, which would
     // take those copies back.
-    if (this.handoff === undefined) this.holder?.update(now);
+    if (this.handoff?.pausesHolder !== true) this.holder?.update(now);
     this.channels.own.flush(now);
     this.holder?.budget.update(now);
     this.holder?.readers.flush();

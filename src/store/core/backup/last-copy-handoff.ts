@@ -47,6 +47,14 @@ export class LastCopyHandoff implements Waiter {
     context.silence.add(this);
   }
 
+  /**
+   * Whether the leaving member must not serve or move its shards, so that the heirs miss no write. If every recipient
+   * has refused, the member resumes, because a recipient that has become a holder needs an ordinary hand-over.
+   */
+  get pausesHolder(): boolean {
+    return this.#onEnd !== undefined || this.heirCount > 0;
+  }
+
   onTick(): Iterable<string> {
     return this.#heirs.keys();
   }
