@@ -1,3 +1,4 @@
+import { createServer } from "node:net";
 import { kubernetesPods, optionsFromEnv, type Peer } from "gossip";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { parseAllDocuments } from "yaml";
@@ -41,7 +42,7 @@ test("the Kubernetes API server accepts the repository's three manifest files un
   }
 });
 
-test("`kubernetesPods` lists pods that are not ready yet, and omits pods that have failed, are terminating or have no IP address", async () => {
+test("`kubernetesPods` lists pods that are not ready yet or are terminating, and omits pods that have failed or have no IP address", async () => {
   const options = await server.namespace("listed", rules);
   await addPod("listed", "starting", { phase: "Pending", podIP: "127.0.0.2" });
   await addPod("listed", "six", { phase: "Running", podIP: "::1" });
@@ -54,7 +55,8 @@ test("`kubernetesPods` lists pods that are not ready yet, and omits pods that ha
   await addPod("listed", "other", { phase: "Running", podIP: "127.0.0.4" }, "other");
   const source = kubernetesPods({ ...options, selector: "app in (shop, cart)", port: 7000 });
   await eventually(async () => {
-    expect([...(await source(signal))].sort()).toEqual(["127.0.0.2:7000", "[::1]:7000"]);
+    const listed = [...(await source(signal))].sort();
+    expect(listed).toEqual(["127.0.0.2:7000", "127.0.0.6:7000", "[::1]:7000"]);
   });
   const podIPs = [{ ip: "::2" }, { ip: "127.0.0.5" }];
   await addPod("listed", "dual", { podIP: "::2", podIPs }, "dual");
@@ -63,6 +65,26 @@ test("`kubernetesPods` lists pods that are not ready yet, and omits pods that ha
   expect(await dual(signal, "127.0.0.9:1")).toEqual(["127.0.0.5"]);
   const mistyped = kubernetesPods({ ...options, selector: "app=shpo" });
   await expect(mistyped(signal)).rejects.toThrow("check the selector");
+});
+
+test("a sole pod starts although a terminating pod does not answer", async () => {
+  const options = await server.namespace("sole", rules);
+  await addPod("sole", "new", { phase: "Running", podIP: "127.0.0.1" });
+  await addPod("sole", "lost", { phase: "Running", podIP: "127.0.0.6" });
+  const lost = "/api/v1/namespaces/sole/pods/lost";
+  await server.admin("PATCH", lost, { metadata: { finalizers: ["test/stay"] } });
+  await server.admin("DELETE", lost);
+  const [port] = await freePorts(1);
+  // The lost pod accepts connections and says nothing.
+  const silent = createServer((socket) => socket.on("error", () => {}).resume()).listen(
+    port,
+    "127.0.0.6",
+  );
+  onTestFinished(() => void silent.close());
+  const seeds = [kubernetesPods({ ...options, selector: "app=shop" })];
+  const peer = await startPeer({ address: `127.0.0.1:${port}`, cluster: "shop", seeds });
+  await peer.ready();
+  expect(peer.seeds()[0].source.addresses).toContain(`127.0.0.6:${port}`);
 });
 
 test("`kubernetesPods` honours Retry-After, and one poll of the pod list transfers less than 1 kB per pod", async () => {

@@ -5,7 +5,7 @@ import { GossipError } from "../../base/core/errors.js";
 import { parseAddress } from "../../base/core/members/address.js";
 import { knownOptions } from "../../base/input/call-options.js";
 import type { KubernetesClient, KubernetesOptions } from "../../transport/kubernetes-client.js";
-import { namedSource, type SeedSource } from "./seed-source.js";
+import { namedSource, type SeedSource, withEnding } from "./seed-source.js";
 
 /** Options of {@link kubernetesPods}. */
 export interface KubernetesPodsOptions extends KubernetesOptions {
@@ -22,6 +22,11 @@ interface Pod {
     readonly podIP?: string;
     readonly podIPs?: readonly { readonly ip: string }[];
   };
+}
+
+interface PodAddress {
+  readonly ip: string;
+  readonly isTerminating: boolean;
 }
 
 /** A list of pods, or the table that `kubectl get pods -o wide` prints. */
@@ -46,8 +51,8 @@ const NOT_ENDED = "status.phase!=Succeeded,status.phase!=Failed";
 
 /**
  * Creates a seed source that returns the addresses of the pods that match a label selector. Pods that are not ready are
- * included, so that a cold start forms a single cluster. The pod's service account needs a Role that allows `list` on
- * `pods`.
+ * included, so that a cold start forms a single cluster. So are terminating pods, because they may hold the data. The
+ * pod's service account needs a Role that allows `list` on `pods`.
  *
  * @throws {@link GossipError} INVALID_OPTION if the selector is missing or the port is invalid.
  */
@@ -66,10 +71,16 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
     client ??= new (await import("../../transport/kubernetes-client.js")).KubernetesClient(
       connection,
     );
-    const ips = await listIps(client, selector, isIP(parseAddress(own ?? "")?.host ?? ""), signal);
-    const hosts = ips.map((ip) => (isIPv6(ip) ? `[${ip}]` : ip));
-    if (hosts.length > 0)
-      return hosts.map((host) => (port === undefined ? host : `${host}:${port}`));
+    const pods = await listPods(
+      client,
+      selector,
+      isIP(parseAddress(own ?? "")?.host ?? ""),
+      signal,
+    );
+    const addressOf = ({ ip }: PodAddress): string =>
+      `${isIPv6(ip) ? `[${ip}]` : ip}${port === undefined ? "" : `:${port}`}`;
+    const terminating = pods.filter(({ isTerminating }) => isTerminating);
+    if (pods.length > 0) return withEnding(pods.map(addressOf), terminating.map(addressOf));
     // Fail instead of returning an empty list, which would make each pod start a cluster of its own.
     const message = `no pod with an IP address matches ${selector}: check the selector and the namespace`;
     throw new GossipError("LOOKUP_FAILED", message);
@@ -80,12 +91,12 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
  * Lists the IP addresses of the matching pods. The peer in a dual-stack pod may listen on only one IP family, so we
  * prefer `family`, which is our own (4 or 6, or 0 if unknown).
  */
-async function listIps(
+async function listPods(
   client: KubernetesClient,
   labelSelector: string,
   family: number,
   signal: AbortSignal,
-): Promise<string[]> {
+): Promise<PodAddress[]> {
   const list = async (query: object, accept = "application/json"): Promise<PodList> => {
     const resource = `pods?${new URLSearchParams({ labelSelector, fieldSelector: NOT_ENDED, ...query })}`;
     const call = { api: "api/v1", resource, accept, permission: '"list" on pods', signal };
@@ -95,10 +106,10 @@ async function listIps(
   const table = await list({ resourceVersion: "0", includeObject: "None" }, TABLE);
   if (table.items !== undefined) return table.items.flatMap((pod) => ipOf(pod, family));
   const first = firstIpsOf(table);
-  if (first?.every((ip) => family === 0 || isIP(ip) === family)) return first;
+  if (first?.every(({ ip }) => family === 0 || isIP(ip) === family)) return first;
   // Fall back to fetching the complete pod objects, because the table lacks a needed column or shows an address of the
   // wrong IP family. The table shows only each pod's first address. Paging bounds the memory.
-  const ips: string[] = [];
+  const ips: PodAddress[] = [];
   let next = "";
   do {
     const { items = [], metadata } = await list({ limit: String(PAGE_PODS), continue: next });
@@ -112,17 +123,22 @@ async function listIps(
  * The primary IP addresses in the table. Returns undefined if a column is missing, because Kubernetes does not
  * guarantee the columns.
  */
-function firstIpsOf({ columnDefinitions = [], rows }: PodList): string[] | undefined {
+function firstIpsOf({ columnDefinitions = [], rows }: PodList): PodAddress[] | undefined {
   const names = columnDefinitions.map(({ name }) => name);
   const [ipAt, statusAt] = [names.indexOf("IP"), names.indexOf("Status")];
   if (ipAt < 0 || statusAt < 0) return undefined;
-  const staying = (rows ?? []).filter(({ cells }) => cells[statusAt] !== "Terminating");
-  return staying.map(({ cells }) => String(cells[ipAt])).filter((ip) => isIP(ip) !== 0);
+  return (rows ?? [])
+    .map(({ cells }) => ({
+      ip: String(cells[ipAt]),
+      isTerminating: cells[statusAt] === "Terminating",
+    }))
+    .filter(({ ip }) => isIP(ip) !== 0);
 }
 
-function ipOf({ metadata, status }: Pod, family: number): string[] {
+function ipOf({ metadata, status }: Pod, family: number): PodAddress[] {
   const { phase, podIP, podIPs = [] } = status ?? {};
   const hasEnded = phase === "Succeeded" || phase === "Failed";
-  if (!podIP || hasEnded || metadata?.deletionTimestamp !== undefined) return [];
-  return [podIPs.find(({ ip }) => isIP(ip) === family)?.ip ?? podIP];
+  if (!podIP || hasEnded) return [];
+  const ip = podIPs.find((each) => isIP(each.ip) === family)?.ip ?? podIP;
+  return [{ ip, isTerminating: metadata?.deletionTimestamp !== undefined }];
 }

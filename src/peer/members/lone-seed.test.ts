@@ -22,3 +22,14 @@ test("a peer with saved members concludes that it is the only peer behind the se
     seed.onAttempt(found({ "127.0.0.1:1": "self", "[::1]:1": "closed" }), [], now);
   expect(seed.isLone).toBe(true);
 });
+
+test.each([
+  ["unanswered", true],
+  ["closed", true],
+  ["other", false],
+])("an ending address whose dial is %s leaves a restarted peer alone: %s", (finding, isLone) => {
+  const seed = new LoneSeed(true);
+  for (const now of [0, 3_000])
+    seed.onAttempt(found({ "a:1": "self", "b:1": finding }), ["a:1", "b:1"], now, ["b:1"]);
+  expect(seed.isLone).toBe(isLone);
+});

@@ -58,11 +58,20 @@ export class LoneSeed {
 
   /**
    * Updates the dial results after an attempt to reach the seed. For a seed source, `listed` holds all addresses that
-   * it returned.
+   * it returned, and `ending` those that are being stopped. A silent ending address does not count, because the pod of a
+   * lost node stays listed as terminating.
    */
-  onAttempt(found: ReadonlyMap<string, SeedFinding>, listed: readonly string[], now: number): void {
-    const addresses = listed.length > found.size ? listed : [...found.keys()];
+  onAttempt(
+    found: ReadonlyMap<string, SeedFinding>,
+    listed: readonly string[],
+    now: number,
+    ending: readonly string[] = [],
+  ): void {
     const findingAt = (address: string) => found.get(address) ?? this.findings.get(address);
+    const hasEnded = (address: string): boolean =>
+      ending.includes(address) && findingAt(address) !== "other" && findingAt(address) !== "self";
+    const all = listed.length > found.size ? listed : [...found.keys()];
+    const addresses = all.filter((address) => !hasEnded(address));
     this.findings = new Map(
       addresses.map((address) => [address, findingAt(address) ?? "unanswered"]),
     );

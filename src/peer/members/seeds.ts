@@ -205,8 +205,8 @@ export class Seeds {
     if (outcome.findings !== undefined) {
       const lone = this.#lone.get(seed) ?? this.#newLone();
       this.#lone.set(seed, lone);
-      const listed = this.#pollers.get(seed)?.state.addresses ?? [];
-      lone.onAttempt(outcome.findings, listed, this.#environment.now());
+      const { state, ending } = this.#pollers.get(seed) ?? {};
+      lone.onAttempt(outcome.findings, state?.addresses ?? [], this.#environment.now(), ending);
     }
     if (outcome.type === "seed-answered") this.#ends.set(seed, { type: "answered", atMs });
     else {
