@@ -135,6 +135,7 @@ export { forgetOnceClosed } from "../transport/connections/session-end.js";
 export { NameResolver } from "../transport/dns/name-resolver.js";
 export { SERVING_STATUSES, type ServingStatus } from "../transport/services/health-check.js";
 export { type ReflectedFile, ServerReflection } from "../transport/services/server-reflection.js";
+export { identityFault } from "../transport/tls/server-identity.js";
 export { TlsAcceptor } from "../transport/tls/tls-acceptor.js";
 export { PEER_ID_PREFIX, TlsIdentity } from "../transport/tls/tls-identity.js";
 export type { TransportTls } from "../transport/tls/transport-tls.js";

@@ -10,6 +10,7 @@ import { gunzipSync } from "node:zlib";
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
 import { clearTimeout, monotonicMs, pause, setTimeout } from "../base/platform-timers.js";
+import { identityFault } from "./tls/server-identity.js";
 
 const SERVICE_ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount";
 const DEFAULT_TIMEOUT_MS = 10_000;
@@ -98,6 +99,7 @@ export class KubernetesClient {
       method: call.method ?? "GET",
       path: `${prefix}/${call.api}/namespaces/${encodeURIComponent(namespace)}/${call.resource}`,
       ca,
+      checkServerIdentity: identityFault,
       headers: {
         authorization: `Bearer ${token}`,
         accept: call.accept ?? "application/json",

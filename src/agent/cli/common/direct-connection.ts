@@ -4,7 +4,7 @@
 import type { ClientRequestArgs } from "node:http";
 import { isIP, type Socket } from "node:net";
 import { connect as connectTls, type SecureContextOptions, type TLSSocket } from "node:tls";
-import { connectSocket, Dial, NameResolver } from "gossip/internal/peer.js";
+import { connectSocket, Dial, identityFault, NameResolver } from "gossip/internal/peer.js";
 
 /** The options of a connection. */
 export interface DirectSetup {
@@ -80,7 +80,8 @@ function secured(
   { succeed, fail }: HandshakeEnd,
 ): TLSSocket {
   const servername = isIP(host) === 0 ? host : undefined;
-  const secure = connectTls({ ...tls, socket, host, servername, rejectUnauthorized: true });
+  const checks = { rejectUnauthorized: true, checkServerIdentity: identityFault };
+  const secure = connectTls({ ...tls, socket, host, servername, ...checks });
   secure.once("error", fail);
   secure.once("secureConnect", () => {
     secure.off("error", fail);
