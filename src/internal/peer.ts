@@ -1,5 +1,6 @@
 // The internals of a peer that the agent (src/agent) uses. This is not a public API, and may change in any release.
 
+export { shutDown } from "../adapters/shutdown/shutdown.js";
 export { DEFAULT_STORES } from "../adapters/stores/default-stores.js";
 export { Callbacks, kept } from "../base/callbacks.js";
 export { GossipError, type GossipErrorCode } from "../base/core/errors.js";

@@ -75,6 +75,16 @@ export class AdapterHost {
     return this.#runtime.features.stores.dependOnLeave;
   }
 
+  /** The option `gracePeriodMs`. A peer of release 0.9.0 or earlier has none. */
+  get gracePeriodMs(): number | undefined {
+    return this.#runtime.setup.options.gracePeriodMs;
+  }
+
+  /** Waits while the peer is a store's last holder, until `signal` is aborted. Its leave then waits in the same way. */
+  awaitSuccessor(signal: AbortSignal): Promise<void> {
+    return this.#runtime.awaitSuccessor(signal);
+  }
+
   /** Marks the start of the application's graceful shutdown, and notifies the clients of the gRPC health check. */
   beginShutdown(noticeMs: number): void {
     this.#runtime.noticeMs = noticeMs;

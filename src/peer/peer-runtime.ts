@@ -88,7 +88,7 @@ export class PeerRuntime {
    */
   #isListed = true;
   /** False until all seeds and seed sources given in the peer's options have been added. */
-  #hasSeeds = false;
+  #areSeedsAdded = false;
   #leaveStage: LeaveStage | undefined;
   #onLeaveEnded: () => void = () => {};
   #leaving: Promise<void> | undefined;
@@ -171,7 +171,7 @@ export class PeerRuntime {
     for (const seed of options.seeds) this.seeds.dial(seed);
     for (const source of options.seedSources)
       this.seeds.poll(source, this.setup, () => this.members.live());
-    this.#hasSeeds = true;
+    this.#areSeedsAdded = true;
     serveSelfReport(this, this.features.requests);
     this.engine.start();
     keeper?.keep(() => this.engine.snapshot());
@@ -254,6 +254,18 @@ export class PeerRuntime {
     this.setup.network.announceShutdown?.();
   }
 
+  /** Whether the peer has a seed, through which it can meet a later replica. */
+  get hasSeeds(): boolean {
+    const { seeds, seedSources } = this.setup.options;
+    return seeds.length + seedSources.length + this.seeds.latest.length > 0;
+  }
+
+  /** If this peer is a store's last holder, waits until a successor serves the keys, or `signal` is aborted. */
+  async awaitSuccessor(signal: AbortSignal): Promise<void> {
+    if (this.setup.options.isDev || !this.hasSeeds) return;
+    await this.features.stores.awaitSuccessors({ signal, backedStores: this.checks.backedStores });
+  }
+
   /**
    * Leaves the cluster: hands over work, waits for running requests, flushes messages, notifies the other members, and
    * then stops.
@@ -282,13 +294,13 @@ export class PeerRuntime {
     const byPort = hasFixedPort(this.setup) ? "fixed-port" : undefined;
     const join = new Join(
       { later: (call) => this.mesh.context.later(call), run: (call) => this.mesh.run(call) },
-      joinFactsOf(this, () => this.#hasSeeds),
+      joinFactsOf(this, () => this.#areSeedsAdded),
       hasFormerMembers(this.setup) ? "saved-members" : byPort,
       environment.now(),
     );
     join.observe(() => {
       this.#onOwnersChanged();
-      if (this.#hasSeeds && !this.isStopping && join.isSeeking) this.#watchWait();
+      if (this.#areSeedsAdded && !this.isStopping && join.isSeeking) this.#watchWait();
     });
     return join;
   }

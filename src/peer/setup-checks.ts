@@ -16,7 +16,6 @@ import { findLauncher } from "./checks/launcher.js";
 import { machineId } from "./checks/machine-id.js";
 import type { Features } from "./features.js";
 import type { MemberList } from "./members/member-list.js";
-import type { Seeds } from "./members/seeds.js";
 import type { PeerSetup } from "./network/peer-setup.js";
 
 /** Durations are counted in these periods, so that a long block of the event loop counts as a single period. */
@@ -44,7 +43,7 @@ interface Checked {
   readonly engine: { readonly address: string };
   readonly members: MemberList;
   readonly join: { readonly hasGoneAlone: boolean };
-  readonly seeds: Seeds;
+  readonly hasSeeds: boolean;
   readonly features: Features;
   readonly shutdown: AbortSignal;
 }
@@ -149,13 +148,13 @@ export class SetupChecks {
   }
 
   #facts(): SetupFacts {
-    const { setup, members, seeds } = this.#peer;
+    const { setup, members, hasSeeds } = this.#peer;
     const { options } = setup;
     const { others } = members;
     return {
       isOnLoopback: isLoopback(parseListenAddress(options.address)?.host ?? ""),
       isEncrypted: (options.keys ?? options.tls) !== undefined,
-      hasSeeds: options.seeds.length + options.seedSources.length > 0 || seeds.latest.length > 0,
+      hasSeeds,
       hasDataDir: options.dataDir !== undefined,
       isAlone: others !== "present",
       hasMetMember: others !== "none",

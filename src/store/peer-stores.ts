@@ -34,6 +34,7 @@ import { exclusionOf } from "./core/liveness/exclusion.js";
 import { MemoryGuard } from "./core/memory/memory-guard.js";
 import type { StoreFrame } from "./core/model/store-frames.js";
 import { CrashedHolders } from "./crashed-holders.js";
+import { awaitSuccessor, type SuccessorWait } from "./last-holder.js";
 import { MoveReports } from "./move-reports.js";
 import { Store } from "./store.js";
 import { dependsOnLeave } from "./store-leave.js";
@@ -100,6 +101,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   /** The names of the stores for which this peer has already checked its disk for a journal. */
   readonly #checkedForJournal = new Set<string>();
   readonly #load = new FrameLoad();
+  #successorWait: SuccessorWait | undefined;
   #isClosed = false;
 
   readonly frames: ServiceFrames<StoreFrame> = {
@@ -140,7 +142,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   };
 
   readonly leave: LeaveSteps = {
-    handOver: (onDone) => this.#forAll((member) => member.handOver(), onDone),
+    handOver: (onDone) => this.#forAll((member) => this.#handOver(member), onDone),
     flush: (onDone) => {
       this.#isClosed = true;
       this.#forAll((member) => member.flush([...this.members.values()]), onDone);
@@ -205,6 +207,13 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   /** Descriptions of current problems that need an operator's attention. */
   get warnings(): string[] {
     return [...this.members.values()].flatMap(({ warnings }) => warnings);
+  }
+
+  /** Resolves when no store needs this peer as its last holder, or the wait is over. A later leave waits likewise. */
+  async awaitSuccessors(wait: SuccessorWait): Promise<void> {
+    this.#successorWait = wait;
+    const members = [...this.members.values()];
+    await Promise.all(members.map((member) => awaitSuccessor(member, this.#context, wait)));
   }
 
   /** Opens a store. The simulator passes a smaller `shardCount`, which makes its runs cheaper. */
@@ -444,6 +453,12 @@ export class PeerStores implements Feature, Service<StoreFrame> {
 
   #onLinkChanged(link: ReadyLink): void {
     for (const { core } of this.members.values()) core.onLinkChanged(link);
+  }
+
+  async #handOver(member: StoreMember): Promise<void> {
+    await member.handOver();
+    // The other holders may have begun to shut down since the shutdown's own wait.
+    if (this.#successorWait) await awaitSuccessor(member, this.#context, this.#successorWait);
   }
 
   #forAll(step: (member: StoreMember) => Promise<void>, onDone: () => void): void {

@@ -112,7 +112,7 @@ function hasOtherCopy({ directory, core }: StoreState, shard: number): boolean {
   );
 }
 
-function copiesWithKeys({ core }: StoreState): Copy[] {
+export function copiesWithKeys({ core }: StoreState): Copy[] {
   const copies = Array.from(core.copies.all.values(), ({ copy }) => copy);
   return copies.filter(({ records }) => records.valueCount > 0);
 }

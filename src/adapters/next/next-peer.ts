@@ -7,7 +7,7 @@ import type { PeerOptions } from "../../peer/options/options.js";
 import type { Peer } from "../../peer/peer.js";
 import { pendingStart } from "../../peer/pending-start.js";
 import { sharedPeer } from "../../peer/shared-peer.js";
-import type { ShutdownOptions } from "../shutdown/shutdown.js";
+import type { ShutdownOptions } from "../shutdown/options.js";
 import { shutDownOnSignal } from "../shutdown/signals.js";
 import { isBuilding, isDeveloping } from "./next-host.js";
 import { warnOfMissing } from "./next-internals.js";

@@ -59,15 +59,21 @@ export class RunningRequests {
     void pause(longPollsMs, signal).then(() => {
       awaitsLongPolls = false;
     });
-    const awaited = [...this.#responses];
-    const isRunning = ([socket, response]: (typeof awaited)[number]): boolean =>
+    const countRunning = this.watch((response) => awaitsLongPolls || !mayBeLongPoll(response));
+    // Poll, because no event signals that a response's headers have made it an event stream.
+    while (!signal.aborted && countRunning() > 0) await pause(POLL_PERIOD_MS, signal);
+  }
+
+  /** Returns a function that counts how many of the requests that are running now are still awaited. */
+  watch(isAwaited = (_: ServerResponse): boolean => true): () => number {
+    const running = [...this.#responses];
+    const isRunning = ([socket, response]: (typeof running)[number]): boolean =>
       response !== undefined &&
       !response.writableFinished &&
       !socket.destroyed &&
       !isLongLived(socket) &&
-      (awaitsLongPolls || !mayBeLongPoll(response));
-    // Poll, because no event signals that a response's headers have made it an event stream.
-    while (!signal.aborted && awaited.some(isRunning)) await pause(POLL_PERIOD_MS, signal);
+      isAwaited(response);
+    return () => running.filter(isRunning).length;
   }
 
   readonly #onStarted = (message: unknown): void => {

@@ -5,7 +5,12 @@ import type { ServerResponse } from "node:http";
 import { Server, type Socket } from "node:net";
 import { clearInterval, monotonicMs, pause, setInterval } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
-import { isLongLived, mayBeFiniteStream, responseOf } from "./lasting-connections.js";
+import {
+  isLongLived,
+  mayBeFiniteStream,
+  mayBeLongPoll,
+  responseOf,
+} from "./lasting-connections.js";
 
 const POLL_PERIOD_MS = 50;
 /**
@@ -52,6 +57,7 @@ export class ServerCloser {
   /** `#server` if it is a `node:http` or `node:https` server, and otherwise undefined. */
   readonly #http: Server | undefined;
   readonly #sockets = new Set<Socket>();
+  #isDrained = false;
 
   /** @internal */
   constructor(guard: Pick<Peer, "callOut">, server: AnyServer) {
@@ -105,27 +111,47 @@ export class ServerCloser {
     };
     await this.#guard.callOut("closing a server", () => new Promise<void>(close));
     clearInterval(timer);
+    this.#isDrained = true;
   }
 
-  cutRequests(): void {
+  /** Returns how many requests it has cut, or undefined if the server does not show that. */
+  cutRequests(): number | undefined {
     const requests = [...this.#sockets].filter((socket) => !isLongLived(socket));
+    const count = this.#isDrained ? 0 : requests.filter(responseOf).length || undefined;
     void this.#guard.callOut("closing the connections of a server", () => {
       if (requests.length === this.#sockets.size) this.#server.closeAllConnections?.();
       for (const socket of requests) socket.destroy();
     });
+    return count;
   }
 
   /** Resolves once the event streams that may end by themselves have been sent in full, or `signal` is aborted. */
-  async streamsFinished(signal: AbortSignal): Promise<void> {
-    const isStreaming = (socket: Socket): boolean => {
-      const response = responseOf(socket);
-      return response ? mayBeFiniteStream(response) : false;
-    };
-    while (!signal.aborted && [...this.#sockets].some(isStreaming)) {
+  streamsFinished(signal: AbortSignal): Promise<void> {
+    return this.#while(() => this.#hasResponse(mayBeFiniteStream), signal);
+  }
+
+  /** Resolves once every request that keeps the server from draining may be a long poll, or `signal` is aborted. */
+  onlyPollsRun(signal: AbortSignal): Promise<void> {
+    const isOrdinary = (response: ServerResponse, socket: Socket): boolean =>
+      !isLongLived(socket) && !mayBeLongPoll(response);
+    const isBusy = (): boolean =>
+      !this.#isDrained && (!this.#http || this.#hasResponse(isOrdinary));
+    return this.#while(isBusy, signal);
+  }
+
+  async #while(isBusy: () => boolean, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted && isBusy()) {
       await pause(POLL_PERIOD_MS, signal);
-      // The connection of a finished stream must not bring a new request, which nothing would wait for.
+      // The connection of a finished response must not bring a new request, which nothing would wait for.
       this.#closeIdle(false);
     }
+  }
+
+  #hasResponse(matches: (response: ServerResponse, socket: Socket) => boolean): boolean {
+    return [...this.#sockets].some((socket) => {
+      const response = responseOf(socket);
+      return response ? matches(response, socket) : false;
+    });
   }
 
   #closeIdle(closesSilent: boolean): void {
@@ -139,8 +165,8 @@ export class ServerCloser {
    * `closeIdleConnections` would truncate it.
    */
   get #isFlushing(): boolean {
-    return [...this.#sockets].some(
-      (socket) => socket.writableLength > 0 && responseOf(socket)?.writableEnded,
+    return this.#hasResponse(
+      ({ writableEnded }, socket) => writableEnded && socket.writableLength > 0,
     );
   }
 }

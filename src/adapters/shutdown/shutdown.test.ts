@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer, request } from "node:http";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { pause, renewTimers } from "../../base/platform-timers.js";
-import { Lockstep } from "./lockstep.js";
+import { ShutdownCall } from "./call.js";
 import { RunningRequests } from "./running-requests.js";
 import { Shutdown } from "./shutdown.js";
 
@@ -14,27 +14,32 @@ vi.mock("../../base/platform-timers.js", async (original) =>
 );
 
 /** A peer that only reports the steps of its shutdown. */
-function stubPeer(onStep, { isDev = false, dependOnLeave = false }) {
+function stubPeer(onStep, { isDev, dependOnLeave, gracePeriodMs, successorMs = 0, leaveMs }) {
   return {
     runtime: {
-      setup: { options: { isDev } },
+      setup: { options: { isDev, gracePeriodMs } },
+      awaitSuccessor: (signal) => pause(successorMs, signal),
       features: { stores: { dependOnLeave } },
       announceShutdown() {},
     },
     members: () => new Map(),
     callOut: async (_, call) => call(),
-    logger: { warn: () => onStep("warning") },
+    logger: { warn: (_, message) => onStep("warning", message) },
     store() {},
     cordon() {},
     handlersSettled: async () => {},
     handOver: async () => onStep("handOver"),
-    leave: async () => onStep("leave"),
-    stop() {},
+    leave: async () => {
+      onStep("leave");
+      if (leaveMs !== undefined) await pause(leaveMs);
+    },
+    stop: () => leaveMs !== undefined && onStep("stop"),
   };
 }
 
-/** Shuts down during one request. Returns the second after the notice in which each step began. */
-async function stepSeconds({ hasServers, method, headers, respond, cleanUp, timeoutMs, ...state }) {
+/** Shuts down during one request. Returns the second after the notice in which each step began, and any warning. */
+async function stepSeconds(setup) {
+  const { hasServers, method, headers, respond, cleanUp, drain, timeoutMs, otherCall } = setup;
   const server = createServer();
   const requests = new RunningRequests();
   requests.retain(server);
@@ -45,18 +50,21 @@ async function stepSeconds({ hasServers, method, headers, respond, cleanUp, time
     server.close().closeAllConnections();
   });
   const seconds = {};
-  const onStep = (step) => {
-    seconds[step] = Math.floor(Date.now() / 1_000);
+  const onStep = (step, message) => {
+    seconds[step] = message ?? Math.floor(Date.now() / 1_000);
   };
-  const shutdown = new Shutdown("shutDown", stubPeer(onStep, state), {
+  const peer = stubPeer(onStep, setup);
+  const options = {
     servers: hasServers ? [server] : [],
     noticeMs: 0,
     timeoutMs,
+    onDrain: () => drain?.(response),
     onShutdown() {
       onStep("onShutdown");
       cleanUp?.(response);
     },
-  });
+  };
+  const call = new ShutdownCall("shutDown", peer, options, hasServers ? undefined : requests);
   await once(server.listen(0, "127.0.0.1"), "listening");
   request({ host: "127.0.0.1", port: server.address().port, method, headers })
     .on("error", () => {})
@@ -65,7 +73,15 @@ async function stepSeconds({ hasServers, method, headers, respond, cleanUp, time
   vi.useFakeTimers({ now: 0 });
   renewTimers();
   respond?.(response);
-  void shutdown.run(hasServers ? undefined : requests);
+  const shutdown = new Shutdown(call);
+  const onShutdown = () => {
+    onStep("otherOnShutdown");
+    if (otherCall.endsPolls) response.end();
+  };
+  if (otherCall)
+    shutdown.add(
+      new ShutdownCall("shutDown", peer, { noticeMs: 0, onShutdown, ...otherCall.options }),
+    );
   await vi.runAllTimersAsync();
   return seconds;
 }
@@ -79,9 +95,76 @@ test.each([
 ])(
   "without servers, %s delays onShutdown by %i s and the leave by %i s",
   async (_, onShutdown, leave, setup) => {
-    expect(await stepSeconds(setup)).toEqual({ handOver: 0, onShutdown, leave });
+    expect(await stepSeconds(setup)).toMatchObject({ handOver: 0, onShutdown, leave });
   },
 );
+
+const endsAfter = (durationMs) => (response) => setTimeout(() => response.end(), durationMs);
+
+test.each([true, false])(
+  "a shutdown that cuts a request says so, and names the grace period (servers: %s)",
+  async (hasServers) => {
+    const { warning } = await stepSeconds({ hasServers, method: "POST" });
+    expect(warning).toMatch(/cut 1 running request .* set GOSSIP_GRACE_PERIOD/);
+  },
+);
+
+test.each([true, false])(
+  "onDrain can end an endless request, which then delays nothing (servers: %s)",
+  async (hasServers) => {
+    const steps = await stepSeconds({ hasServers, method: "POST", drain: endsAfter(0) });
+    expect(steps).toEqual({ handOver: 0, onShutdown: 0, leave: 0 });
+  },
+);
+
+test.each([
+  ["a request of 40 s finishes", { hasServers: true, respond: endsAfter(40_000) }, { leave: 40 }],
+  ["so does one outside servers", { respond: endsAfter(40_000) }, { handOver: 40, leave: 40 }],
+  [
+    "a last holder does not hurry",
+    { respond: endsAfter(9_000), dependOnLeave: true },
+    { leave: 9 },
+  ],
+  ["an event stream delays nothing", { hasServers: true, respond: stream }, { leave: 0 }],
+  ["timeoutMs bounds a step", { timeoutMs: 5_000 }, { leave: 5 }],
+  ["timeoutMs extends no step", { timeoutMs: 99_000, leaveMs: 99_000 }, { leave: 45, stop: 58 }],
+  [
+    "half of a short period is reserved",
+    { gracePeriodMs: 10_000, leaveMs: 99_000 },
+    { leave: 5, stop: 8 },
+  ],
+  [
+    "servers close after a successor has come",
+    { successorMs: 20_000, drain: endsAfter(0) },
+    { leave: 20 },
+  ],
+  [
+    "requests get time after a vain wait",
+    { successorMs: 99_000, drain: endsAfter(1_000) },
+    { leave: 44 },
+  ],
+])("with a grace period of 60 s, %s", async (_, setup, expected) => {
+  expect(await stepSeconds({ gracePeriodMs: 60_000, ...setup })).toMatchObject(expected);
+});
+
+test.each([
+  [
+    "ends a long poll at another call's server after 6 s",
+    { hasServers: true },
+    { endsPolls: true },
+    6,
+  ],
+  ["waits for a POST at another call's server", { hasServers: true, method: "POST" }, {}, 13],
+  ["waits for another call's requests", { method: "POST" }, {}, 13],
+  [
+    "waits for them only up to its timeoutMs",
+    { method: "POST" },
+    { options: { timeoutMs: 2_000 } },
+    2,
+  ],
+])("the onShutdown of a second call %s", async (_, setup, otherCall, otherOnShutdown) => {
+  expect(await stepSeconds({ ...setup, otherCall })).toMatchObject({ otherOnShutdown });
+});
 
 function stream(response) {
   response.writeHead(200, { "content-type": "text/event-stream" }).flushHeaders();
@@ -106,7 +189,7 @@ test.each([
 
 test.each([
   ["waits for its requests", Infinity, ["stop", "answered", "cut", "handOver", "leave"]],
-  ["cuts its requests at the timeout", 1, ["stop", "cut", "handOver", "leave"]],
+  ["cuts its requests at the timeout", 1, ["stop", "cut", "warning", "handOver", "leave"]],
 ])("a shutdown stops a server like Bun's, and %s", async (_, timeoutMs, expected) => {
   const steps = [];
   const server = {
@@ -118,7 +201,8 @@ test.each([
     },
   };
   const peer = stubPeer((step) => steps.push(step), {});
-  await new Shutdown("shutDown", peer, { servers: [server], noticeMs: 0, timeoutMs }).run();
+  const options = { servers: [server], noticeMs: 0, timeoutMs };
+  await new Shutdown(new ShutdownCall("shutDown", peer, options)).ended;
   expect(steps).toEqual(expected);
 });
 
@@ -128,7 +212,6 @@ async function jointSeconds({
   cleanUpMs = 0,
   leaveMs = 0,
   dependOnLeave,
-  hasOwnPeer,
   ...options
 }) {
   vi.useFakeTimers({ now: 0 });
@@ -147,15 +230,13 @@ async function jointSeconds({
     leave: taking("leave", leaveMs),
     stop: taking("stop", 0),
   };
-  const lockstep = new Lockstep();
-  const run = (target, given) =>
-    void new Shutdown("shutDown", target, given).run(undefined, lockstep);
-  run(peer, { servers: [{ stop: taking("close", 0) }], onShutdown: taking("onShutdown", 1_000) });
-  run(Promise.resolve(hasOwnPeer ? stubPeer(() => {}, {}) : peer), {
-    ...options,
-    servers: [{ stop: () => pause(drainMs) }],
-    onShutdown: () => pause(cleanUpMs),
-  });
+  const first = {
+    servers: [{ stop: taking("close", 0) }],
+    onShutdown: taking("onShutdown", 1_000),
+  };
+  const second = { servers: [{ stop: () => pause(drainMs) }], onShutdown: () => pause(cleanUpMs) };
+  const shutdown = new Shutdown(new ShutdownCall("shutDown", peer, first));
+  shutdown.add(new ShutdownCall("shutDown", peer, { ...options, ...second }));
   await vi.runAllTimersAsync();
   return seconds;
 }
@@ -176,7 +257,6 @@ test.each([
     { noticeMs: 30_000, dependOnLeave: true },
     { leave: 3, warning: 3 },
   ],
-  ["for different peers are independent", { noticeMs: 30_000, hasOwnPeer: true }, { stop: 2 }],
 ])("two calls %s", async (_, setup, expected) => {
   expect(await jointSeconds(setup)).toMatchObject(expected);
 });

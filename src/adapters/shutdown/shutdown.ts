@@ -1,85 +1,19 @@
 // The steps of a graceful shutdown.
 
-import { Callbacks } from "../../base/callbacks.js";
-import { knownOptions } from "../../base/input/call-options.js";
 import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
 import { monotonicMs, nextTurn, pause } from "../../base/platform-timers.js";
-import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import { areOthersObservers } from "../../routing/core/owner-candidates.js";
-import { DEFAULT_NOTICE_MS, SHUTDOWN_REASON } from "../../routing/core/working-members.js";
-import { checkDuration, checkOption } from "../common/option-checks.js";
-import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
+import type { PeerOrPromise } from "../common/starting-peer.js";
+import { ShutdownCall, URGENT_MS } from "./call.js";
+import { Deadlines, type Step, waitAtMost } from "./deadlines.js";
 import { exitWatch } from "./early-exit.js";
-import { Lockstep, type Step } from "./lockstep.js";
-import type { RunningRequests } from "./running-requests.js";
-import { type AnyServer, type ClosableServer, ServerCloser } from "./server-closer.js";
+import type { AnyServerOptions, ShutdownOptions } from "./options.js";
+import type { AnyServer } from "./server-closer.js";
 
-/**
- * The default deadline of each shutdown step, counted from the end of the `noticeMs` wait. Kubernetes kills a pod after
- * 30 s.
- */
-const DEADLINES_MS: Readonly<Record<Step, number>> = {
-  notice: 0,
-  servers: 13_000,
-  handlers: 13_000,
-  shardHandlers: 13_000,
-  handOver: 17_000,
-  requests: 13_000,
-  onShutdown: 21_000,
-  leave: 28_000,
-};
-/**
- * The fraction of the option `timeoutMs` for which the hand-over of shards waits for running request handlers before it
- * abandons them. It applies only if `timeoutMs` is set.
- */
+/** The fraction of `timeoutMs` for which the hand-over of shards waits for running handlers before it abandons them. */
 const HANDLERS_SHARE = 0.75;
-/**
- * A shorter wait, for when a store would lose keys if the process were killed before the peer has left. It limits the
- * wait for the peer's other calls, and for HTTP requests without the option `servers`. It fits in a grace period of 5 s.
- */
-const URGENT_MS = 2_500;
-/**
- * How long `onShutdown` waits for requests that may be long polls, which some programs end only in `onShutdown`. The
- * value fits in Docker's grace period of 10 s. It is used only if neither `servers` nor `timeoutMs` is set.
- */
-const LONG_POLLS_MS = 6_000;
-/** The wait for event streams of `servers` that may end by themselves. The value fits in a grace period of 5 s. */
-const STREAMS_MS = 3_000;
-const OPTIONS = ["servers", "noticeMs", "timeoutMs", "onShutdown"];
-
-/** Options of `shutDownOnSignal` and {@link shutDown}. For Bun's server, `Server` is `StoppableServer`. */
-export interface ShutdownOptions<Server extends AnyServer = ClosableServer> {
-  /**
-   * Servers to close after `noticeMs`. Their running requests finish first. WebSockets and event streams stay open for
-   * `onShutdown`, but a stream whose request did not ask only for `text/event-stream` first gets 3 s to end. Without
-   * this option, `shutDownOnSignal` closes no server, but waits for the HTTP requests that are running after `noticeMs`.
-   */
-  readonly servers?: readonly Server[] | undefined;
-  /** The signals that start the shutdown. Default SIGTERM, and SIGINT unless the program listens for it itself. */
-  readonly signals?: readonly NodeJS.Signals[] | undefined;
-  /**
-   * How long to wait, in milliseconds, for callers to notice that this peer has stopped taking work. Default 1,000, or
-   * 0 for a lone peer in development. Behind a load balancer, set it above the time the balancer needs to react to a
-   * failing `/readyz`.
-   */
-  readonly noticeMs?: number | undefined;
-  /**
-   * The timeout of each shutdown step, in milliseconds: closing the servers, finishing the request handlers, handing
-   * over shards, and `onShutdown`. By default these steps and leaving the cluster share 28 s, of which running requests
-   * get 13 s.
-   */
-  readonly timeoutMs?: number | undefined;
-  /** The application's clean-up, which runs before the peer leaves. End long polls and event streams here. */
-  readonly onShutdown?: (() => void | Promise<void>) | undefined;
-}
-
-/**
- * Options with servers of both kinds. The second part makes them assignable to plain `ShutdownOptions`, so that a
- * program's wrapper that takes those still has the type `typeof shutDown`.
- */
-// biome-ignore lint/suspicious/noExplicitAny: only `any` is assignable in both directions.
-export type AnyServerOptions = ShutdownOptions<AnyServer> & ShutdownOptions<any>;
+/** When the peer's first shutdown began. A later one, as from `shutDown` in a hook, has the same grace period. */
+const BEGAN_AT = Symbol.for("gossip.shutdown.beganAt");
 
 /**
  * Runs the steps of `shutDownOnSignal` immediately, for use in a framework's shutdown hook. It resolves when the peer
@@ -105,220 +39,159 @@ export async function shutDown(
   peer: PeerOrPromise,
   options: Omit<ShutdownOptions<AnyServer>, "signals"> = {},
 ): Promise<void> {
-  const shutdown = new Shutdown("shutDown", peer, options);
-  await shutdown.run();
-  await shutdown.peer?.stop();
+  const call = new ShutdownCall("shutDown", peer, options);
+  await new Shutdown(call).ended;
+  await call.peer?.stop();
 }
 
 /**
- * The graceful shutdown of one peer and its servers. Even if the peer has not started, the servers are closed and
- * `onShutdown` runs.
+ * The graceful shutdown of one peer, for all calls that are added in the same tick. Even if the peer has not started,
+ * the servers are closed and the callbacks run.
  *
  * @internal
  */
 export class Shutdown {
-  /** Undefined until the peer has started. */
-  peer: Peer | undefined;
-  readonly #starting: Promise<void> | undefined;
-  readonly #options: ShutdownOptions<AnyServer>;
-  readonly #closers: readonly ServerCloser[];
-  #lockstep = new Lockstep();
-  /** When this call's own `noticeMs` ended. */
-  #noticeEndMs = 0;
-  /** The time from which `DEADLINES_MS` count. */
-  #originMs = 0;
+  readonly ended: Promise<void>;
+  takesCalls = true;
+  readonly #first: ShutdownCall;
+  readonly #calls: ShutdownCall[] = [];
+  readonly #beganAtMs = monotonicMs();
+  readonly #successorWait = new AbortController();
+  #awaitsSuccessor = false;
 
-  constructor(
-    call: string,
-    peer: PeerOrPromise,
-    options: ShutdownOptions<AnyServer>,
-    otherNames: readonly string[] = [],
-  ) {
-    checkOptions(options);
-    const onStarted = (running: Peer): void => {
-      if (typeof Reflect.get(Object(options), "listen") === "function") {
-        const message = `${call} ignores a server in place of its options: give { servers: [server] }`;
-        warnOnce(running.logger, message);
-      } else knownOptions(call, options, [...OPTIONS, ...otherNames], running.logger);
-      this.peer = running;
-    };
-    if (isPromise(peer)) this.#starting = started(peer).then(onStarted, () => {});
-    else onStarted(peer);
-    this.#options = options;
-    this.#closers = (options.servers ?? []).map((server) => new ServerCloser(this, server));
-  }
-
-  /** Runs an application callback, and reports any error that it throws. */
-  callOut<T>(what: string, call: () => T | Promise<T>): Promise<T | undefined> {
-    return this.peer?.callOut(what, call) ?? new Callbacks().run(what, call, SILENT_LOGGER);
-  }
-
-  /**
-   * Runs the shutdown. If the application listed no servers, `shutDownOnSignal` passes `requests`, a tracker of running
-   * HTTP requests, and the shutdown waits for those requests to finish. It keeps in step with the peer's other calls in
-   * `lockstep`. `shutDown` passes none, because the `onShutdown` of another call may be waiting for it.
-   */
-  async run(requests?: RunningRequests, lockstep = this.#lockstep): Promise<void> {
-    this.#lockstep = lockstep;
-    lockstep.add(this);
+  constructor(first: ShutdownCall) {
+    this.#first = first;
+    this.add(first);
     exitWatch.add(this);
-    try {
-      await this.#takeSteps(requests);
-    } finally {
+    this.ended = this.#run().finally(() => {
+      this.#successorWait.abort();
       exitWatch.delete(this);
-      lockstep.delete(this);
-    }
+    });
   }
 
-  get #isUrgent(): boolean {
-    return this.peer !== undefined && new AdapterHost(this.peer).storesDependOnLeave;
+  get peer(): Peer | undefined {
+    return this.#first.peer;
   }
 
-  async #takeSteps(requests: RunningRequests | undefined): Promise<void> {
-    const isHurried =
-      this.peer !== undefined &&
-      new AdapterHost(this.peer).isDev &&
-      areOthersObservers(this.peer.members(), this.peer.address);
-    const { noticeMs = isHurried ? 0 : DEFAULT_NOTICE_MS, timeoutMs, onShutdown } = this.#options;
-    if (this.peer === undefined) void this.#starting?.then(() => this.#announce(0));
-    else this.#announce(noticeMs);
-    for (const closer of this.#closers) closer.endKeepAlive();
-    requests?.endKeepAlive();
-    await pause(noticeMs);
-    this.#noticeEndMs = monotonicMs();
-    this.#originMs = this.#noticeEndMs;
-    await this.#finish("notice");
-    const answered = requests && this.#awaitRequests(requests);
-    const answeredExceptPolls =
-      requests && timeoutMs === undefined ? this.#awaitRequests(requests, LONG_POLLS_MS) : answered;
-    const drains = this.#closers.map((closer) => closer.drain(isHurried ? 0 : undefined));
-    const drained = Promise.all([this.#starting, ...drains]);
-    const streamed = this.#awaitStreams(drained);
-    await this.#withDeadline(drained, DEADLINES_MS.servers);
-    for (const closer of this.#closers) closer.cutRequests();
-    await this.#finish("servers");
-    // Hand over the shards before `onShutdown`, which may close the database that a shard's `close` callback writes to.
-    if (this.peer !== undefined) await this.#handOver(this.peer);
-    // Wait for the running HTTP requests only after the shards have been handed over. The hand-over goes first because
-    // the platform may kill the process soon.
-    await Promise.all([answeredExceptPolls, streamed]);
-    // A `timeoutMs` also limits the wait for the other calls' requests, which may be polls that this `onShutdown` ends.
-    await this.#finish(
-      "requests",
-      () => !this.#isUrgent && monotonicMs() < this.#originMs + (timeoutMs ?? Infinity),
+  add(call: ShutdownCall): void {
+    this.#calls.push(call);
+    call.announce();
+  }
+
+  /** Lets a last holder go on without a successor. Returns false if it is not waiting for one. */
+  endSuccessorWait(): boolean {
+    if (this.#awaitsSuccessor) this.#successorWait.abort();
+    return this.#awaitsSuccessor;
+  }
+
+  async #run(): Promise<void> {
+    // The signal's other listeners add their calls meanwhile.
+    await Promise.resolve();
+    this.takesCalls = false;
+    const calls = this.#calls;
+    const stated = this.#statedDeadlines();
+    if (stated === undefined) await pause(Math.min(...calls.map(({ noticeMs }) => noticeMs)));
+    // The process may be killed soon, so if only the leave saves a store's keys, no call waits for another call's steps.
+    const isUrgent = stated === undefined && this.#first.host?.storesDependOnLeave;
+    const groups = isUrgent ? calls.map((call) => [call]) : [calls];
+    const prepared = groups.map((group) => this.#prepareLeave(group, stated));
+    await Promise.all(
+      groups.map(async (group, index) => {
+        const deadlines = await (prepared[index] as Promise<Deadlines>);
+        await this.#leave(group, deadlines, Promise.all(prepared));
+      }),
     );
-    const cleanUp = this.callOut("onShutdown", async () => await onShutdown?.());
-    await this.#withDeadline(cleanUp, DEADLINES_MS.onShutdown);
-    await answered;
-    await this.#leave();
-  }
-
-  async #leave(): Promise<void> {
-    const { timeoutMs } = this.#options;
-    const mayWait = (): boolean => !this.#isUrgent || monotonicMs() < this.#noticeEndMs + URGENT_MS;
-    if (!(await this.#finish("onShutdown", mayWait)) && this.peer !== undefined) {
-      const message =
-        "a store's last holder leaves now to save its keys, although another shutDownOnSignal call still runs: give all options in one call";
-      warnOnce(this.peer.logger, message);
-    }
-    const left = this.peer?.leave() ?? Promise.resolve();
-    await (timeoutMs === undefined ? this.#withDeadline(left, DEADLINES_MS.leave) : left);
-    await this.#finish("leave", () => true);
-    // Call `stop`, which warns of any shards that were not handed over if the leave timed out. Then wait one event-loop
-    // iteration, so that Node prints the warning.
+    for (const call of calls) call.onLeft();
+    // `stop` warns of any shards that were not handed over. Node prints that in the next event-loop iteration.
     void this.peer?.stop();
     await nextTurn();
   }
 
-  #announce(noticeMs: number): void {
-    if (this.peer === undefined) return;
-    new AdapterHost(this.peer).beginShutdown(noticeMs);
-    try {
-      void this.peer.cordon(SHUTDOWN_REASON, { untilRestart: true });
-    } catch {
-      // Ignore the error: either the peer has stopped, or its protocol does not support cordoning. The other members
-      // are still notified when the peer leaves.
-    }
+  #statedDeadlines(): Deadlines | undefined {
+    const { host } = this.#first;
+    if (host?.gracePeriodMs === undefined) return undefined;
+    const beganAtMs = host.getShared<number>(BEGAN_AT) ?? this.#beganAtMs;
+    host.setShared(BEGAN_AT, beganAtMs);
+    return new Deadlines(beganAtMs, host.gracePeriodMs);
   }
 
-  async #awaitRequests(requests: RunningRequests, longPollsMs?: number): Promise<void> {
-    const { timeoutMs = Infinity } = this.#options;
-    // Limit this wait even if `timeoutMs` is infinite, because some programs end their requests only in `onShutdown`.
-    const usualMs = timeoutMs === Infinity ? DEADLINES_MS.requests : timeoutMs;
-    const urgentMs = Math.max(0, this.#noticeEndMs + URGENT_MS - monotonicMs());
-    const waitMs = this.#isUrgent ? Math.min(usualMs, urgentMs) : usualMs;
-    await waitAtMost(waitMs, (signal) => requests.finished(signal, longPollsMs));
-  }
+  /** Takes the steps before the leave, and returns their deadlines. */
+  async #prepareLeave(calls: ShutdownCall[], stated: Deadlines | undefined): Promise<Deadlines> {
+    const noticeMs = Math.min(this.#noticeLeftMs(calls), stated?.leftMs("successor") ?? Infinity);
+    if (noticeMs > 0) await pause(noticeMs);
+    const deadlines = stated ?? new Deadlines(monotonicMs());
+    const timeouts = calls.map(({ options }) => options.timeoutMs);
+    if (stated !== undefined) await this.#awaitSuccessor(stated.leftMs("successor", timeouts));
 
-  async #awaitStreams(drained: Promise<unknown>): Promise<void> {
-    const { timeoutMs = Infinity } = this.#options;
-    await waitAtMost(Math.min(STREAMS_MS, timeoutMs), async (signal) => {
-      // Until the servers have drained, any running request may still become an event stream.
-      await drained;
-      const host = this.peer && new AdapterHost(this.peer);
-      if (host?.isDev || host?.storesDependOnLeave) return;
-      await Promise.all(this.#closers.map((closer) => closer.streamsFinished(signal)));
+    const drains = calls.map((call) => {
+      const mayEndPolls = calls.some((other) => other !== call && other.options.onShutdown);
+      return { call, ...call.drain(deadlines, mayEndPolls) };
     });
+    // A call's `timeoutMs` also limits its wait for the other calls' requests, which may be polls that it ends.
+    const answered = Promise.all(drains.map(({ everyOnShutdown }) => everyOnShutdown));
+    const mayCleanUp = drains.map(({ call, ownOnShutdown }) =>
+      Promise.all([ownOnShutdown, waitAtMost(call.options.timeoutMs ?? Infinity, () => answered)]),
+    );
+    await Promise.all(drains.map(({ handOver }) => handOver));
+    deadlines.onStepEnded("drain", timeouts);
+
+    // The hand-over precedes `onShutdown`, which may close the database that a shard's `close` callback writes to.
+    await this.#handOver(deadlines, timeouts);
+    await Promise.all(
+      drains.map(async ({ call, leave }, index) => {
+        await mayCleanUp[index];
+        deadlines.onStepEnded("handOver", timeouts);
+        const { onShutdown, timeoutMs } = call.options;
+        const cleanUp = call.callOut("onShutdown", async () => await onShutdown?.());
+        await waitAtMost(deadlines.leftMs("onShutdown", [timeoutMs]), () => cleanUp);
+        await leave;
+      }),
+    );
+    deadlines.onStepEnded("onShutdown", timeouts);
+    return deadlines;
   }
 
-  async #handOver(peer: Peer): Promise<void> {
-    const host = new AdapterHost(peer);
-    if (!(await this.#awaitPeer("handlers", peer.handlersSettled()))) host.abandonShardHandlers();
+  #noticeLeftMs(calls: ShutdownCall[]): number {
+    return this.#beganAtMs + Math.max(...calls.map(({ noticeMs }) => noticeMs)) - monotonicMs();
+  }
+
+  async #awaitSuccessor(waitMs: number): Promise<void> {
+    const wait = this.#successorWait;
+    void pause(waitMs, wait.signal).then(() => wait.abort());
+    this.#awaitsSuccessor = true;
+    await this.#first.host?.awaitSuccessor(wait.signal);
+    this.#awaitsSuccessor = false;
+  }
+
+  async #handOver(deadlines: Deadlines, timeouts: (number | undefined)[]): Promise<void> {
+    const { peer, host } = this.#first;
+    if (peer === undefined || host === undefined) return;
+    const ends = async (work: Promise<void>, step: Step, share?: number): Promise<boolean> => {
+      const hasEnded = await waitAtMost(deadlines.leftMs(step, timeouts, share), () => work);
+      deadlines.onStepEnded(step, timeouts);
+      return hasEnded;
+    };
+    if (!(await ends(peer.handlersSettled(), "drain"))) host.abandonShardHandlers();
     const handedOver = peer.handOver();
-    // Wait for request handlers again, and abandon those that take too long. Shards accept requests until they move, so
-    // new handlers may have started since the previous wait.
-    if (!(await this.#awaitPeer("shardHandlers", handedOver, HANDLERS_SHARE)))
-      host.abandonShardHandlers();
-    await this.#awaitPeer("handOver", handedOver, 1 - HANDLERS_SHARE);
+    // Shards accept requests until they move, so new handlers may have started since the previous wait.
+    if (!(await ends(handedOver, "drain", HANDLERS_SHARE))) host.abandonShardHandlers();
+    await ends(handedOver, "handOver", 1 - HANDLERS_SHARE);
   }
 
-  /** Waits for work that all calls of the peer share, until the latest of their deadlines. Returns whether it ended. */
-  async #awaitPeer(step: Step, work: Promise<unknown>, share = 1): Promise<boolean> {
-    let hasEnded = false;
-    const ended = work.then(() => {
-      hasEnded = true;
-    });
-    await this.#withDeadline(ended, DEADLINES_MS[step], share);
-    await this.#finish(step);
-    return hasEnded;
+  async #leave(
+    calls: ShutdownCall[],
+    deadlines: Deadlines,
+    others: Promise<unknown>,
+  ): Promise<void> {
+    if (!(await waitAtMost(this.#noticeLeftMs(calls) + URGENT_MS, () => others))) {
+      const message =
+        "a store's last holder leaves now to save its keys, although another shutDownOnSignal call still runs: give all options in one call";
+      warnOnce(this.peer?.logger ?? SILENT_LOGGER, message);
+    }
+    // `timeoutMs` does not bound the leave, and lifts its default deadline.
+    const timeouts = calls.map(({ options }) =>
+      options.timeoutMs === undefined ? undefined : Infinity,
+    );
+    await waitAtMost(deadlines.leftMs("leave", timeouts), async () => await this.peer?.leave());
   }
-
-  /** Waits while `mayWait` for the peer's other calls to finish `step`. Returns whether they have. */
-  async #finish(step: Step, mayWait = (): boolean => !this.#isUrgent): Promise<boolean> {
-    const dueMs = Math.max(monotonicMs(), this.#originMs + DEADLINES_MS[step]);
-    const haveFinished = await this.#lockstep.finish(this, step, mayWait);
-    // Another call's longer notice or timeout must not use up the time of this call's later steps.
-    this.#originMs += Math.max(0, monotonicMs() - dueMs);
-    return haveFinished;
-  }
-
-  /** Waits for `work` until the step's deadline. */
-  async #withDeadline(work: Promise<unknown>, deadlineMs: number, share = 1): Promise<void> {
-    const { timeoutMs } = this.#options;
-    const leftMs =
-      timeoutMs === undefined ? this.#originMs + deadlineMs - monotonicMs() : timeoutMs * share;
-    await waitAtMost(Math.max(0, leftMs), () => work);
-  }
-}
-
-/** Waits for `work` for up to `durationMs`, and then aborts its signal. */
-async function waitAtMost(
-  durationMs: number,
-  work: (signal: AbortSignal) => Promise<unknown>,
-): Promise<void> {
-  const over = new AbortController();
-  await Promise.race([work(over.signal), pause(durationMs, over.signal)]).finally(() =>
-    over.abort(),
-  );
-}
-
-function checkOptions(options: ShutdownOptions<AnyServer>): void {
-  const { servers = [], noticeMs, timeoutMs, onShutdown = () => {} } = options;
-  const areServers =
-    Array.isArray(servers) &&
-    servers.every((each) => typeof each?.close === "function" || typeof each?.stop === "function");
-  checkOption("servers", areServers, "an array of servers with a method close or stop");
-  checkOption("onShutdown", typeof onShutdown === "function", "a function");
-  checkDuration("noticeMs", noticeMs);
-  checkDuration("timeoutMs", timeoutMs === Infinity ? undefined : timeoutMs);
 }

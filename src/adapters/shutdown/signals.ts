@@ -8,13 +8,14 @@ import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import { checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
+import { ShutdownCall } from "./call.js";
 import { exitWatch } from "./early-exit.js";
-import { Lockstep } from "./lockstep.js";
 import { watchInterrupt } from "./lost-interrupt.js";
+import type { AnyServerOptions, ShutdownOptions } from "./options.js";
 import { processWide } from "./process-wide.js";
 import { RunningRequests } from "./running-requests.js";
 import type { AnyServer } from "./server-closer.js";
-import { type AnyServerOptions, Shutdown, type ShutdownOptions } from "./shutdown.js";
+import { Shutdown } from "./shutdown.js";
 import { SignalListeners } from "./signal-listeners.js";
 
 /**
@@ -34,8 +35,8 @@ const SHORTEST_WATCHDOG_MS = 1_500;
  */
 const REMOVERS = Symbol.for("gossip.shutdown.removers");
 
-/** The running shutdowns of all peers in this process. The last to finish exits the process. */
-const runningShutdowns = processWide("running", () => new Lockstep());
+/** The running shutdowns in this process, each with its peer. The last to finish exits the process. */
+const shutdowns = processWide("shutdowns", () => new Map<Shutdown, PeerOrPromise>());
 const listeners = processWide("listeners", () => new SignalListeners());
 const runningRequests = new RunningRequests();
 /** The signal that `dropRepeat` is still to suppress. */
@@ -43,11 +44,10 @@ const repeat = processWide<{ expected?: NodeJS.Signals | undefined }>("repeat", 
 
 /**
  * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers, waits for running
- * requests and handlers, leaves the cluster, and ends the process with that signal. A second signal ends the process
- * immediately, unless it arrives within 500 ms of an initial SIGINT, or a framework in this process is re-raising the
- * first signal. Several calls for one peer make one shutdown, with the longest `noticeMs`, all servers and every
- * `onShutdown`. For a `sharedPeer` with `dev`, the call replaces an earlier call with the same signals and the same
- * number of servers. Returns a function that removes the signal listeners.
+ * requests and handlers, leaves the cluster, and ends the process with that signal. The peer's `gracePeriodMs` sets the
+ * deadlines, and lets a store's last holder wait for a successor. A second signal ends that wait, and otherwise ends the
+ * process immediately. Several calls for one peer make one shutdown, with the longest `noticeMs`, all servers and every
+ * callback. Returns a function that removes the signal listeners.
  *
  * ```ts
  * import { createServer } from "node:http";
@@ -71,40 +71,48 @@ export function shutDownOnSignal(
   const { signals = ["SIGTERM"] } = options;
   const areSignals = Array.isArray(signals) && signals.every((each) => each in constants.signals);
   checkOption("signals", areSignals, 'an array of names such as "SIGTERM"');
-  const shutdown = new Shutdown("shutDownOnSignal", peer, options, ["signals"]);
   const requests = options.servers?.length ? undefined : runningRequests;
-  let hasBegun = false;
+  const call = new ShutdownCall("shutDownOnSignal", peer, options, requests);
+  let shutdown: Shutdown | undefined;
   let { exit } = process;
   let echoUntilMs = 0;
   // The listener stays installed during the shutdown. PID 1 ignores signals that have no listener, and libraries such
   // as signal-exit end the process if their listener is the only one.
   const onSignal = (signal: NodeJS.Signals): void => {
     if (monotonicMs() < echoUntilMs) return;
-    if (hasBegun) exitWithSignal(signal, exit);
-    hasBegun = true;
+    if (shutdown?.endSuccessorWait()) return;
+    if (shutdown !== undefined) exitWithSignal(signal, exit);
     // Save `process.exit` now, because the Next.js adapter replaces it during the shutdown.
     ({ exit } = process);
     if (signal === "SIGINT") echoUntilMs = monotonicMs() + ECHO_MS;
-    if (runningShutdowns.isEmpty) {
+    if (shutdowns.size === 0) {
       process.on("uncaughtException", ignoreEndedWait);
       dropRepeat(signal);
     }
-    void shutdown.run(requests, runningShutdowns).finally(() => {
-      if (runningShutdowns.isEmpty) exitWithSignal(signal, exit);
-    });
+    shutdown = begin(call, call.peer ?? peer, () => exitWithSignal(signal, exit));
   };
   listeners.add(onSignal, options.signals);
-  requests?.retain(shutdown);
-  const unwatch = options.signals === undefined ? watchInterrupt(shutdown, listeners) : undefined;
+  requests?.retain(call);
+  const unwatch = options.signals === undefined ? watchInterrupt(call, listeners) : undefined;
   const remove = (): void => {
     unwatch?.();
     listeners.delete(onSignal);
-    if (!hasBegun) requests?.release(shutdown);
+    if (shutdown === undefined) requests?.release(call);
   };
   const onStarted = (running: Peer): void => replaceEarlierCall(running, options, remove);
   if (isPromise(peer)) started(peer).then(onStarted, () => {});
   else onStarted(peer);
   return remove;
+}
+
+/** Adds the call to the shutdown that this signal has begun for its peer, or begins that shutdown. */
+function begin(call: ShutdownCall, peer: PeerOrPromise, exit: () => void): Shutdown {
+  const [begun] = [...shutdowns].find(([each, of]) => each.takesCalls && of === peer) ?? [];
+  begun?.add(call);
+  const shutdown = begun ?? new Shutdown(call);
+  shutdowns.set(shutdown, peer);
+  void shutdown.ended.finally(() => shutdowns.delete(shutdown) && shutdowns.size === 0 && exit());
+  return shutdown;
 }
 
 /**

@@ -160,6 +160,7 @@ export const OPTIONS_SCHEMA = v.strictObject({
     v.picklist(["always", "auto", "never"], 'must be "always", "auto" or "never"'),
   ),
   aloneAfterMs: milliseconds(0, MAX_TIMER_MS),
+  gracePeriodMs: milliseconds(1_000, MAX_TIMER_MS),
   dev: v.optional(v.boolean("must be true or false")),
   oneOff: v.optional(v.boolean("must be true or false")),
   waitForSeeds: v.optional(v.boolean("must be true or false")),

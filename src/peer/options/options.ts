@@ -195,6 +195,12 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly aloneAfterMs?: number | undefined;
   /**
+   * The time from the stop signal until the platform kills the process, which `GOSSIP_GRACE_PERIOD` sets. Default:
+   * unknown. From 1,000 to 2,147,483,647. All deadlines of `shutDownOnSignal` and `shutDown` follow from it, and a
+   * store's last holder uses it to wait for a successor.
+   */
+  readonly gracePeriodMs?: number | undefined;
+  /**
    * Development mode, which `GOSSIP_DEV` sets. Default false. The peer prints warnings, does not wait for other members
    * when it runs alone, and joins the other processes that use the same `dataDir`.
    */
@@ -264,6 +270,7 @@ export interface ResolvedOptions {
   readonly ownerId: string | undefined;
   readonly ownsKeys: OwnsKeys;
   readonly aloneAfterMs: number | undefined;
+  readonly gracePeriodMs: number | undefined;
   readonly isDev: boolean;
   readonly isOneOff: boolean;
   readonly waitForSeeds: boolean;
@@ -315,6 +322,7 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     ownerId: options.ownerId,
     ownsKeys: options.ownsKeys ?? "always",
     aloneAfterMs: options.aloneAfterMs,
+    gracePeriodMs: options.gracePeriodMs,
     isDev: options.dev ?? false,
     isOneOff: options.oneOff ?? false,
     waitForSeeds: options.waitForSeeds ?? false,

@@ -174,6 +174,10 @@ export const PEER_SETTINGS = {
     flag: "--alone-after <duration>",
     description: "go on alone if no member is met for this long (default: never)",
   }),
+  gracePeriod: duration({
+    flag: "--grace-period <duration>",
+    description: "the time from the stop signal until the platform kills the process",
+  }),
   oneOff: toggle({
     flag: "--one-off",
     description: "run beside a replica with the same settings, on a free port, and take no work",
@@ -260,6 +264,7 @@ export function optionsOfSettings(settings: PeerSettings): PeerOptions {
     ready: settings.ready,
     minMembers: settings.minMembers,
     aloneAfterMs: settings.aloneAfter,
+    gracePeriodMs: settings.gracePeriod,
     oneOff: settings.oneOff,
     ownerId: settings.ownerId,
     ownsKeys: settings.ownsKeys,

@@ -469,3 +469,35 @@ testEach({
     expect((await endOf(code, "SIGINT", env)).stderr).toMatch(said);
   },
 );
+
+const soleHolder = (options: string) => `
+  import { optionsFromEnv, Peer } from "gossip";
+  import { shutDownOnSignal } from "gossip/http";
+  const log = (_, message) => console.log(message);
+  const logger = { debug() {}, info() {}, warn: log, error: log };
+  const peer = await Peer.start({ ...optionsFromEnv(), address: "127.0.0.1:0", logger, ${options} });
+  await peer.store("sessions").set("ada", true);
+  shutDownOnSignal(peer, { noticeMs: 0, onShutdown: () => console.log("down") });
+  process.kill(process.pid, "SIGTERM");`;
+const SEEDS = 'seeds: ["127.0.0.1:1"], aloneAfterMs: 0';
+
+function startSoleHolder(options: string) {
+  needsPosix("signals");
+  const argv = ["--input-type=module", "--eval", soleHolder(options)];
+  return startNode(argv, { cwd: PACKAGE, env: { GOSSIP_GRACE_PERIOD: "1h" } });
+}
+
+test("a second signal ends a last holder's wait for a successor, and the shutdown goes on", async () => {
+  await using child = startSoleHolder(SEEDS);
+  await child.lines.next((line) => line.includes("waits for a successor"));
+  child.kill("SIGTERM");
+  expect((await child.ended).stdout).toMatch(/^down$/m);
+});
+
+testEach({ quick: [["has no seeds", ""]], slow: [["is in development", `${SEEDS}, dev: true`]] })(
+  "a last holder that %s waits for no successor",
+  async (_, options) => {
+    await using child = startSoleHolder(options);
+    expect((await child.ended).stdout).toMatch(/^down$/m);
+  },
+);

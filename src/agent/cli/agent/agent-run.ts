@@ -10,6 +10,7 @@ import {
   observedProject,
   Peer,
   resolveOptions,
+  shutDown,
   thrownText,
   tlsOf,
 } from "gossip/internal/peer.js";
@@ -225,13 +226,27 @@ interface Running {
 }
 
 function logLeaving(reason: string, { peer, settings, logger }: Running): void {
-  const within = formatDuration(leaveTimeoutMsOf(settings));
+  const within = formatDuration(settings.gracePeriod ?? leaveTimeoutMsOf(settings));
   const message = `leaving because of ${reason}: the others are told, within ${within}`;
   logger.info({ address: peer.address, reason }, message);
 }
 
 function leaveTimeoutMsOf(settings: FullSettings): number {
   return resolveOptions(peerOptionsOf(settings)).timing.leaveTimeoutMs;
+}
+
+/** Returns when a shutdown kills the `--on` programs, and when it gives up and exits. */
+function deadlinesOf(settings: FullSettings): { listenersMs: number; boundMs: number } {
+  const { gracePeriod } = settings;
+  if (gracePeriod !== undefined) {
+    const marginMs = Math.min(FLUSH_MS, gracePeriod / 5);
+    return { listenersMs: gracePeriod - 2 * marginMs, boundMs: gracePeriod - marginMs };
+  }
+  const leaveMs = leaveTimeoutMsOf(settings);
+  // Allow time for running requests, which finish before the peer announces its leave.
+  const drainMs = Object.keys(settings.handlers).length > 0 ? leaveMs : 0;
+  const handOverMs = Object.keys(settings.stores).length > 0 ? STORES_HAND_OVER_MS : 0;
+  return { listenersMs: leaveMs, boundMs: drainMs + handOverMs + leaveMs + STOP_GRACE_MS };
 }
 
 /**
@@ -241,12 +256,8 @@ function leaveTimeoutMsOf(settings: FullSettings): number {
 async function end(reason: string, running: Running): Promise<void> {
   const { peer, admin, check, keeping, listening, outOfTime, settings, logger, signals } = running;
   const { address } = peer;
-  const leaveMs = leaveTimeoutMsOf(settings);
-  // Allow time for running requests, which finish before the peer announces its leave.
-  const drainMs = Object.keys(settings.handlers).length > 0 ? leaveMs : 0;
-  const handOverMs = Object.keys(settings.stores).length > 0 ? STORES_HAND_OVER_MS : 0;
-  const boundMs = drainMs + handOverMs + leaveMs + STOP_GRACE_MS;
-  const listenersTimer = setTimeout(() => outOfTime.abort(), leaveMs);
+  const { listenersMs, boundMs } = deadlinesOf(settings);
+  const listenersTimer = setTimeout(() => outOfTime.abort(), listenersMs);
   const timer = setTimeout(() => {
     logger.error(
       { address },
@@ -254,7 +265,9 @@ async function end(reason: string, running: Running): Promise<void> {
     );
     exit(EXIT_FAILURE, signals);
   }, boundMs);
-  await Promise.all([check.stop(), peer.leave(), ...listening]);
+  const checkStopped = check.stop();
+  const left = settings.gracePeriod === undefined ? peer.leave() : shutDown(peer, { noticeMs: 0 });
+  await Promise.all([checkStopped, left, ...listening]);
   clearTimeout(listenersTimer);
   await admin?.close();
   await Promise.race([keeping, sleep(SAVE_INFO_TIMEOUT_MS, undefined, { ref: false })]);

@@ -227,6 +227,7 @@ export const SETTING_OF_OPTION: Readonly<Record<string, SettingKey>> = {
   dataDir: "dataDir",
   minMembers: "minMembers",
   aloneAfterMs: "aloneAfter",
+  gracePeriodMs: "gracePeriod",
   ownerId: "ownerId",
   memoryLimitBytes: "memoryLimitBytes",
   limits: "limits",

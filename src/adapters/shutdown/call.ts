@@ -1,0 +1,166 @@
+// One call of `shutDownOnSignal` or `shutDown`: its options, and the servers and requests for which it waits.
+
+import { Callbacks } from "../../base/callbacks.js";
+import { knownOptions } from "../../base/input/call-options.js";
+import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
+import { pause } from "../../base/platform-timers.js";
+import { AdapterHost } from "../../peer/adapter-host.js";
+import type { Peer } from "../../peer/peer.js";
+import { areOthersObservers } from "../../routing/core/owner-candidates.js";
+import { DEFAULT_NOTICE_MS, SHUTDOWN_REASON } from "../../routing/core/working-members.js";
+import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
+import { type Deadlines, waitAtMost } from "./deadlines.js";
+import { checkOptions, OPTIONS, type ShutdownOptions } from "./options.js";
+import type { RunningRequests } from "./running-requests.js";
+import { type AnyServer, ServerCloser } from "./server-closer.js";
+
+// The next three waits apply only if the grace period is unknown. They fit into the platforms' defaults of 5 and 10 s.
+
+/** A last holder hurries to save its keys: it waits only this long for other calls, and for requests without `servers`. */
+export const URGENT_MS = 2_500;
+/** How long `onShutdown` waits for requests that may be long polls, which some programs end only there. */
+const LONG_POLLS_MS = 6_000;
+/** How long `onShutdown` waits for event streams of `servers` that may end by themselves. */
+const STREAMS_MS = 3_000;
+
+/** The parts of one call's drain, named by the step that waits for each. */
+export interface Drain {
+  readonly handOver: Promise<unknown>;
+  readonly ownOnShutdown: Promise<unknown>;
+  readonly everyOnShutdown: Promise<unknown>;
+  readonly leave: Promise<unknown>;
+}
+
+export class ShutdownCall {
+  /** Undefined until the peer has started. */
+  peer: Peer | undefined;
+  noticeMs = 0;
+  readonly options: ShutdownOptions<AnyServer>;
+  readonly #starting: Promise<void> | undefined;
+  readonly #closers: readonly ServerCloser[];
+  readonly #requests: RunningRequests | undefined;
+  #isAloneInDev = false;
+  #countRunning = (): number => 0;
+
+  /** `requests` tracks the HTTP requests of the process, for a call that has no servers to wait for. */
+  constructor(
+    name: "shutDown" | "shutDownOnSignal",
+    peer: PeerOrPromise,
+    options: ShutdownOptions<AnyServer>,
+    requests?: RunningRequests,
+  ) {
+    checkOptions(options);
+    const onStarted = (running: Peer): void => {
+      const known = name === "shutDown" ? OPTIONS : [...OPTIONS, "signals"];
+      if (typeof Reflect.get(Object(options), "listen") === "function") {
+        const message = `${name} ignores a server in place of its options: give { servers: [server] }`;
+        warnOnce(running.logger, message);
+      } else knownOptions(name, options, known, running.logger);
+      this.peer = running;
+    };
+    if (isPromise(peer)) this.#starting = started(peer).then(onStarted, () => {});
+    else onStarted(peer);
+    this.options = options;
+    this.#requests = requests;
+    this.#closers = (options.servers ?? []).map((server) => new ServerCloser(this, server));
+  }
+
+  get host(): AdapterHost | undefined {
+    return this.peer && new AdapterHost(this.peer);
+  }
+
+  /** Runs an application callback, and reports any error that it throws. */
+  callOut<T>(what: string, call: () => T | Promise<T>): Promise<T | undefined> {
+    return this.peer?.callOut(what, call) ?? new Callbacks().run(what, call, SILENT_LOGGER);
+  }
+
+  /** Tells members and clients that this process takes no more work. */
+  announce(): void {
+    const { peer, host } = this;
+    this.#isAloneInDev =
+      !!peer && !!host?.isDev && areOthersObservers(peer.members(), peer.address);
+    this.noticeMs = this.options.noticeMs ?? (this.#isAloneInDev ? 0 : DEFAULT_NOTICE_MS);
+    if (peer === undefined) void this.#starting?.then(() => this.#cordon(0));
+    else this.#cordon(this.noticeMs);
+    for (const closer of this.#closers) closer.endKeepAlive();
+    this.#requests?.endKeepAlive();
+  }
+
+  /** Closes the servers and runs `onDrain`. `mayEndPolls` says that another call's `onShutdown` may end long polls. */
+  drain(deadlines: Deadlines, mayEndPolls: boolean): Drain {
+    const { timeoutMs, onDrain } = this.options;
+    const leftMs = deadlines.leftMs("drain", [timeoutMs]);
+    const closing = this.#closers.map((closer) => closer.drain(this.#isAloneInDev ? 0 : undefined));
+    const prepared = [this.#starting, this.callOut("onDrain", async () => await onDrain?.())];
+    const drained = Promise.all([...prepared, ...closing]);
+    const closed = waitAtMost(leftMs, () => drained).then(() => {
+      for (const closer of this.#closers) this.#warnOfCut(closer.cutRequests());
+    });
+    if (deadlines.hasGracePeriod) {
+      const ended = Promise.all([closed, this.#awaitRequests(leftMs)]);
+      return { handOver: ended, ownOnShutdown: ended, everyOnShutdown: ended, leave: ended };
+    }
+
+    // The platform may kill the process soon, so the hand-over does not wait for requests outside the servers. That wait
+    // is limited even if `timeoutMs` is infinite, because some programs end their requests only in `onShutdown`.
+    const usualMs = timeoutMs === Infinity ? deadlines.leftMs("drain") : leftMs;
+    const requestsMs = this.host?.storesDependOnLeave ? Math.min(usualMs, URGENT_MS) : usualMs;
+    const pollsMs = timeoutMs === undefined ? LONG_POLLS_MS : Infinity;
+    const everyOnShutdown = Promise.all([
+      this.#awaitRequests(requestsMs, pollsMs),
+      this.#awaitStreams(drained),
+    ]);
+    const closedExceptPolls = waitAtMost(leftMs, async (signal) => {
+      await Promise.race([closed, pause(mayEndPolls ? LONG_POLLS_MS : Infinity, signal)]);
+      await Promise.all([...prepared, ...this.#closers.map((each) => each.onlyPollsRun(signal))]);
+    });
+    return {
+      handOver: mayEndPolls ? closedExceptPolls : closed,
+      ownOnShutdown: Promise.all([closed, everyOnShutdown]),
+      everyOnShutdown,
+      leave: this.#awaitRequests(requestsMs),
+    };
+  }
+
+  /** Warns of the awaited requests outside the servers that the exit is about to cut. */
+  onLeft(): void {
+    this.#warnOfCut(this.#countRunning());
+  }
+
+  #cordon(noticeMs: number): void {
+    this.host?.beginShutdown(noticeMs);
+    try {
+      void this.peer?.cordon(SHUTDOWN_REASON, { untilRestart: true });
+    } catch {
+      // Either the peer has stopped, or its protocol has no cordon. The other members still see the leave.
+    }
+  }
+
+  async #awaitRequests(waitMs: number, longPollsMs?: number): Promise<void> {
+    const requests = this.#requests;
+    if (requests === undefined) return;
+    this.#countRunning = requests.watch();
+    await waitAtMost(waitMs, (signal) => requests.finished(signal, longPollsMs));
+  }
+
+  async #awaitStreams(drained: Promise<unknown>): Promise<void> {
+    await waitAtMost(Math.min(STREAMS_MS, this.options.timeoutMs ?? Infinity), async (signal) => {
+      // Until the servers have drained, any running request may still become an event stream.
+      await drained;
+      if (this.host?.isDev || this.host?.storesDependOnLeave) return;
+      await Promise.all(this.#closers.map((closer) => closer.streamsFinished(signal)));
+    });
+  }
+
+  /** `count` is undefined for a server that does not show its connections. */
+  #warnOfCut(count: number | undefined): void {
+    if (count === 0) return;
+    const what = count === 1 ? "1 running request" : `${count ?? "a server's"} running requests`;
+    let cure = "set GOSSIP_GRACE_PERIOD to the time that your platform allows for a stop";
+    if (this.host?.gracePeriodMs)
+      cure = "raise your platform's grace period and GOSSIP_GRACE_PERIOD";
+    if (this.options.timeoutMs !== undefined) cure = `raise timeoutMs, or remove it and ${cure}`;
+    const message = `the shutdown has cut ${what} at its deadline: ${cure}. End endless requests in onDrain`;
+    warnOnce(this.peer?.logger ?? SILENT_LOGGER, message);
+  }
+}

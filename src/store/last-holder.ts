@@ -1,0 +1,41 @@
+// The wait of a store's last holder for a successor, in a shutdown whose grace period is known.
+
+import { warnOnce } from "../base/logger.js";
+import { isServed } from "./core/directory/store-directory.js";
+import { copiesWithKeys } from "./store-leave.js";
+import type { StoreState } from "./store-state.js";
+import type { StoresContext } from "./stores-context.js";
+
+/** The terms on which a shutdown waits for successors. */
+export interface SuccessorWait {
+  /** Aborted when the shutdown can wait no longer. */
+  readonly signal: AbortSignal;
+  /** The stores whose keys are also in a backing store. They need no successor. */
+  readonly backedStores: ReadonlySet<string>;
+}
+
+/**
+ * If keys would be lost because no other holder takes work, waits until such a holder serves them. A ready member is not
+ * enough, because it may not have the shards yet. Never rejects.
+ */
+export async function awaitSuccessor(
+  store: StoreState,
+  { address: own, logger }: Pick<StoresContext, "address" | "logger">,
+  { signal, backedStores }: SuccessorWait,
+): Promise<void> {
+  const { directory, rules } = store;
+  if (signal.aborted || rules.whenFull === "evict" || backedStores.has(directory.name)) return;
+  const isSuccessor = (address: string): boolean =>
+    address !== own && directory.weightOf(address) > 0;
+  const haveShardsMoved = (): boolean =>
+    copiesWithKeys(store).every(({ shard }) => {
+      const holder = directory.holderOf(shard) ?? own;
+      return isSuccessor(holder) && isServed(directory.copiesOf(shard).get(holder));
+    });
+  if ([...directory.candidates.keys()].some(isSuccessor) || haveShardsMoved()) return;
+  warnOnce(
+    logger,
+    `${store.subject}: no other holder takes work, so the shutdown waits for a successor within its grace period. A second signal ends the wait`,
+  );
+  await store.waits.until(haveShardsMoved, { signal }, String).catch(() => {});
+}

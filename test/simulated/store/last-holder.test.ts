@@ -1,0 +1,97 @@
+// Tests how the last holder of a store passes its keys to a successor that is only just starting.
+
+import { expect, test } from "vitest";
+import { Simulator } from "../../../src/simulator/index.js";
+import { settle } from "../support/settle.js";
+import { range, SHARDS } from "./cluster.js";
+
+const KEYS = range(50).map((index) => `key-${index}`);
+const open = ({ peer }, options = {}) =>
+  peer.runtime.features.stores.open("s", { onError() {}, ...options }, SHARDS);
+
+/** Starts `count` holders and fills their store. One more peer is left to be their successor. */
+async function holders(count, { storeOptions, ...options } = {}) {
+  const sim = new Simulator({ seed: 1, peers: count + 1, start: "stopped", ...options });
+  const olds = sim.peers.slice(0, count);
+  const next = sim.peers[count];
+  const seeds = [olds[0].address];
+  for (const old of olds) sim.restart(old, { seeds });
+  const stores = olds.map((old) => open(old, storeOptions));
+  await settle(sim, Promise.all(stores.map((store) => store.ready())));
+  await settle(sim, Promise.all(KEYS.map((key) => stores[0].set(key, new Uint8Array(10_000)))));
+  for (const { peer } of olds) void peer.cordon("it shuts down", { untilRestart: true });
+  await sim.runForAsync(1_000);
+  const keptCount = async () => {
+    const values = await settle(sim, Promise.all(KEYS.map((key) => open(next).get(key))));
+    return values.filter(Boolean).length;
+  };
+  return { sim, olds, next, start: () => sim.restart(next, { seeds }), keptCount };
+}
+
+test.each([
+  ["has opened the store", { opensAfterMs: 0 }],
+  ["opens the store during the transfer", { opensAfterMs: 5 }],
+  ["opens the store during a slow transfer", { opensAfterMs: 300, bytesPerMs: 500 }],
+  ["is not ready yet", { opensAfterMs: 300, ready: "auto" }],
+])(
+  "a sole holder that leaves as soon as it lists a newcomer loses no key if the newcomer %s",
+  async (_, { opensAfterMs, bytesPerMs, ready }) => {
+    const optionsOf = (index) => (index === 1 ? { ready } : undefined);
+    const { sim, olds, next, start, keptCount } = await holders(1, { optionsOf });
+    sim.narrow(olds[0], bytesPerMs);
+    start();
+    while (olds[0].peer.members().size < 2) await sim.runForAsync(0.25);
+    sim.after(opensAfterMs, () => open(next));
+    await settle(sim, olds[0].peer.leave());
+    expect(await keptCount()).toBe(KEYS.length);
+  },
+);
+
+test.each([1, 3])(
+  "%i holder(s) that all shut down wait until a successor serves their shards",
+  async (count) => {
+    const { sim, olds, next, start, keptCount } = await holders(count);
+    const { signal } = new AbortController();
+    let waitingCount = count;
+    const ended = olds.map(async ({ peer }) => {
+      await peer.runtime.awaitSuccessor(signal);
+      waitingCount -= 1;
+      sim.crash(sim.peerAt(peer.address));
+    });
+    await sim.runForAsync(30_000);
+    expect(waitingCount).toBe(count);
+    start();
+    open(next);
+    await settle(sim, Promise.all(ended));
+    expect(await keptCount()).toBe(KEYS.length);
+  },
+);
+
+test("a holder that becomes the last one after its shutdown's wait, waits in its leave", async () => {
+  const { sim, olds, next, start, keptCount } = await holders(2);
+  const [first, second] = olds.map(({ peer }) => peer);
+  second.uncordon();
+  await sim.runForAsync(1_000);
+  await settle(sim, first.runtime.awaitSuccessor(new AbortController().signal));
+  await settle(sim, second.cordon("it shuts down"));
+  const left = first.leave();
+  await sim.runForAsync(20_000);
+  sim.crash(olds[1]);
+  start();
+  open(next);
+  await settle(sim, left);
+  expect(await keptCount()).toBe(KEYS.length);
+});
+
+test.each([
+  ["evicts", { storeOptions: { whenFull: "evict" } }, () => {}],
+  ["has a backing store", {}, ({ runtime }) => runtime.checks.backedStores.add("s")],
+  ["is empty", {}, (peer) => Promise.all(KEYS.map((key) => open({ peer }).delete(key)))],
+])("a sole holder awaits no successor if its store %s", async (_, options, prepare) => {
+  const { sim, olds } = await holders(1, options);
+  const [{ peer }] = olds;
+  await settle(sim, Promise.resolve(prepare(peer)));
+  const beganAtMs = sim.nowMs;
+  await peer.runtime.awaitSuccessor(new AbortController().signal);
+  expect(sim.nowMs).toBe(beganAtMs);
+});
