@@ -17,6 +17,17 @@ spec:
       port: 7946
       targetPort: peer
 ---
+# A drain takes one pod at a time, so that the cluster keeps its maps and a member to join through.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: gossip
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: gossip
+---
 # All that the seed k8s:// needs. With the service above as the only seed, these three and serviceAccountName can go.
 apiVersion: v1
 kind: ServiceAccount

@@ -1,5 +1,5 @@
 // A shop with sessions, a rate limit, a cache, live news and one job, in several processes and without Redis.
-// It reads PORT, SESSION_SECRET, HOLD_STORES and the GOSSIP_* variables.
+// It reads PORT, SESSION_SECRET, HOLD_STORES, PROXY_COUNT and the GOSSIP_* variables.
 
 import { createServer } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
@@ -22,6 +22,8 @@ const hold = process.env.HOLD_STORES !== "false";
 
 const peer = await Peer.start(optionsFromEnv());
 const app = express();
+// Behind a proxy, all users would otherwise have its address, and share one rate limit.
+if (process.env.PROXY_COUNT) app.set("trust proxy", Number(process.env.PROXY_COUNT));
 const server = createServer(app);
 const io = new Server(server, { adapter: createAdapter(peer) });
 const prices = new Keyv({ store: keyvStore(peer, { hold }), ttl: 60_000 });

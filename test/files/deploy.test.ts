@@ -314,12 +314,14 @@ describe("the Kubernetes manifests", () => {
     },
   );
 
-  test("the example shop's Kubernetes manifest has a readiness probe, a preStop delay of at least 5 s, and at least 30 s of grace period after that delay", () => {
+  test("the example shop's Kubernetes manifest has a readiness probe, a preStop delay of at least 5 s, and states the grace period that is left after that delay", () => {
     const { containers, terminationGracePeriodSeconds } = podOf(SHOP).spec;
-    const [{ lifecycle, readinessProbe }] = containers;
+    const [{ lifecycle, readinessProbe, env }] = containers;
     const [command, seconds] = lifecycle.preStop.exec.command;
     expect([command, readinessProbe.tcpSocket.port]).toEqual(["sleep", "http"]);
     expect(Number(seconds)).toBeGreaterThanOrEqual(5);
-    expect(terminationGracePeriodSeconds - Number(seconds)).toBeGreaterThanOrEqual(30);
+    const leftSeconds = terminationGracePeriodSeconds - Number(seconds);
+    expect(leftSeconds).toBeGreaterThanOrEqual(30);
+    expect(env).toContainEqual({ name: "GOSSIP_GRACE_PERIOD", value: `${leftSeconds}s` });
   });
 });
