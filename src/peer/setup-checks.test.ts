@@ -13,15 +13,21 @@ const STORE = {
 };
 
 /** Returns the checks of a correctly configured peer, to which the arguments make changes. */
-function checksOf({ options = {}, store, found = [], ignored = [], isShuttingDown = false } = {}) {
+function checksOf({
+  options = {},
+  store,
+  hasSeeds = true,
+  ignored = [],
+  isShuttingDown = false,
+} = {}) {
   const warn = vi.fn();
-  const own = { address: OWN, keys: ["key"], seeds: ["web"], seedSources: [], logger: { warn } };
+  const own = { address: OWN, keys: ["key"], logger: { warn } };
   const checks = new SetupChecks({
     setup: { options: { ...own, ...options }, checks: { isEnabled: true, ignored } },
     engine: { address: OWN },
     members: { others: "none" },
     join: {},
-    seeds: { latest: found },
+    hasSeeds,
     features: { stores: { members: new Map(store && [["auth", { ...STORE, ...store }]]) } },
     shutdown: { aborted: isShuttingDown },
   });
@@ -34,9 +40,7 @@ test.each([
   ["certificates", [], { options: { keys: undefined, tls: {} } }],
   ["neither keys nor certificates", ["no-keys"], { options: { keys: undefined } }],
   ["a mistake, during its shutdown", [], { options: { keys: undefined }, isShuttingDown: true }],
-  ["no seeds", ["no-seeds"], { options: { seeds: [] } }],
-  ["a source of seeds", [], { options: { seeds: [], seedSources: [() => []] } }],
-  ["seeds that it got after its start", [], { options: { seeds: [] }, found: ["web"] }],
+  ["no seeds", ["no-seeds"], { hasSeeds: false }],
   ["a store's only copy", ["no-backup"], { store: {} }],
   ["a cache's only copy", [], { store: { rules: { whenFull: "evict" } } }],
   ["a second holder", [], { store: { directory: { holders: new Set([OWN, "other:1"]) } } }],
@@ -59,4 +63,13 @@ test.each([
   const { checks, failed, warn } = checksOf({ ignored });
   checks.onInterruptLost();
   expect([failed().length, warn.mock.calls.length]).toEqual([count, count]);
+});
+
+test("a peer that ignores shared-machine does not report its machine", () => {
+  expect(checksOf({ ignored: ["shared-machine"] }).checks.report().machineId).toBeUndefined();
+});
+
+test("the only member is told to start a second replica", () => {
+  const { failedChecks } = checksOf({ store: {} }).checks.report();
+  expect(failedChecks[0].remedy).toContain("second replica");
 });

@@ -131,14 +131,48 @@ test("a withdrawal does not overtake a call that is still being batched", () => 
 });
 
 test.each([
-  ["once, if the caller has excluded a holder that still claims the shard", true, 1],
-  ["not at all, if the holder has given up its claim", false, 0],
-])("pending calls that go elsewhere are withdrawn %s", (_, isExcluded, count) => {
+  [
+    "is excluded",
+    1,
+    ({ address }, each) =>
+      each.setExclusion({ dialect: each.dialect, excluded: new Set([address]) }),
+  ],
+  [
+    "is no longer listed",
+    1,
+    (_, each) => vi.spyOn(each, "holders", "get").mockReturnValue(new Map()),
+  ],
+  [
+    "still claims the shard",
+    1,
+    ({ claim }, each) => vi.spyOn(each, "claimOf").mockReturnValue(claim),
+  ],
+  ["has closed the shard itself", 0, () => {}],
+])("a caller that turns away from a holder that %s sends it %i withdrawals", (_, count, change) => {
   const net = netWithDelays();
   const { holder, caller } = net;
   for (const key of ["a", "b"]) caller.call("set", key, { value: 1 });
-  if (isExcluded) turnAway(net, caller);
-  else net.moveTo(net.backup);
+  change(holder, caller.directory);
+  caller.follow({ address: "elsewhere:1", id: 99, state: "open" });
+  net.update();
   const { frames } = net.ways.find(({ from, to }) => from === caller && to === holder);
   expect(frames.flatMap(({ releases = [] }) => releases)).toHaveLength(count);
+});
+
+test("a caller neither withdraws nor repeats a call while its holder stays the same", () => {
+  const net = netWithDelays();
+  const { holder, caller } = net;
+  caller.call("set", "k", { value: 1 });
+  caller.follow(caller.claim);
+  net.update();
+  const { frames } = net.ways.find(({ from, to }) => from === caller && to === holder);
+  expect(frames).toMatchObject([{ calls: [{}], releases: [] }]);
+});
+
+test("a late read does not wait for the caller's acknowledgement", () => {
+  const net = netWithDelays();
+  const read = net.caller.call("keys", "");
+  net.runFor(3_000, () => false);
+  while (net.deliver(({ kind }, { from }) => kind !== "ack" || from !== net.caller));
+  expect(read.result?.outcome).toBe("done");
 });

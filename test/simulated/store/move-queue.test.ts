@@ -4,6 +4,7 @@ import { expect, test, vi } from "vitest";
 import { AdapterHost } from "../../../src/peer/adapter-host.js";
 import { Simulator } from "../../../src/simulator/index.js";
 import { MoveQueue } from "../../../src/store/core/context/move-queue.js";
+import { ShardReplicas } from "../../../src/store/core/holder/shard-replicas.js";
 import { settle } from "../support/settle.js";
 import { range, SHARDS } from "./cluster.js";
 
@@ -64,4 +65,43 @@ test("large shards are copied while no queued move gets its turn", async () => {
   void sim.peer(2).peer.cordon();
   await sim.runForAsync(500);
   expect(sentBytes()).toBeGreaterThan(before);
+});
+
+test("a holder reports pending moves while they all wait for their turn", async () => {
+  const { sim, peer } = await start();
+  using _ = vi.spyOn(MoveQueue.prototype, "update").mockImplementation(() => {});
+  const { directory } = sim.peer(1).peer.runtime.features.stores.members.get("a");
+  expect(directory.isAtRest(SHARDS)).toBe(true);
+  void peer.cordon();
+  await sim.runForAsync(1_000);
+  expect(directory.noticeOf(peer.address).successors.size).toBe(0);
+  expect(directory.isAtRest(SHARDS)).toBe(false);
+});
+
+test("every queued move leaves the queue when it ends, so that no batch waits for it", async () => {
+  const { sim, peer } = await start({ peers: 3 });
+  using added = vi.spyOn(MoveQueue.prototype, "add");
+  using deleted = vi.spyOn(MoveQueue.prototype, "delete");
+  void peer.cordon();
+  await sim.runForAsync(10_000);
+  const ended = new Set(deleted.mock.calls.map(([move]) => move));
+  expect(added).toHaveBeenCalled();
+  expect(added.mock.calls.filter(([move]) => !ended.has(move))).toEqual([]);
+});
+
+test.each([
+  [
+    "their backups are not in sync",
+    () => vi.spyOn(ShardReplicas.prototype, "isInSync").mockReturnValue(false),
+    (sim) => sim.peer(0).peer.cordon(),
+  ],
+  ["their backups leave", () => undefined, (sim) => sim.peer(0).peer.leave()],
+])("shards do not queue their moves if %s", async (_, prepare, act) => {
+  const { sim } = await start({ peers: 3 });
+  using _spy = prepare();
+  using _update = vi.spyOn(MoveQueue.prototype, "update").mockImplementation(() => {});
+  using added = vi.spyOn(MoveQueue.prototype, "add");
+  void act(sim);
+  await sim.runForAsync(5);
+  expect(added).not.toHaveBeenCalled();
 });

@@ -1,7 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { StoreSummarySchema } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { capacityFindings } from "./work-findings.js";
+import { capacityFindings, workFindings } from "./work-findings.js";
 
 test("gossip doctor reports a holder's memory shortage once, even if the holder has several stores and all of them evict keys", () => {
   const shares = [{ address: "a:1" }, { address: "b:1", fullness: 1, shortOfMemory: true }];
@@ -25,3 +25,13 @@ test.each([
     expect(Object.fromEntries(advice)).toEqual(expected);
   },
 );
+
+test.each([
+  ["lacks backups", 1, 64, false],
+  ["has all backups", 0, 0, false],
+  ["belongs to a single process with a disk", 0, 64, true],
+])("a store that %s has %i findings", (_, count, shardsWithoutBackup, isSingle) => {
+  const store = { name: "s", holders: ["a:1"], shards: 64, closedShards: 0, shardsWithoutBackup };
+  const peer = { shardStats: () => [], storeStats: () => [store], detail() {} };
+  expect(workFindings(peer, () => isSingle).size).toBe(count);
+});

@@ -43,3 +43,15 @@ test("a member keeps its estimate of the store's total size when it holds no mor
   for (const sizes of [[MIB], []]) expect(room.measure(sizes, 0).inMemory).toBe(0);
   expect(room.storeBytes).toBe(4 * MIB);
 });
+
+test.each([
+  ["small copies", true, [[1]]],
+  ["copies that suggest over a quarter of maxBytes", false, [[3]]],
+  ["no copies", false, [[]]],
+  ["no copies any more", false, [[1], []]],
+])("a member with %s knows that the store has room: %s", (_, isRoomy, measurements) => {
+  const shortage = { allowance: { roomBytes: Infinity } };
+  const room = new OwnRoom({ shardCount: 64, rules: { maxBytes: 640 }, shortage });
+  for (const sizes of measurements) room.measure(sizes, 0);
+  expect(room.isRoomy).toBe(isRoomy);
+});
