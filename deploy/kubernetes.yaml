@@ -109,8 +109,11 @@ spec:
       containers:
         - name: agent
           image: gossip:0.9.0
-          args: ["agent", "--config", "/etc/gossip/gossip.yaml"]
+          args: ["agent"]
           env:
+            # As a variable it also serves the commands with --join that kubectl exec runs.
+            - name: GOSSIP_CONFIG
+              value: /etc/gossip/gossip.yaml
             - name: POD_IP
               valueFrom:
                 fieldRef:

@@ -2,7 +2,7 @@
 
 import type { Command, Option } from "commander";
 import { SETTING_KEYS, settingOf } from "../../src/agent/cli/agent/agent-settings.js";
-import { clientCommand } from "../../src/agent/cli/common/admin-client.js";
+import { clientCommand } from "../../src/agent/cli/client/admin-client.js";
 import { EXIT_MEANINGS } from "../../src/agent/cli/common/exit-codes.js";
 import { program } from "../../src/agent/cli/program.js";
 import { code, type Sections, table } from "./sections.js";

@@ -164,18 +164,16 @@ describe("deploy/kubernetes.yaml", () => {
     const config = join(testFolder(), "gossip.yaml");
     writeFileSync(config, find("ConfigMap").data?.["gossip.yaml"] ?? "");
     const [mount] = container.volumeMounts;
-    const argv = container.args.map((word) =>
-      word.replace(`${mount.mountPath}/gossip.yaml`, config),
-    );
-    expect(argv).toContain(config);
     const env = Object.fromEntries(
       container.env.flatMap(({ name, value }) => {
         const text = value?.replace("$(POD_IP)", "10.1.2.3").replace("$(POD_NAME)", "gossip-1");
         return text === undefined ? [] : [[name, text]];
       }),
     );
+    expect(env.GOSSIP_CONFIG).toBe(`${mount.mountPath}/gossip.yaml`);
+    env.GOSSIP_CONFIG = config;
     const service = find("Service");
-    expect(await settingsOf(argv, { env })).toMatchObject({
+    expect(await settingsOf(container.args, { env })).toMatchObject({
       listen: { value: `0.0.0.0:${ports["peer"]}` },
       advertise: { value: `10.1.2.3:${ports["peer"]}` },
       name: { value: "gossip-1" },
@@ -230,7 +228,9 @@ test("deploy/kubernetes-stores.yaml keeps the example shop's stores on a volume,
   const env = Object.fromEntries(
     container.env.map(({ name, value = "10.1.2.3" }) => [name, value]),
   );
-  expect(await settingsOf(container.args, { env })).toMatchObject({
+  // A command with --join gets the pod's variables, but not the agent's arguments.
+  expect(await settingsOf(["agent"], { env })).toMatchObject({
+    keysFile: { value: `${folder}/keys` },
     seeds: { value: [`${service.metadata.name}:7946`] },
     dataDir: { value: `${folder}/gossip` },
     stores: { value: { sessions: { maxBytes: 2 ** 28 }, "rate-limits": {}, cache: {} } },

@@ -1,7 +1,11 @@
 // Runs commands with `--join` beside a replica that serves no admin API.
 
+import { randomBytes } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { gossip } from "../../support/command.js";
+import { testFolder } from "../../support/folder.js";
 import { startPeer } from "../../support/peers.js";
 
 test("`store get --join` reads a replica's key", async () => {
@@ -10,6 +14,24 @@ test("`store get --join` reads a replica's key", async () => {
   const env = { GOSSIP_LISTEN: replica.address };
   const ended = await gossip(["store", "get", "sessions", "ada", "--join"], { env });
   expect(ended).toMatchObject({ code: 0, stdout: "36\n", stderr: "" });
+});
+
+test("--join reads the address, the cluster's name and the keys from the file in GOSSIP_CONFIG", async () => {
+  const [key, folder] = [randomBytes(32).toString("base64"), testFolder()];
+  const { address } = await startPeer({ cluster: "shop", keys: [key] });
+  const [config, keysFile] = [join(folder, "gossip.json"), join(folder, "keys")];
+  writeFileSync(keysFile, key, { mode: 0o600 });
+  writeFileSync(config, JSON.stringify({ listen: address, cluster: "shop", keysFile }));
+  const { stdout } = await gossip(["members", "--join"], { env: { GOSSIP_CONFIG: config } });
+  expect(stdout).toContain(address);
+});
+
+test("--join warns of a GOSSIP_CONFIG that it cannot read, and uses the variables", async () => {
+  const { address } = await startPeer();
+  const env = { GOSSIP_LISTEN: address, GOSSIP_CONFIG: join(testFolder(), "missing.yaml") };
+  const { stdout, stderr } = await gossip(["members", "--join"], { env });
+  expect(stdout).toContain(address);
+  expect(stderr).toContain("GOSSIP_CONFIG is ignored");
 });
 
 test("`members --join` does not list its own peer", async () => {

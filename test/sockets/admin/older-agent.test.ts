@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { ask, download } from "../../../src/agent/cli/common/admin-client.js";
+import { ask, download } from "../../../src/agent/cli/client/admin-client.js";
 import { GetHealthResponseSchema } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 
 const HEALTH = toBinary(

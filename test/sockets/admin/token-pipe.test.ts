@@ -5,7 +5,7 @@ import { writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { ask } from "../../../src/agent/cli/common/admin-client.js";
+import { ask } from "../../../src/agent/cli/client/admin-client.js";
 import { makePipe, testFolder } from "../../support/folder.js";
 
 test("all concurrent calls of one CLI command send the admin token, even if the token comes from a pipe", async () => {

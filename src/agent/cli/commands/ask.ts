@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import { durationOf } from "../../admin/common/messages.js";
 import type { Reply } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
+import { type ClientFlags, clientCommand, follow } from "../client/admin-client.js";
 import { parseFilter } from "../common/arguments.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { addValueArguments, givenValue, type ValueFlags } from "../common/given-value.js";

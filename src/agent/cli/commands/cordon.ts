@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { durationOf } from "../../admin/common/messages.js";
-import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 

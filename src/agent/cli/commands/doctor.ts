@@ -7,7 +7,7 @@ import type {
   Finding,
   StoreSurvival,
 } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { EXIT_CRITICAL, EXIT_FAILURE } from "../common/exit-codes.js";
 import { addHelp } from "../common/help.js";

@@ -3,7 +3,7 @@
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import { type Command, InvalidArgumentError } from "commander";
 import { durationMsOf } from "gossip/internal/peer.js";
-import { agentNowMs, type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
+import { agentNowMs, type ClientFlags, clientCommand, follow } from "../client/admin-client.js";
 import { parseCount } from "../common/arguments.js";
 import { addHelp } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";

@@ -2,9 +2,9 @@
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
+import { addressOf } from "../client/member-argument.js";
 import { addHelp } from "../common/help.js";
-import { addressOf } from "../common/member-argument.js";
 import { printAnswer } from "../output/answer-output.js";
 
 export function forgetCommand(): Command {

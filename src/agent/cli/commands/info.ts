@@ -3,7 +3,7 @@
 import { Command, InvalidArgumentError } from "commander";
 import { metadataHints, pairOf, printable } from "gossip/internal/peer.js";
 import type { Info } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { addHelp } from "../common/help.js";
 import { usage } from "../common/usage.js";

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import type { LeaveResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags, clientCommand, takesLonger } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand, takesLonger } from "../client/admin-client.js";
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 

@@ -11,12 +11,12 @@ import {
   type ClientFlags,
   clientCommand,
   follow,
-} from "../common/admin-client.js";
+} from "../client/admin-client.js";
+import { listAll } from "../client/member-list.js";
 import { parseFilter } from "../common/arguments.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { addHelp } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
-import { listAll } from "../common/member-list.js";
 import { usage } from "../common/usage.js";
 import { printAnswer, streamPrinter } from "../output/answer-output.js";
 import {

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
 import { addValueArguments, givenValue, type ValueFlags } from "../common/given-value.js";
 import { type HeaderFlags, headerOption } from "../common/header-flag.js";
 import { addHelp } from "../common/help.js";

@@ -6,13 +6,13 @@ import { printable } from "gossip/internal/peer.js";
 import { durationOf } from "../../admin/common/messages.js";
 import { sentValue } from "../../admin/common/values.js";
 import type { Value } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
+import { addressOf } from "../client/member-argument.js";
 import { parseFilter } from "../common/arguments.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { addValueArguments, givenValue, type ValueFlags } from "../common/given-value.js";
 import { type HeaderFlags, headerOption } from "../common/header-flag.js";
 import { addHelp } from "../common/help.js";
-import { addressOf } from "../common/member-argument.js";
 import { printAnswer } from "../output/answer-output.js";
 
 interface RequestFlags extends ClientFlags, ValueFlags, HeaderFlags {

@@ -3,9 +3,9 @@
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { Link } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
+import { addressOf } from "../client/member-argument.js";
 import { addHelp } from "../common/help.js";
-import { addressOf } from "../common/member-argument.js";
 import { printAnswer } from "../output/answer-output.js";
 import { fitted, formatDuration, spanMs } from "../output/output.js";
 import { plainTable } from "../output/table.js";

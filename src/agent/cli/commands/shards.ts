@@ -4,7 +4,7 @@ import { timestampMs } from "@bufbuild/protobuf/wkt";
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { ShardGroup, ShardMove } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
 import { AdminRefusal } from "../common/admin-failure.js";
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";

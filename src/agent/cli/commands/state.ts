@@ -4,7 +4,7 @@ import { durationFromMs } from "@bufbuild/protobuf/wkt";
 import { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { StateEntry, Value } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand, follow } from "../client/admin-client.js";
 import { parseCount, parseLifetime } from "../common/arguments.js";
 import {
   addValueArguments,

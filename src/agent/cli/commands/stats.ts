@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 import { plainTable } from "../output/table.js";

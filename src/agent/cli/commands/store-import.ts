@@ -3,7 +3,7 @@
 import type { Readable } from "node:stream";
 import { printable } from "gossip/internal/peer.js";
 import type { ImportStoreResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags } from "../common/admin-client.js";
+import { ask, type ClientFlags } from "../client/admin-client.js";
 import { AdminRefusal } from "../common/admin-failure.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { usage } from "../common/usage.js";

@@ -4,7 +4,7 @@ import { InvalidArgumentError } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import { MAX_USAGE_ROWS } from "../../admin/stores/usage-tally.js";
 import type { KeyGroup, StoreUsage } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { type ClientFlags, download } from "../common/admin-client.js";
+import { type ClientFlags, download } from "../client/admin-client.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { printAnswer } from "../output/answer-output.js";
 import { shortened } from "../output/output.js";

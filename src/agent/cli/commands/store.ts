@@ -5,7 +5,7 @@ import { durationFromMs } from "@bufbuild/protobuf/wkt";
 import { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import { DEFAULT_USAGE_ROWS } from "../../admin/stores/usage-tally.js";
-import { ask, type ClientFlags, clientCommand, download } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand, download } from "../client/admin-client.js";
 import { parseLifetime } from "../common/arguments.js";
 import {
   addValueArguments,

@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { ListStoresResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 import { plainTable } from "../output/table.js";

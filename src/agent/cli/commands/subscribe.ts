@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { SubscribeResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
+import { type ClientFlags, clientCommand, follow } from "../client/admin-client.js";
 import { parseCount } from "../common/arguments.js";
 import { addHelp } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";

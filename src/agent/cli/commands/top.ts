@@ -13,12 +13,12 @@ import {
   type ClientFlags,
   clientCommand,
   follow,
-} from "../common/admin-client.js";
+} from "../client/admin-client.js";
+import { listAll } from "../client/member-list.js";
 import { parseDuration } from "../common/arguments.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { addHelp } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
-import { listAll } from "../common/member-list.js";
 import { usage } from "../common/usage.js";
 import { plainJson } from "../output/plain-json.js";
 import { type TopView, topFrame } from "../output/top-frame.js";

@@ -2,17 +2,21 @@
 
 import type { Transport } from "@connectrpc/connect";
 import {
+  isDev,
   ONCE_SUPPLIED,
   optionsFromEnv,
   Peer,
+  type PeerOptions,
   printable,
   thrownCode,
   thrownText,
 } from "gossip/internal/peer.js";
 import { inProcessTransport } from "../../admin/in-process.js";
-import { CommandFailed } from "./command-failed.js";
-import { EXIT_NO_AGENT } from "./exit-codes.js";
-import { setCleanUp } from "./interrupt.js";
+import { peerOptionsOf } from "../agent/agent-settings.js";
+import { gatherSettings } from "../agent/settings-precedence.js";
+import { CommandFailed } from "../common/command-failed.js";
+import { EXIT_NO_AGENT } from "../common/exit-codes.js";
+import { setCleanUp } from "../common/interrupt.js";
 
 /** How long to wait for the members' registry entries, which list the stores, shards and handlers. */
 const REGISTRY_TIMEOUT_MS = 2_000;
@@ -36,14 +40,29 @@ export async function joinedTransport(flags: TlsFlags): Promise<Transport> {
   return inProcessTransport(peer);
 }
 
-async function startPeer({ tlsCa, tlsCert, tlsKey }: TlsFlags): Promise<Peer> {
-  const options = optionsFromEnv({
+/** Reads the options as a replica does, or as an agent does if `GOSSIP_CONFIG` names its config file. */
+async function oneOffOptions({ tlsCa, tlsCert, tlsKey }: TlsFlags): Promise<PeerOptions> {
+  const variables = {
     ...process.env,
     GOSSIP_ONE_OFF: "true",
     GOSSIP_TLS_CA: tlsCa,
     GOSSIP_TLS_CERT: tlsCert,
     GOSSIP_TLS_KEY: tlsKey,
-  });
+  };
+  const config = process.env["GOSSIP_CONFIG"];
+  if (!config || isDev(variables)) return optionsFromEnv(variables);
+  try {
+    const { settings } = await gatherSettings(new Map(), variables, config);
+    return peerOptionsOf(settings);
+  } catch (error) {
+    // The variables may be enough, for example if only the agent's user can read the file.
+    console.error(`gossip: GOSSIP_CONFIG is ignored (${printable(thrownText(error))})`);
+    return optionsFromEnv(variables);
+  }
+}
+
+async function startPeer(flags: TlsFlags): Promise<Peer> {
+  const options = await oneOffOptions(flags);
   try {
     return await Peer.start(options);
   } catch (cause) {

@@ -4,8 +4,8 @@
 import { bracketsHint, parseAddress, printable } from "gossip/internal/peer.js";
 import type { Member } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { MemberStatus } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { AdminRefusal } from "../common/admin-failure.js";
 import type { ClientFlags } from "./admin-client.js";
-import { AdminRefusal } from "./admin-failure.js";
 import { listAll } from "./member-list.js";
 
 /**

@@ -14,15 +14,15 @@ import { Command, Option } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import { DEFAULT_ADMIN_ADDRESS } from "../../admin/common/options.js";
 import { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { AdminRefusal, adminFailure } from "../common/admin-failure.js";
+import { readToken } from "../common/admin-token.js";
+import { parseAdminAddress, parseDuration } from "../common/arguments.js";
+import type { CommandFailed } from "../common/command-failed.js";
+import { directConnection } from "../common/direct-connection.js";
+import { readText } from "../common/file-text.js";
+import { addJoinFlag, type JoinFlags } from "../common/join-flag.js";
+import { usage } from "../common/usage.js";
 import { type OutputFlags, withOutputFlags } from "../output/answer-output.js";
-import { AdminRefusal, adminFailure } from "./admin-failure.js";
-import { readToken } from "./admin-token.js";
-import { parseAdminAddress, parseDuration } from "./arguments.js";
-import type { CommandFailed } from "./command-failed.js";
-import { directConnection } from "./direct-connection.js";
-import { readText } from "./file-text.js";
-import { addJoinFlag, type JoinFlags } from "./join-flag.js";
-import { usage } from "./usage.js";
 
 /**
  * Added to the deadline of a call that passes the command's timeout on to the agent, so that the agent has time to
