@@ -157,7 +157,7 @@ export class PeerMaps implements Feature {
     // A peer that has not found its cluster yet has the only copy of its writes, so it waits for at least one member.
     const needsMember = join.isLearning;
     const hasMember = (now: number): boolean =>
-      [...maps.members(now).keys()].some((address) => !this.#context.isOneOffAt(address));
+      [...maps.members(now).keys()].some((address) => this.#context.isWitnessAt(address));
     const isDone = (): boolean => {
       const now = environment.now();
       return (!needsMember || hasMember(now)) && stateAt(now).lacking.length === 0;

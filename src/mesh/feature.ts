@@ -39,8 +39,8 @@ export interface Feature {
 export interface FeatureContext {
   readonly mesh: Mesh;
   readonly join: Join;
-  /** Whether the address belongs to a one-off member, live or dead. */
-  isOneOffAt(address: string): boolean;
+  /** Whether the member at the address, live or dead, counts as evidence of a cluster. */
+  isWitnessAt(address: string): boolean;
   readonly address: string;
   readonly environment: Environment;
   readonly limits: Limits;

@@ -27,7 +27,7 @@ export function joinFactsOf(
       const { liveMembers, wallMs } = peer.mesh.context.membership;
       let oldest = Infinity;
       for (const [address, { generation }] of liveMembers()) {
-        if (generation < oldest && !peer.members.isOneOffAt(address)) oldest = generation;
+        if (generation < oldest && peer.members.isWitnessAt(address)) oldest = generation;
       }
       return Math.max(0, wallMs(now) - oldest);
     },

@@ -320,7 +320,7 @@ export class PeerRuntime {
       metadataOf: (member, key) => members.live().get(member)?.info.metadata?.[key]?.toString(),
       isDev: options.isDev,
       isOneOff: options.isOneOff,
-      isOneOffAt: (member) => members.isOneOffAt(member),
+      isWitnessAt: (member) => members.isWitnessAt(member),
       limits: options.limits,
       logger: options.logger,
       leaveTimeoutMs: options.timing.leaveTimeoutMs,

@@ -38,11 +38,11 @@ export class FailedMembers {
       if (now - atMs <= INCIDENT_MS) break;
       this.#failures.delete(other);
     }
-    if (status === "failed" && !this.#context.isOneOffAt(address))
+    if (status === "failed" && this.#context.isWitnessAt(address))
       this.#failures.set(address, { atMs: now, port: "untried" });
   }
 
-  /** Whether members have failed recently, and the remaining members outnumber them. One-off members do not count. */
+  /** Whether members have failed recently, and the remaining members outnumber them. Only witnesses count. */
   isMajority(now: number): boolean {
     const live = this.#context.mesh.context.membership.liveMembers();
     const failed = [...this.#failures].filter(
@@ -51,7 +51,7 @@ export class FailedMembers {
     if (failed.length === 0) return false;
     let remaining = 1;
     for (const address of live.keys()) {
-      if (!this.#context.isOneOffAt(address)) remaining += 1;
+      if (this.#context.isWitnessAt(address)) remaining += 1;
       if (remaining > failed.length) return true;
     }
     return false;

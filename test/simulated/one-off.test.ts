@@ -3,6 +3,7 @@
 import { expect, test, vi } from "vitest";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { Peer } from "../../src/peer/peer.js";
+import { FailedMembers } from "../../src/shards/failed-members.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 import { settle } from "./support/settle.js";
@@ -82,6 +83,101 @@ test("one-off peers that exit without a leave cause no failure or crash loop, an
   }
   expect(replica.health().isJoined).toBe(true);
   expect(replica.details()).toHaveLength(1);
+  expect(replica.stats().failuresDeclared).toBe(0);
   expect(logger.messages.filter((text) => /failure|crash loop/.test(text))).toEqual([]);
   expect(replica.runtime.engine.snapshot().members).toEqual([]);
+});
+
+test("a leaving replica does not hand the only copy of a map to a one-off peer", async () => {
+  const { sim, replica, start, startScript } = besideReplica({ isSeedDown: true });
+  await startScript();
+  replica.map("flags").set("checkout", Uint8Array.of(1));
+  const leaving = vi.fn();
+  void replica.leave().then(leaving);
+  await sim.runForAsync(300);
+  expect(leaving).not.toHaveBeenCalled();
+  sim.crash(sim.peer(2));
+  const seed = start(1, [0]);
+  await sim.runForAsync(5_000);
+  expect(seed.map("flags").has("checkout")).toBe(true);
+});
+
+/** A cluster whose last members are one-off peers. `beside` is the first replica with those peers. */
+function withOneOffs(replicaCount: number, oneOffCount = 1) {
+  const sim = new Simulator({
+    seed: 1,
+    peers: replicaCount + oneOffCount,
+    optionsOf: (index) => (index < replicaCount ? undefined : { oneOff: true }),
+  });
+  sim.runFor(10_000);
+  const oneOffs = sim.peers.slice(replicaCount);
+  const others = sim.peers.slice(1, replicaCount);
+  const { peer: replica } = sim.peer(0);
+  const listedBy = (peer: Peer) => others.filter(({ address }) => peer.members().has(address));
+  return { sim, replica, oneOffs, others, beside: [sim.peer(0), ...oneOffs], listedBy };
+}
+
+test.each([
+  [4, 1],
+  [4, 3],
+  [16, 1],
+])(
+  "one of %i replicas that is cut off with %i one-off peers keeps listing the others, until the isolation timeout",
+  (replicaCount, oneOffCount) => {
+    const { sim, replica, oneOffs, others, beside, listedBy } = withOneOffs(
+      replicaCount,
+      oneOffCount,
+    );
+    sim.partition(beside, others);
+    for (let second = 0; second < 50; second += 1) {
+      sim.runFor(1_000);
+      expect(listedBy(replica)).toHaveLength(others.length);
+    }
+    sim.runFor(40_000);
+    expect(listedBy(replica)).toHaveLength(0);
+    expect(replica.members().size).toBe(beside.length);
+    sim.heal();
+    sim.runFor(60_000);
+    for (const { peer } of [sim.peer(0), ...oneOffs])
+      expect(peer.members().size).toBe(sim.peers.length);
+  },
+);
+
+test("beside one-off peers, the survivor of two replicas unlists a vanished one as soon as without them", () => {
+  const { sim, replica, oneOffs, others, listedBy } = withOneOffs(2, 2);
+  sim.killHost(others[0]);
+  sim.runFor(30_000);
+  for (let second = 0; second < 30; second += 1) {
+    sim.runFor(1_000);
+    expect([...listedBy(replica), ...listedBy(oneOffs[0].peer)]).toHaveLength(0);
+  }
+});
+
+test.each([0, 1, 2, 3])(
+  "one-off peers do not delay the detection of replica %i's crash",
+  (index) => {
+    const { sim } = withOneOffs(4, 4);
+    const crashed = sim.peer(index);
+    sim.crash(crashed);
+    sim.runFor(1_000);
+    expect(
+      sim
+        .peer((index + 1) % 4)
+        .peer.members()
+        .has(crashed.address),
+    ).toBe(false);
+  },
+);
+
+test("one-off members count towards a majority neither while they live nor when they fail", () => {
+  const isMajority = (live: string[], dead: string[]) => {
+    const membership = { liveMembers: () => new Map(live.map((address) => [address, {}])) };
+    const isWitnessAt = (address: string) => address !== "script";
+    const failed = new FailedMembers({ mesh: { context: { membership } }, isWitnessAt }, () => {});
+    for (const address of dead) failed.onDead(address, "failed", 0);
+    return failed.isMajority(0);
+  };
+  expect(isMajority(["a"], ["b"])).toBe(true);
+  expect(isMajority(["script"], ["b"])).toBe(false);
+  expect(isMajority(["a"], ["b", "script"])).toBe(true);
 });

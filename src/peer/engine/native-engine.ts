@@ -10,7 +10,7 @@ import {
   type MemberDetail,
   type MemberEvent,
 } from "../../membership/core/table/member.js";
-import { isOneOff } from "../../membership/core/table/one-off.js";
+import { isWitness } from "../../membership/core/table/one-off.js";
 import { NativeDriver } from "../../membership/driver/native-driver.js";
 import type { Membership } from "../../mesh/core/member-lookup.js";
 import type { CallHandler } from "../../transport/transport.js";
@@ -200,7 +200,7 @@ export class NativeEngine extends Engine {
   }
 
   #onMemberEvent(event: MemberEvent): void {
-    if (event.type === "member-joined" && !isOneOff(event.member.info))
+    if (event.type === "member-joined" && isWitness(event.member.info))
       this.#matchesBefore = this.native.matchCount;
     this.setup.listener.onMemberEvent(event);
     if (event.type !== "member-failed" && event.type !== "member-left") return;

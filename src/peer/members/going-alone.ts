@@ -3,7 +3,7 @@
 import { warnOnce } from "../../base/logger.js";
 import { WakeUpTimer } from "../../base/time/wake-up-timer.js";
 import type { Member } from "../../membership/core/table/member.js";
-import { isOneOff } from "../../membership/core/table/one-off.js";
+import { isWitness } from "../../membership/core/table/one-off.js";
 import type { Join } from "../../mesh/core/join.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { ResolvedOptions } from "../options/options.js";
@@ -89,7 +89,7 @@ export class GoingAlone {
   /** Restarts the wait, because the join may have depended on the member that failed. */
   onFailed({ info }: Member): void {
     const { options, environment } = this.#context;
-    if (options.aloneAfterMs === undefined || isOneOff(info) || this.#isStopped) return;
+    if (options.aloneAfterMs === undefined || !isWitness(info) || this.#isStopped) return;
     this.#absentSinceMs = undefined;
     this.#timer.set(environment.now());
   }

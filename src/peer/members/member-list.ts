@@ -3,7 +3,7 @@
 import { GossipError } from "../../base/core/errors.js";
 import { bracketsHint } from "../../base/core/members/address.js";
 import type { MemberDetail, MemberEvent } from "../../membership/core/table/member.js";
-import { isOneOff } from "../../membership/core/table/one-off.js";
+import { isOneOff, isWitness } from "../../membership/core/table/one-off.js";
 import { type MemberFilter, predicateOf, withDetail } from "../../membership/member-filter.js";
 import type { MemberMap } from "../../membership/member-map.js";
 import { memberMap } from "../../membership/member-map.js";
@@ -37,7 +37,7 @@ export class MemberList {
   /**
    * The state of the other members. It is `present` if another member is live, and `none` if this peer has never known
    * another member. Otherwise it is `failed` or `left`, depending on how the last other member went away. A failed
-   * member that has been forgotten counts as `left`. One-off members do not count.
+   * member that has been forgotten counts as `left`. Only witnesses count.
    */
   get others(): "none" | "present" | "failed" | "left" {
     if (!this.#engine.isAlone) return "present";
@@ -48,7 +48,7 @@ export class MemberList {
   get #remembersFailed(): boolean {
     return this.#engine
       .details()
-      .some(({ status, info }) => status === "failed" && !isOneOff(info));
+      .some(({ status, info }) => status === "failed" && isWitness(info));
   }
 
   /** Stops waiting for the members that have failed, so that `others` treats them as if they had left. */
@@ -56,9 +56,9 @@ export class MemberList {
     if (this.#others === "failed") this.#others = "left";
   }
 
-  /** Whether the address belongs to a one-off member, live or dead. */
-  isOneOffAt(address: string): boolean {
-    return isOneOff(this.#engine.detail(address)?.info);
+  /** Applies {@link isWitness} to the member at an address, live or dead. */
+  isWitnessAt(address: string): boolean {
+    return isWitness(this.#engine.detail(address)?.info);
   }
 
   /** The live members, or only the live members that match the filter. */
@@ -135,7 +135,7 @@ export class MemberList {
   }
 
   onEvent({ type, member }: MemberEvent): void {
-    if (isOneOff(member.info)) return;
+    if (!isWitness(member.info)) return;
     if (type === "member-joined" || !this.#engine.isAlone) this.#others = "present";
     else if (type === "member-left") this.#others = "left";
     else if (type === "member-failed") this.#others = "failed";

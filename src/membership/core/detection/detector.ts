@@ -89,13 +89,13 @@ export class Detector implements Module {
     period: (_, now) => this.#probeOwnConnectivity(now),
     // If this is the first frame after a period in which we received nothing from anyone, restart the running
     // suspicions, because the fault may have been ours.
-    heard: (_, now) => {
-      if (!this.#isolation.onHeard(now)) return;
+    heard: ({ link }, now) => {
+      if (!this.#isolation.onHeard(link.address, now)) return;
       for (const suspicion of this.#suspicions.values()) suspicion.onHeardAgain(now);
       this.#probeOwnConnectivity(now);
     },
     linked: ({ hello, isFirst }) => {
-      if (isFirst) this.#context.table.setUnreachable(hello.address, false);
+      if (isFirst) this.#context.table.onReached(hello.address);
     },
     "probe-answered": (answered, now) => this.#onProbeAnswered(answered, now),
     "probe-missed": ({ address }, now) => this.#onMissed(address, now),
@@ -202,7 +202,7 @@ export class Detector implements Module {
 
   #onProbeAnswered({ address, sentAtMs, isTimely }: ProbeAnswered, now: number): void {
     if (isTimely) {
-      this.#isolation.onTimely(sentAtMs);
+      this.#isolation.onTimely(address, sentAtMs);
       this.#context.health.onTimely();
       this.#context.warnings.clear("member-unreachable", address);
       this.#qualityChecks.onResult(address, true, now);
@@ -252,9 +252,12 @@ export class Detector implements Module {
     // links close, and does not know about the leave.
     if (entry.record.status === "left")
       this.#context.control.sendRecord(link, entry.record, entry.isDoubted);
-    remember(this.#askedAtMs, address, COORDINATOR_PATIENCE_MS, now);
     const suspicion = this.#suspicions.get(address);
-    suspicion?.onIndirectProbe(now);
+    // Leave the decision to the asker only if it can declare the failure.
+    if (table.isWitness(link.address)) {
+      remember(this.#askedAtMs, address, COORDINATOR_PATIENCE_MS, now);
+      suspicion?.onIndirectProbe(now);
+    }
     if (qualityCheck > 0) this.#qualityChecks.serve(address, asker, now);
     else if (suspicion?.ownResult === "refused") this.#answer(asker, "refused", 0);
     else this.#checks.begin(address, asker, now);
@@ -447,7 +450,8 @@ export class Detector implements Module {
 
   /**
    * Declares a member failed. If `isAgreed` is false, meaning that too few watchers have confirmed the failure, this
-   * peer only spreads a failure report, which gives the member time to refute it.
+   * peer only spreads a failure report, which gives the member time to refute it. A peer that is not a witness only
+   * unlists the member for itself.
    */
   #declareFailed(address: string, { cause, reason, isAgreed }: Declaration, now: number): void {
     const { table, wallClock, rumorSender, history, counters, outbox } = this.#context;
@@ -456,6 +460,7 @@ export class Detector implements Module {
     this.#endSuspicion(address);
     const entry = table.live(address);
     if (entry === undefined) return;
+    if (!table.isWitness(table.own.address)) return table.setUnreachable(address, true, reason);
     const expiresAt = wallClock.expiry(now, entry.isUnproven);
     const record = deadRecord(entry.record, "failed", expiresAt, { cause, by: table.own.address });
     if (!isAgreed) return outbox.report({ type: "report-failure", record, reason });
@@ -465,7 +470,7 @@ export class Detector implements Module {
 
   /**
    * Marks a suspected member as unreachable, and not as failed, because this peer is isolated. If no frame has arrived
-   * for a long time, all live members are marked at once. An isolated peer suspects only a few members at a time, so
+   * for a long time, all live witnesses are marked at once. An isolated peer suspects only a few members at a time, so
    * marking only the suspected members would take a minute for each batch.
    */
   #setOutOfReach(suspect: string, now: number): void {
@@ -473,7 +478,8 @@ export class Detector implements Module {
     const addresses = new Set([suspect]);
     if (this.#isolation.hearsNobody(now)) {
       for (const { address, record, isUnreachable } of table.entries())
-        if (record.status === "live" && !isUnreachable) addresses.add(address);
+        if (record.status === "live" && !isUnreachable && table.isWitness(address))
+          addresses.add(address);
       addresses.delete(table.own.address);
     }
     for (const address of addresses) {

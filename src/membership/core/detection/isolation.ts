@@ -1,6 +1,6 @@
 // Decides whether silence means that this peer is isolated, and not that the other members are dead. Only a peer that
 // receives answers may declare a silent member failed. A peer without answers probes a few members to test its
-// connectivity, and waits far longer.
+// connectivity, and waits far longer. Only the answers of witnesses count.
 
 import { backoffMs, type Random, randomIndex } from "../../../base/core/random.js";
 import type { NativeTiming } from "../../../base/core/timing/native-timing.js";
@@ -55,7 +55,8 @@ export class Isolation {
   /**
    * Records that a request that we sent at `sentAtMs` was answered in time, which proves that our network worked then.
    */
-  onTimely(sentAtMs: number): void {
+  onTimely(address: string, sentAtMs: number): void {
+    if (!this.#context.table.isWitness(address)) return;
     this.#provenAtMs = Math.max(this.#provenAtMs, sentAtMs);
   }
 
@@ -67,8 +68,9 @@ export class Isolation {
     this.#portProbedAtMs = now;
   }
 
-  /** Records that a frame arrived from any peer. Returns true if no frame had arrived for the last two ping periods. */
-  onHeard(now: number): boolean {
+  /** Records that a frame arrived. Returns true if no frame had arrived for the last two ping periods. */
+  onHeard(address: string | undefined, now: number): boolean {
+    if (!this.#context.table.isWitness(address)) return false;
     const wasDeaf = this.#heardAtMs < this.#recentSinceMs(now);
     this.#heardAtMs = now;
     return wasDeaf;
@@ -104,7 +106,7 @@ export class Isolation {
    */
   isCutOff(unansweredMs: number, now: number): boolean {
     const { table, timing } = this.#context;
-    if (table.liveCount - 1 <= FEW_OTHERS) return unansweredMs >= timing.maxSuspicionMs;
+    if (table.witnessCount <= FEW_OTHERS) return unansweredMs >= timing.maxSuspicionMs;
     // A peer that receives any frames, however rarely, is not isolated.
     return unansweredMs >= timing.isolationMs && this.hearsNobody(now);
   }
@@ -131,7 +133,8 @@ export class Isolation {
     const candidates = this.answering();
     const others = Array.from(table.entries())
       .filter(({ address, record }) => record.status === "live" && address !== table.own.address)
-      .map(({ address }) => address);
+      .map(({ address }) => address)
+      .filter((address) => table.isWitness(address));
     for (let count = 0; count < ASKED_AT_ONCE; count += 1) {
       const from = candidates.length > 0 ? candidates : others;
       const [address] = from.splice(randomIndex(from.length, random), 1);
@@ -139,10 +142,12 @@ export class Isolation {
     }
   }
 
-  /** Returns the members that we have a link to and do not suspect. */
+  /** Returns the witnesses that we have a link to and do not suspect. */
   answering(): string[] {
     const { table, links } = this.#context;
-    return links.readyAddresses().filter((address) => table.get(address)?.isSuspected !== true);
+    return links
+      .readyAddresses()
+      .filter((address) => table.isWitness(address) && table.get(address)?.isSuspected !== true);
   }
 
   #recentSinceMs(now: number): number {

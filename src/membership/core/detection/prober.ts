@@ -31,7 +31,7 @@ export interface ProberContext extends ModuleContext<"table" | "peerStatistics" 
 
 /** Probes other members, and records whether and how fast they answer. */
 export class Prober implements Module {
-  /** How many of our exchanges have found the same list at another member, other than a one-off member. */
+  /** How many of our exchanges have found the same list at a witness. */
   matchCount = 0;
   readonly pending = new PendingProbes();
   readonly #context: ProberContext;
@@ -132,13 +132,13 @@ export class Prober implements Module {
     }
     this.#noteDelay(address, now - sentAtMs, now);
     this.pending.noteOutcome(probe, answer.comparison.type);
-    table.setUnreachable(address, false);
+    table.onReached(address);
     // The answering member has the same member list as we do. So the members that we marked as unreachable are still
     // live, because its list would otherwise show them as failed. Clear those marks.
-    // A one-off member proves nothing, because it may only have copied our list.
-    if (isExchange && answer.comparison.type === "same" && !table.isOneOff(address)) {
+    if (isExchange && answer.comparison.type === "same" && table.isWitness(address)) {
       if (isTimely) this.matchCount += 1;
-      table.setAllReachable();
+      // A one-off peer keeps its marks, because the replica beside it may be cut off too.
+      if (table.isWitness(table.own.address)) table.setAllReachable();
       newcomers.onAgreed(now);
     }
     outbox.report({

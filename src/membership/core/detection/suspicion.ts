@@ -166,7 +166,7 @@ export class Suspicion {
     if (question?.seq !== seq) return false;
     this.#questions.delete(watcher);
     history.add(address, { type: "indirect-result", watcher, result }, now);
-    if (now <= question.deadlineMs) isolation.onTimely(now - 1);
+    if (now <= question.deadlineMs) isolation.onTimely(watcher, now - 1);
     if (result === "reachable") {
       // Another watcher reaches the member and we do not, so the fault may be ours.
       isolation.onOwnFault(now);

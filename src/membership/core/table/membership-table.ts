@@ -5,7 +5,7 @@ import type { Limits } from "../../../base/core/limits.js";
 import type { Fingerprint } from "../../../base/core/members/fingerprint.js";
 import type { MemberRecord } from "./member-record.js";
 import { mergeRecords, sameMemberRecord } from "./merge.js";
-import { isOneOff } from "./one-off.js";
+import { isOneOff, isWitness } from "./one-off.js";
 import { hashOf } from "./record-hash.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch, overlayOf } from "./rings.js";
 import type { SharedMembers } from "./shared-members.js";
@@ -59,8 +59,8 @@ export class MembershipTable {
   readonly #dead = new Tombstones();
   readonly #unreachable = new Set<string>();
   #liveCount = 0;
-  /** The other listed members that are one-off members. */
-  readonly #oneOffs = new Set<string>();
+  /** The other listed members that are not witnesses. */
+  readonly #bystanders = new Set<string>();
   #neighbours: Set<string> | undefined;
   /**
    * Caches our nearest neighbours on each hash ring. To decide whether a new member becomes a neighbour, we then
@@ -91,9 +91,19 @@ export class MembershipTable {
     return this.own.status === "live" ? this.#liveCount : this.#liveCount + 1;
   }
 
-  /** Whether no other member is listed. One-off members do not count, because they are no evidence of a cluster. */
+  /** The number of other listed members that are witnesses. */
+  get witnessCount(): number {
+    return this.liveCount - this.#bystanders.size - 1;
+  }
+
+  /** Whether no witness is listed, apart from this peer. */
   get isAlone(): boolean {
-    return this.liveCount - this.#oneOffs.size === 1;
+    return this.witnessCount === 0;
+  }
+
+  /** Applies {@link isWitness} to an address. A peer that is not in the table yet counts as a witness. */
+  isWitness(address: string | undefined): boolean {
+    return address === undefined || isWitness(this.get(address)?.record);
   }
 
   /** Whether the address belongs to a one-off member, live or dead. */
@@ -254,6 +264,13 @@ export class MembershipTable {
     this.#onListed(own, wasListed, own.record, reason);
   }
 
+  /** Relists a member that has answered. A one-off peer takes this as the end of an outage, and relists all members. */
+  onReached(address: string): void {
+    if (!this.#unreachable.has(address)) return;
+    if (this.isWitness(this.#own)) this.setUnreachable(address, false);
+    else this.setAllReachable();
+  }
+
   /** Relists all unreachable members. */
   setAllReachable(): void {
     for (const address of this.#unreachable) this.setUnreachable(address, false);
@@ -379,11 +396,12 @@ export class MembershipTable {
     return this.#nearest(around, isEligible);
   }
 
-  /** A member's watchers, except this peer and suspected ones. */
+  /** A member's watchers, except this peer, suspected members, and members that are not witnesses. */
   otherWatchersOf(address: string): Set<string> {
     const entry = this.get(address);
     const watchers = entry === undefined ? new Set<string>() : this.neighboursOf(entry);
     watchers.delete(this.#own);
+    for (const bystander of this.#bystanders) watchers.delete(bystander);
     return watchers;
   }
 
@@ -460,8 +478,8 @@ export class MembershipTable {
       this.#updateNeighbours(entry, listed);
     }
     const { address, record: after } = entry;
-    if (listed && isOneOff(after) && address !== this.#own) this.#oneOffs.add(address);
-    else this.#oneOffs.delete(address);
+    if (listed && !isWitness(after) && address !== this.#own) this.#bystanders.add(address);
+    else this.#bystanders.delete(address);
     this.#onChange({ address, before, after, wasListed, isListed: listed, reason });
   }
 

@@ -15,6 +15,15 @@ export function isOneOff(member: Pick<PeerInfo, "name"> | undefined): boolean {
 }
 
 /**
+ * Whether a member counts as evidence: of a cluster, of a working network, or of another member's failure. A one-off
+ * member does not. It usually runs in a replica's container, so it copies that replica's list, and still answers that
+ * replica when both have lost their network.
+ */
+export function isWitness(member: Pick<PeerInfo, "name"> | undefined): boolean {
+  return !isOneOff(member);
+}
+
+/**
  * Returns an event as applications and logs see it. Scripts often exit without a leave, so the failure of a one-off
  * member is shown as a leave. The protocols still see the failure, because the member may only be cut off.
  */
