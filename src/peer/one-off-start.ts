@@ -2,7 +2,8 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { formatAddress, parseAddress, parseListenAddress } from "../base/core/members/address.js";
-import { thrownCode } from "../base/core/thrown.js";
+import { waitInSteps } from "../base/time/stepped-wait.js";
+import { TWO_CLUSTERS } from "../membership/core/table/one-off.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import { isUnspecified, type ResolvedOptions } from "./options/options.js";
 import type { PeerRuntime } from "./peer-runtime.js";
@@ -10,6 +11,9 @@ import { observedProject } from "./project-ports.js";
 import { WorkerPorts } from "./siblings.js";
 
 const MEET_TIMEOUT_SECONDS = 10;
+/** How long the start waits for the seeds that have not answered yet. They may lead to a second cluster. */
+const OTHER_SEEDS_MS = 500;
+const STEP_MS = 20;
 
 /** Leaves the port and the data directory to the local replica, and adds that replica to the seeds. */
 export async function besideReplica(options: ResolvedOptions): Promise<ResolvedOptions> {
@@ -41,21 +45,30 @@ function replicaAddresses(options: ResolvedOptions): string[] {
 }
 
 /**
- * Waits until a one-off peer has its cluster's member list.
+ * Waits until a one-off peer has the member list of one cluster. If it has met two, it waits too, because replicas that
+ * have just started may be about to find each other.
  *
- * @throws GossipError SEED_UNREACHABLE if it meets no member in time.
+ * @throws GossipError SEED_UNREACHABLE if it meets no member in time, or INVALID_OPTION if two clusters remain.
  */
 export async function meetCluster(peer: PeerRuntime): Promise<void> {
-  const { join, members, seeds, setup, watchers } = peer;
-  // Each second has its own timer, so that a script that blocks its event loop while it loads does not time out.
-  const wait = { timeoutMs: 1_000, signal: setup.options.signal };
-  for (let seconds = 0; seconds < MEET_TIMEOUT_SECONDS && !join.hasJoined(); seconds += 1) {
-    try {
-      await watchers.waitFor(() => join.hasJoined(), wait);
-    } catch (error) {
-      if (thrownCode(error) !== "NOT_READY") throw error;
-    }
-  }
+  const { engine, join, members, seeds, setup } = peer;
+  const { signal } = setup.options;
+  const conflict = () => engine.warnings.find((warning) => warning.startsWith(TWO_CLUSTERS));
+  const isOver = (waitedMs: number): boolean => {
+    if (signal?.aborted === true || waitedMs >= MEET_TIMEOUT_SECONDS * 1_000) return true;
+    const hasAsked = seeds.areAllTried || waitedMs >= OTHER_SEEDS_MS;
+    return join.hasJoined() && hasAsked && conflict() === undefined;
+  };
+  await new Promise<void>((resolve) => {
+    waitInSteps(setup.environment, STEP_MS, (steps) => {
+      if (!isOver(steps * STEP_MS)) return true;
+      resolve();
+      return false;
+    });
+  });
+  signal?.throwIfAborted();
+  const twoClusters = conflict();
+  if (twoClusters !== undefined) throw new GossipError("INVALID_OPTION", twoClusters);
   if (members.others === "present") return;
   const addresses = seeds.latest.map(({ seed }) => seed).join(", ") || "no address";
   const faults = seeds.faults === "" ? "" : ` (${seeds.faults})`;

@@ -121,7 +121,8 @@ export class Peer extends PeerView implements AsyncDisposable {
    *
    * @throws {@link GossipError} INVALID_OPTION, INVALID_ADDRESS, INVALID_INFO, INVALID_TLS or TOO_MANY_SEEDS for
    * invalid options; ADDRESS_IN_USE, LISTEN_FAILED or DATA_DIR_IN_USE if it cannot acquire its port or data directory;
-   * SEED_UNREACHABLE if a one-off peer meets no member. If the signal aborts, the call rejects with the signal's reason.
+   * SEED_UNREACHABLE if a one-off peer meets no member, and INVALID_OPTION if it meets two clusters. If the signal
+   * aborts, the call rejects with the signal's reason.
    */
   static start(options: PeerOptions): Promise<Peer> {
     const newPeer = (setup: PeerSetup): Peer => {

@@ -1,6 +1,7 @@
 // Tests that a one-off member takes no work, is no evidence of a cluster, and ends without an incident.
 
 import { expect, test, vi } from "vitest";
+import { meetCluster } from "../../src/peer/one-off-start.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { Peer } from "../../src/peer/peer.js";
 import { FailedMembers } from "../../src/shards/failed-members.js";
@@ -180,4 +181,87 @@ test("one-off members count towards a majority neither while they live nor when 
   expect(isMajority(["a"], ["b"])).toBe(true);
   expect(isMajority(["script"], ["b"])).toBe(false);
   expect(isMajority(["a"], ["b", "script"])).toBe(true);
+});
+
+/** Hosts 0 to 3 run replicas, with the given seeds. Host 4 runs a one-off peer. */
+function besideClusters(seedsOfReplicas: number[][], cluster = "") {
+  const sim = new Simulator({
+    seed: 1,
+    peers: 5,
+    start: "stopped",
+    options: { cluster },
+    optionsOf: (index) => (index === 4 ? { oneOff: true } : undefined),
+  });
+  const start = (index: number, seeds: number[]) => {
+    sim.restart(sim.peer(index), { seeds: seeds.map((seed) => sim.peer(seed).address) });
+    return sim.peer(index).peer;
+  };
+  const replicas = seedsOfReplicas.map((seeds, index) => start(index, seeds));
+  sim.runFor(10_000);
+  const clusterIds = (index: number) => sim.peer(index).peer.runtime.engine.snapshot().clusterIds;
+  return { sim, start, replicas, clusterIds };
+}
+
+test("a one-off peer whose seeds lead to two clusters fails, names both, and leaves them apart", async () => {
+  const { sim, start, replicas, clusterIds } = besideClusters([[], [0], [], [2]]);
+  sim.pause(sim.peer(2));
+  sim.after(300, () => sim.resume(sim.peer(2)));
+  const meeting = meetCluster(start(4, [0, 2]).runtime);
+  const error = await settle(sim, meeting).catch((thrown) => thrown);
+  expect(error).toMatchObject({ code: "INVALID_OPTION" });
+  expect(error.message).toContain(`at ${replicas[0].address} and at ${replicas[2].address}`);
+  expect(replicas.map((replica) => replica.members().size)).toEqual([3, 3, 2, 2]);
+  expect([clusterIds(0).length, clusterIds(2).length]).toEqual([1, 1]);
+  expect(clusterIds(0)).not.toEqual(clusterIds(2));
+});
+
+test("a one-off peer that has joined does not draw a lone peer with the same cluster name into its cluster", async () => {
+  const { sim, start, replicas } = besideClusters([[], [0], []], "shop");
+  const script = start(4, [0]);
+  await settle(sim, meetCluster(script.runtime));
+  await expect(settle(sim, script.addSeed(replicas[2].address))).rejects.toThrow("another cluster");
+  await sim.runForAsync(10_000);
+  expect(replicas[2].members().size).toBe(1);
+});
+
+test("a one-off peer starts if the two replicas that it has met then find each other", async () => {
+  const { sim, start, replicas } = besideClusters([[], []]);
+  const script = start(4, [0, 1]);
+  sim.after(3_000, () => void replicas[0].addSeed(replicas[1].address));
+  await settle(sim, meetCluster(script.runtime), 5_000);
+  expect(script.members().size).toBe(3);
+});
+
+test("a one-off peer rejoins when its only replica has restarted as a new cluster", async () => {
+  const { sim, start } = besideClusters([[]]);
+  const script = start(4, [0]);
+  await settle(sim, meetCluster(script.runtime));
+  sim.crash(sim.peer(0));
+  await sim.runForAsync(3_000);
+  const replica = start(0, []);
+  await sim.runForAsync(10_000);
+  expect(replica.members().has(script.address)).toBe(true);
+});
+
+test("a one-off peer does not start a second cluster with a restarted replica that has no seeds", async () => {
+  const { sim, start, replicas } = besideClusters([[], []], "shop");
+  await settle(sim, replicas[0].addSeed(replicas[1].address));
+  const script = start(4, [0]);
+  await settle(sim, meetCluster(script.runtime));
+  sim.crash(sim.peer(0));
+  await sim.runForAsync(3_000);
+  const replica = start(0, []);
+  await sim.runForAsync(30_000);
+  expect(replica.members().size).toBe(3);
+});
+
+test("a one-off peer that meets no member fails with the addresses, even with aloneAfterMs", async () => {
+  const options = { oneOff: true, aloneAfterMs: 0 };
+  const sim = new Simulator({ seed: 1, peers: 3, start: "stopped", optionsOf: () => options });
+  const seeds = [sim.peer(1).address, sim.peer(2).address];
+  sim.restart(sim.peer(0), { seeds });
+  const error = await settle(sim, meetCluster(sim.peer(0).peer.runtime)).catch((thrown) => thrown);
+  expect(error).toMatchObject({ code: "SEED_UNREACHABLE" });
+  expect(error.message).toContain(seeds.join(", "));
+  expect(sim.peer(0).peer.health().isJoined).toBe(false);
 });

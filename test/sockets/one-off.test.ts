@@ -1,7 +1,7 @@
 // Tests how a one-off peer starts beside a replica whose options it shares.
 
 import { optionsFromEnv, Peer } from "gossip";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { TestAuthority } from "../support/certificates.js";
 import { testFolder } from "../support/folder.js";
 import { errorOf, startPeer } from "../support/peers.js";
@@ -22,19 +22,6 @@ test("in development, a one-off peer finds the processes of its project", async 
   const options = { dev: true, dataDir: testFolder() };
   const { address } = await startPeer(options);
   expect((await startPeer({ ...options, oneOff: true })).members().has(address)).toBe(true);
-});
-
-test("a one-off peer that meets no member fails with the addresses, even with aloneAfterMs", async () => {
-  const { watchers } = (await startPeer()).runtime;
-  const { waitFor } = watchers;
-  const hurried = vi.spyOn(Object.getPrototypeOf(watchers), "waitFor");
-  hurried.mockImplementation(function (isReached) {
-    return waitFor.call(this, isReached, { timeoutMs: 1 });
-  });
-  const options = { address: "127.0.0.1:1", seeds: ["127.0.0.1:2"], aloneAfterMs: 0, oneOff: true };
-  const { code, message } = await errorOf(Peer.start(options).finally(() => hurried.mockRestore()));
-  expect(code).toBe("SEED_UNREACHABLE");
-  expect(message).toContain("127.0.0.1:1, 127.0.0.1:2");
 });
 
 test("a one-off peer refuses a certificate that is bound to a port, and names the cure", async () => {

@@ -32,6 +32,12 @@ export class ClusterIds {
     return this.all.length === 0;
   }
 
+  /** Forgets all ids, as if this peer had never been part of a cluster. */
+  clear(): void {
+    this.all = [];
+    this.#pinnedId = undefined;
+  }
+
   /** Whether any of the other peer's cluster ids is also one of ours. */
   knowsOneOf(theirs: readonly number[]): boolean {
     if (theirs[0] === this.all[0]) return theirs.length > 0;

@@ -1,6 +1,7 @@
 // Handles the other side's hello: decides whether to accept the link, and records the hello's contents.
 
 import { ECHO } from "../../../base/core/errors.js";
+import { isOneOff, TWO_CLUSTERS } from "../table/one-off.js";
 import type { Hello } from "./frames.js";
 import { helloRejectionReason } from "./hello-validation.js";
 import type { LinkControl } from "./link-control.js";
@@ -21,9 +22,10 @@ export class Handshake implements Module {
 
   readonly facts: FactHandlers = {
     period: (_, now) => this.#dialUnclassed(now),
-    // A member's hello usually arrives before the member is in our table. So when its table entry changes, record the
-    // capabilities from its hello again.
-    "member-changed": ({ change: { address } }) => {
+    "member-changed": ({ change: { address, isListed } }) => {
+      if (isListed) this.#context.warnings.clear("other-cluster", address);
+      // A member's hello usually arrives before the member is in our table. So when its table entry changes, record the
+      // capabilities from its hello again.
       const capabilities = this.#context.links.to(address)?.capabilities;
       if (capabilities !== undefined) this.#context.capabilities.onHello(address, capabilities);
     },
@@ -100,9 +102,14 @@ export class Handshake implements Module {
     if (process === 0) return true;
     const ids = this.#context.identity.clusterIds;
     if (!ids.knowsOneOf(clusterIds)) {
-      if (!isMerging && !link.isMerging && !this.#belongsHere(hello)) {
-        this.#onOtherCluster(link, hello, now);
-        return false;
+      if (!this.#belongsHere(hello)) {
+        if (!isMerging && !link.isMerging) {
+          this.#onOtherCluster(link, hello, now);
+          return false;
+        }
+        const isSecond = !ids.isEmpty && clusterIds.length > 0;
+        if (isSecond && isOneOff(this.#context.table.own) && !this.#changeCluster(link, hello, now))
+          return false;
       }
       const isFirstOfAll = ids.isEmpty && clusterIds.length === 0 && !link.isOutbound;
       if (isFirstOfAll) ids.merge([this.#context.uniqueId()]);
@@ -126,6 +133,25 @@ export class Handshake implements Module {
     const { cluster, clusterIds: ids } = identity;
     if (table.live(address)?.record.generation === generation) return true;
     return cluster !== "" && ids.isEmpty !== (clusterIds.length === 0);
+  }
+
+  /**
+   * Handles a one-off peer's link to a second cluster, which must not merge with the first. While the peer has a link
+   * into the first cluster, it refuses the new link, and returns false. Otherwise it forgets the first cluster, whose
+   * members have probably all restarted.
+   */
+  #changeCluster(link: LinkState, { address }: Hello, now: number): boolean {
+    const { identity, table, links, warnings } = this.#context;
+    const member = links.readyAddresses().find((each) => table.isWitness(each));
+    if (member === undefined) {
+      table.forgetWhere(() => true, "this peer has joined another cluster");
+      identity.clusterIds.clear();
+      return true;
+    }
+    const message = `${TWO_CLUSTERS}, at ${member} and at ${address}: set GOSSIP_LISTEN to the address of a local replica, or to port 0, and name only members of one cluster in GOSSIP_SEEDS`;
+    warnings.raise("other-cluster", address, message, now);
+    this.#refuseOther(link, address, "the peer belongs to another cluster");
+    return false;
   }
 
   /** Refuses a peer of another cluster. Both clusters carry on separately. */

@@ -5,6 +5,7 @@ import { parseAddress } from "../../../base/core/members/address.js";
 import { HELLO_GRACE_MS } from "../../../base/core/timing/native-timing.js";
 import type { MemberRecord } from "../table/member-record.js";
 import type { TableChange } from "../table/membership-table.js";
+import { isOneOff } from "../table/one-off.js";
 import { wholeRecord } from "../table/own-member.js";
 import { Congestion } from "./congestion.js";
 import type { DialEnded, LinkEnded } from "./facts.js";
@@ -75,9 +76,9 @@ export class LinkControl implements Module {
 
   /** Opens a link. With `wantsExchange`, it also starts an anti-entropy exchange of member records over the link. */
   open(address: string, purpose: LinkPurpose, wantsExchange: boolean, now: number): LinkState {
-    const { links, seedSchedule, counters, timing, outbox } = this.#context;
+    const { links, counters, timing, outbox } = this.#context;
     const link = links.addOutbound(address, now);
-    link.isMerging = this.#mergesBy(purpose, address) || seedSchedule.leadsTo(address);
+    link.isMerging = this.#mergesBy(purpose, address);
     link.purpose = purpose;
     counters.linksOpened += 1;
     const isSeed = purpose.type === "seed";
@@ -110,10 +111,13 @@ export class LinkControl implements Module {
    * - a link to a former member, but only if this peer started from a snapshot without cluster ids;
    * - any link, while this peer has no cluster id, if it started from such a snapshot or has met only old releases that
    *   have no cluster ids.
+   *
+   * A one-off peer that is in a cluster dials an address from its table as a member, even if the address is a seed.
    */
   #mergesBy(purpose: LinkPurpose, address: string): boolean {
-    const { identity, former, table } = this.#context;
-    if (purpose.type === "seed") return true;
+    const { identity, former, table, seedSchedule } = this.#context;
+    if (isOneOff(table.own) && !table.isAlone && table.get(address) !== undefined) return false;
+    if (purpose.type === "seed" || seedSchedule.leadsTo(address)) return true;
     if (purpose.type === "dialect" && !purpose.isRemembered) return true;
     // Allow the merge after a restart from a snapshot that has no cluster ids. Parts of one cluster that restart
     // separately then generate different ids, and must still be able to merge.
@@ -133,7 +137,8 @@ export class LinkControl implements Module {
       originals: identity.legacyPeers(),
       clock: Math.floor(wallClock.wallMs(now)),
       process: identity.process,
-      clusterIds: identity.clusterIds.all,
+      // A seed would adopt our ids. A one-off peer therefore calls as a newcomer, and checks the ids in the reply.
+      clusterIds: isMerging && isOneOff(table.own) ? [] : identity.clusterIds.all,
       isMerging,
       capabilities: OWN_CAPABILITIES,
     };

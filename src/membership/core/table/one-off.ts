@@ -9,6 +9,9 @@ import type { MemberEvent } from "./member.js";
  */
 export const ONE_OFF_NAME = "gossip/one-off";
 
+/** How the warning of a one-off peer whose seeds lead to two clusters begins. */
+export const TWO_CLUSTERS = "this one-off process met two clusters";
+
 /** Whether a member's info or record belongs to a one-off member, live or dead. */
 export function isOneOff(member: Pick<PeerInfo, "name"> | undefined): boolean {
   return member?.name === ONE_OFF_NAME;
