@@ -4,6 +4,7 @@ import { GossipError } from "../base/core/errors.js";
 import { formatAddress, parseAddress, parseListenAddress } from "../base/core/members/address.js";
 import { waitInSteps } from "../base/time/stepped-wait.js";
 import { TWO_CLUSTERS } from "../membership/core/table/one-off.js";
+import { AddressFilter } from "../transport/connections/address-filter.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import { isUnspecified, type ResolvedOptions } from "./options/options.js";
 import type { PeerRuntime } from "./peer-runtime.js";
@@ -14,6 +15,7 @@ const MEET_TIMEOUT_SECONDS = 10;
 /** How long the start waits for the seeds that have not answered yet. They may lead to a second cluster. */
 const OTHER_SEEDS_MS = 500;
 const STEP_MS = 20;
+const LOOPBACK = "127.0.0.1";
 
 /** Leaves the port and the data directory to the local replica, and adds that replica to the seeds. */
 export async function besideReplica(options: ResolvedOptions): Promise<ResolvedOptions> {
@@ -35,13 +37,16 @@ function withFreePort(address: string): string {
 }
 
 function replicaAddresses(options: ResolvedOptions): string[] {
-  const { address, tls } = options;
+  const { address, tls, allowedAddresses } = options;
   const port = parseAddress(address)?.port;
   if (port === undefined) return [];
-  // A certificate names the advertised host. Otherwise dial the listener, because the advertised address may be
+  // A certificate names the advertised host. Otherwise prefer the listener, because the advertised address may be
   // unreachable from inside a container.
   if (tls !== undefined) return [advertisedAddress(options, port)];
-  return [isUnspecified(address) ? formatAddress("127.0.0.1", port) : address];
+  if (!isUnspecified(address)) return [address];
+  const filter = allowedAddresses && new AddressFilter(allowedAddresses, () => {});
+  if (filter?.allows(LOOPBACK) === false) return [advertisedAddress(options, port)];
+  return [formatAddress(LOOPBACK, port)];
 }
 
 /**

@@ -2,6 +2,8 @@
 
 import { optionsFromEnv, Peer } from "gossip";
 import { expect, test } from "vitest";
+import { besideReplica } from "../../src/peer/one-off-start.js";
+import { resolveOptions } from "../../src/peer/options/options.js";
 import { TestAuthority } from "../support/certificates.js";
 import { testFolder } from "../support/folder.js";
 import { errorOf, startPeer } from "../support/peers.js";
@@ -23,6 +25,21 @@ test("in development, a one-off peer finds the processes of its project", async 
   const { address } = await startPeer(options);
   expect((await startPeer({ ...options, oneOff: true })).members().has(address)).toBe(true);
 });
+
+test.each([
+  [undefined, "127.0.0.1:7946"],
+  [["fdaa::/16", "127.0.0.0/8"], "127.0.0.1:7946"],
+  [["fdaa::/16"], "[fdaa::1]:7946"],
+])(
+  "with allowedAddresses %j, a one-off peer dials the local replica at %s",
+  async (allowed, seed) => {
+    const options = { address: "[::]:7946", advertiseAddress: "[fdaa::1]:0", oneOff: true };
+    const { seeds } = await besideReplica(
+      resolveOptions({ ...options, allowedAddresses: allowed }),
+    );
+    expect(seeds).toEqual([seed]);
+  },
+);
 
 test("a one-off peer refuses a certificate that is bound to a port, and names the cure", async () => {
   const address = "127.0.0.1:1";
