@@ -112,6 +112,13 @@ export class MapWaits {
     );
   }
 
+  /** Waits until this peer has received all maps of its neighbours. */
+  supplied(options: WaitOptions): Promise<void> {
+    const { mesh, maps } = this.#context;
+    const isSupplied = (): boolean => mesh.run((now) => maps.isSupplied(now));
+    return this.#arrivals.until(isSupplied, options, () => "the maps are still on their way");
+  }
+
   async mapArrived(id: MapId, options: WaitOptions): Promise<void> {
     const task = new Task();
     let isDone = false;
@@ -158,8 +165,7 @@ export class MapWaits {
   }
 
   async #fetch(id: MapId, task: Task): Promise<void> {
-    const { mesh, maps, join } = this.#context;
-    const isSupplied = (): boolean => mesh.run((now) => maps.isSupplied(now));
+    const { join } = this.#context;
     for (let attempt = 1; ; ) {
       const held = this.#holds(id);
       const hadJoined = join.hasJoined();
@@ -170,7 +176,7 @@ export class MapWaits {
         await this.#joined(task, () => !held && this.#holds(id));
         continue;
       }
-      this.#supplied ??= this.#arrivals.until(isSupplied, {}, String).finally(() => {
+      this.#supplied ??= this.supplied({}).finally(() => {
         this.#supplied = undefined;
       });
       await this.#supplied;

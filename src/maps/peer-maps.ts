@@ -4,6 +4,7 @@ import { setLatest } from "../base/core/collections/latest-entries.js";
 import { PrefixObservers } from "../base/core/collections/prefix-index.js";
 import { GossipError } from "../base/core/errors.js";
 import { GENERATION_EPOCH_MS, MAX_CLOCK_ERROR_MS } from "../base/core/members/own-record.js";
+import type { WaitOptions } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { StateStats } from "../base/values/state-stats.js";
 import type { ValuesContext } from "../base/values/state-values.js";
@@ -128,6 +129,11 @@ export class PeerMaps implements Feature {
     options: MapOptions<Schema, Value>,
   ): SharedMap<Schema, Value> {
     return new SharedMap(this.#parts, name, options);
+  }
+
+  /** Waits until this peer has received its neighbours' maps, whatever their names and lifetimes. */
+  supplied(options: WaitOptions): Promise<void> {
+    return this.#parts.waits.supplied(options);
   }
 
   stats(): StateStats[] {

@@ -1,6 +1,7 @@
 // Tests that a one-off member takes no work, is no evidence of a cluster, and ends without an incident.
 
 import { expect, test, vi } from "vitest";
+import { awaitRegistry } from "../../src/agent/cli/client/joined-peer.js";
 import { meetCluster } from "../../src/peer/one-off-start.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { Peer } from "../../src/peer/peer.js";
@@ -264,4 +265,21 @@ test("a one-off peer that meets no member fails with the addresses, even with al
   expect(error).toMatchObject({ code: "SEED_UNREACHABLE" });
   expect(error.message).toContain(seeds.join(", "));
   expect(sim.peer(0).peer.health().isJoined).toBe(false);
+});
+
+test("a command waits for registry entries that are in transfer, and warns of a member that does not answer", async () => {
+  const warn = vi.spyOn(console, "error").mockImplementation(() => {});
+  const { sim, start, replicas } = besideClusters([[], [0]]);
+  const online = replicas[0].presence("online");
+  for (let index = 0; index < 500; index += 1) online.set(`user-${index}`, new Uint8Array(1_000));
+  await sim.runForAsync(1_000);
+  sim.narrow(sim.peer(4), 100);
+  const script = start(4, [0]);
+  await settle(sim, meetCluster(script.runtime));
+  await settle(sim, awaitRegistry(script));
+  expect(script.presence("online").size).toBe(500);
+  expect(warn).not.toHaveBeenCalled();
+  for (const index of [0, 1]) sim.block(sim.peer(index));
+  await settle(sim, awaitRegistry(script), 2_500);
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining(replicas[1].address));
 });

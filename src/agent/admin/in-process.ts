@@ -1,6 +1,6 @@
 // Serves the admin service to a client in the same process, without a port.
 
-import { createRouterTransport, type Transport } from "@connectrpc/connect";
+import { createRouterTransport, type Interceptor, type Transport } from "@connectrpc/connect";
 import type { Peer } from "gossip/internal/peer.js";
 import { AdminService } from "../gen/gossip/admin/v1/admin_pb.js";
 import { EventLog } from "./cluster/event-log.js";
@@ -10,6 +10,9 @@ import { resolveAdminOptions } from "./common/options.js";
 import { WatcherSlots } from "./common/watcher-slots.js";
 import { newMethods } from "./new-methods.js";
 import { errorInterceptor } from "./protocols/admin-error.js";
+
+/** Matches the names of the methods that read or write maps. `ListState` lists them. */
+const MAP_METHOD = /Map|^ListState$/;
 
 /** Returns a transport to the peer's admin service. It gives access to the stores, as the peer itself does. */
 export function inProcessTransport(peer: Peer): Transport {
@@ -26,6 +29,18 @@ export function inProcessTransport(peer: Peer): Transport {
   };
   const methods = newMethods(setup, new WatcherSlots(limits.maxWatchers));
   return createRouterTransport((router) => router.service(AdminService, methods), {
-    router: { interceptors: [errorInterceptor(logger)] },
+    router: { interceptors: [errorInterceptor(logger), awaitMaps(peer)] },
   });
+}
+
+/**
+ * Delays the calls about maps until the peer, which has only just joined, has received the maps. A write must wait too:
+ * it takes the lifetime of the existing map, and a delete needs the key that it removes.
+ */
+function awaitMaps(peer: Peer): Interceptor {
+  return (next) => async (request) => {
+    const { method, signal } = request;
+    if (MAP_METHOD.test(method.name)) await peer.runtime.features.maps.supplied({ signal });
+    return await next(request);
+  };
 }

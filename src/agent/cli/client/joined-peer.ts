@@ -20,6 +20,8 @@ import { setCleanUp } from "../common/interrupt.js";
 
 /** How long to wait for the members' registry entries, which list the stores, shards and handlers. */
 const REGISTRY_TIMEOUT_MS = 2_000;
+/** How often that wait is repeated while entries are still being transferred. */
+const MAX_REGISTRY_WAITS = 30;
 
 interface TlsFlags {
   readonly tlsCa?: string;
@@ -31,13 +33,35 @@ interface TlsFlags {
 export async function joinedTransport(flags: TlsFlags): Promise<Transport> {
   const peer = await startPeer(flags);
   setCleanUp(() => peer.leave());
-  const { members, features } = peer.runtime;
-  members.isSelfHidden = true;
-  // Go on after a timeout: the user may be looking for the member that does not answer.
-  await features.registry
-    .confirmed({ timeoutMs: REGISTRY_TIMEOUT_MS }, { spares: ONCE_SUPPLIED })
-    .catch(() => {});
+  peer.runtime.members.isSelfHidden = true;
+  await awaitRegistry(peer);
   return inProcessTransport(peer);
+}
+
+/**
+ * Waits for the members' registry entries. If a member does not answer, it warns and goes on, because the user may be
+ * looking for that member.
+ */
+export async function awaitRegistry(peer: Peer): Promise<void> {
+  const { registry } = peer.runtime.features;
+  const isInTransfer = (): boolean =>
+    registry.core.offers.some(
+      ({ owner, seq }) => seq > 0 && peer.members().has(owner) && !registry.core.hasCopyOf(owner),
+    );
+  for (let waits = 1; ; waits += 1) {
+    try {
+      return await registry.confirmed(
+        { timeoutMs: REGISTRY_TIMEOUT_MS },
+        { spares: ONCE_SUPPLIED },
+      );
+    } catch (error) {
+      if (thrownCode(error) !== "NOT_READY") throw error;
+      if (waits < MAX_REGISTRY_WAITS && isInTransfer()) continue;
+      return console.error(
+        `gossip: the answer may be incomplete (${printable(thrownText(error))})`,
+      );
+    }
+  }
 }
 
 /** Reads the options as a replica does, or as an agent does if `GOSSIP_CONFIG` names its config file. */
