@@ -1,7 +1,10 @@
 // Tests that a one-off member takes no work, is no evidence of a cluster, and ends without an incident.
 
+import { createClient } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
+import { inProcessTransport } from "../../src/agent/admin/in-process.js";
 import { awaitRegistry } from "../../src/agent/cli/client/joined-peer.js";
+import { AdminService } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { meetCluster } from "../../src/peer/one-off-start.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { Peer } from "../../src/peer/peer.js";
@@ -273,7 +276,7 @@ test("a command waits for registry entries that are in transfer, and warns of a 
   const online = replicas[0].presence("online");
   for (let index = 0; index < 500; index += 1) online.set(`user-${index}`, new Uint8Array(1_000));
   await sim.runForAsync(1_000);
-  sim.narrow(sim.peer(4), 100);
+  for (const index of [0, 1]) sim.narrow(sim.peer(index), 100);
   const script = start(4, [0]);
   await settle(sim, meetCluster(script.runtime));
   await settle(sim, awaitRegistry(script));
@@ -282,4 +285,17 @@ test("a command waits for registry entries that are in transfer, and warns of a 
   for (const index of [0, 1]) sim.block(sim.peer(index));
   await settle(sim, awaitRegistry(script), 2_500);
   expect(warn).toHaveBeenCalledWith(expect.stringContaining(replicas[1].address));
+});
+
+test("a command's write waits for a map that is in transfer, and takes that map's lifetime", async () => {
+  const { sim, start, replicas } = besideClusters([[]]);
+  const blocked = replicas[0].map("blocked", { expireAfterMs: 86_400_000 });
+  for (let index = 0; index < 500; index += 1) blocked.set(`user-${index}`, new Uint8Array(1_000));
+  sim.narrow(sim.peer(0), 100);
+  const script = start(4, [0]);
+  await settle(sim, meetCluster(script.runtime));
+  const client = createClient(AdminService, inProcessTransport(script));
+  const value = { kind: { case: "data" as const, value: Uint8Array.of(1) } };
+  await settle(sim, client.setMapEntry({ map: "blocked", key: "mallory", value, seenByAll: true }));
+  expect(blocked.has("mallory")).toBe(true);
 });

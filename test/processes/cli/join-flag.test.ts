@@ -3,7 +3,6 @@
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { json } from "gossip";
 import { expect, test } from "vitest";
 import { gossip } from "../../support/command.js";
 import { testFolder } from "../../support/folder.js";
@@ -15,15 +14,6 @@ test("`store get --join` reads a replica's key", async () => {
   const env = { GOSSIP_LISTEN: replica.address };
   const ended = await gossip(["store", "get", "sessions", "ada", "--join"], { env });
   expect(ended).toMatchObject({ code: 0, stdout: "36\n", stderr: "" });
-});
-
-test("`map set --join` waits for a large map, and writes to the map with that lifetime", async () => {
-  const replica = await startPeer();
-  const map = replica.map("blocked", { codec: json(), expireAfterMs: 86_400_000 });
-  for (let index = 0; index < 2_000; index += 1) map.set(`user-${index}`, "x".repeat(2_000));
-  const env = { GOSSIP_LISTEN: replica.address };
-  await gossip(["map", "set", "blocked", "mallory", "true", "--seen-by-all", "--join"], { env });
-  expect(map.get("mallory")).toBe(true);
 });
 
 test("--join reads the address, the cluster's name and the keys from the file in GOSSIP_CONFIG", async () => {
