@@ -105,3 +105,16 @@ test("a sole replica counts as joined within 10 s if its seed name resolves only
   );
   expectFullMemberLists(sim, 10_000);
 });
+
+test("a peer joins at once even if its seed's record changes during their first exchange", () => {
+  for (let changeAtMs = 0; changeAtMs < 8; changeAtMs += 1) {
+    const sim = new Simulator({ seed: 1, peers: 2, start: "stopped" });
+    const [seed, joining] = sim.peers;
+    sim.restart(seed, { seeds: [] });
+    sim.runFor(5_000);
+    sim.restart(joining, { seeds: [seed.address] });
+    sim.after(changeAtMs, () => void seed.peer.cordon());
+    sim.runFor(1_000);
+    expect(joining.peer.members().size, `a change after ${changeAtMs} ms`).toBe(2);
+  }
+});

@@ -182,7 +182,14 @@ export class Exchanges implements Module {
       else this.#sendRecords(link, seq, []);
       return;
     }
-    this.#sendRecords(link, seq, this.#find(hashes));
+    const { table } = this.#context;
+    const records = this.#find(hashes);
+    // A record that has changed since the probe no longer has the requested hash. If that is our own, a joining peer
+    // would list no member with which to repeat the exchange.
+    const isJoining = table.live(link.address ?? "") === undefined;
+    if (isJoining && records.length < hashes.length && !records.includes(table.own))
+      records.push(table.own);
+    this.#sendRecords(link, seq, records);
   }
 
   /**
