@@ -98,7 +98,7 @@ function lossText(lost: readonly Copy[]): string {
   const keys = count === 1 ? "1 key is" : `${count} keys are`;
   return [
     `${keys} lost, because this member has ended with ${lastCopiesText(lost)}.`,
-    "Keep it running until its replacement is ready, give it a dataDir (GOSSIP_DATA_DIR) that outlasts it, or let agents hold the store.",
+    "Keep it running until its replacement is ready (see GOSSIP_GRACE_PERIOD), give it a dataDir (GOSSIP_DATA_DIR) that outlasts it, or let agents hold the store.",
     "If a replacement was running, its framework may start the peer only at the first request that needs it:",
     "open the store before the server listens, with node --import (see docs/guides/any-framework.md)",
   ].join(" ");
