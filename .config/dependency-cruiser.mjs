@@ -11,7 +11,7 @@ const ORDER = {
     pubsub peer adapters simulator verification metrics internal . agent`,
   "src/base": "core protobuf . input time system values",
   "src/base/core": "timing . collections members throttling",
-  "src/transport": ". tls dns connections grpc services host",
+  "src/transport": "tls . dns connections grpc services host",
   "src/membership": "core codec driver .",
   "src/membership/core":
     "discovery table replication links overlay detection self exchanges updates joining .",
