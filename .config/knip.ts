@@ -12,6 +12,7 @@ export default {
     "test/**/*.test.ts",
     "test/faults/support/table-reporter.ts",
     "test/engines/support/runner.ts",
+    "test/kubernetes/run-plan.ts",
     "test/processes/soak/worker.ts",
     "test/applications/*.ts",
     "test/platforms/smoke.js",

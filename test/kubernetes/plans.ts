@@ -1,0 +1,38 @@
+// A plan says what happens in one cluster, as in "k8s: scale 1, pull 25, drain".
+
+import { SCENARIOS } from "./scenarios.js";
+import { SET_UPS } from "./set-ups.js";
+
+const INCIDENTS = "pull 25, delete-all, scale 1, drain, pull 2, scale 3, crowd, vanish";
+const DOCTOR = "exec npx --no gossip doctor --join";
+
+export const RELEASE_PLANS: readonly string[] = [
+  `dns: ${DOCTOR}, restart, bad-release, scale 5, scale 2, scale 3, drain-each, crash`,
+  `dns: ${INCIDENTS}`,
+  `k8s: ${INCIDENTS}`,
+  "stores: restart, drain-each, delete-all",
+  "agents: restart, drain-each",
+];
+
+export interface Step {
+  readonly text: string;
+  readonly run: () => unknown;
+}
+
+export function parsePlan(plan: string): { setUp: string; steps: Step[] } {
+  const [setUp = "", list = ""] = plan.split(/:(.*)/s);
+  checkName("set-up", setUp, SET_UPS);
+  const texts = list.split(",").map((text) => text.trim());
+  return { setUp, steps: texts.filter((text) => text !== "").map(parseStep) };
+}
+
+function parseStep(text: string): Step {
+  const [name = "", ...args] = text.split(/\s+/);
+  checkName("scenario", name, SCENARIOS);
+  return { text, run: () => SCENARIOS[name](...args) };
+}
+
+function checkName(kind: string, name: string, table: object): void {
+  if (Object.hasOwn(table, name)) return;
+  throw new Error(`There is no ${kind} "${name}". Choose from: ${Object.keys(table).join(", ")}.`);
+}

@@ -1,0 +1,54 @@
+// `npm run test:kubernetes` runs the shipped manifests under a real control plane and CoreDNS, with 100 users who must
+// stay logged in. A stand-in replaces the kubelets. It prints one line for each step, and fails if a session or a write
+// was lost, or if a step did not finish.
+//
+// Each argument is a plan for one cluster: a set-up of set-ups.ts, and steps of scenarios.ts. The clusters run side by
+// side. Without an argument, the release's plans run. For example:
+//
+//   npm run test:kubernetes -- "dns: restart, exec npx --no gossip doctor --join" "k8s: pull 25, delete-all"
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ROOT } from "../files/packages.js";
+import { atExit } from "../support/at-exit.js";
+import { parsePlan, RELEASE_PLANS } from "./plans.js";
+import { installShop } from "./shop-image.js";
+
+const PROGRAMS = join(ROOT, ".cache/kubernetes/bin");
+
+/** Runs a plan in a network without a route out. All processes and mounts end with the first process. */
+async function runCluster(plan: string, app: string, logs: string): Promise<boolean> {
+  mkdirSync(logs);
+  const namespaces = ["--net", "--pid", "--mount-proc", "--kill-child"];
+  const node = [process.execPath, "--import", import.meta.resolve("tsx")];
+  const main = join(ROOT, "test/kubernetes/run-plan.ts");
+  const child = spawn("unshare", [...namespaces, ...node, main, plan], {
+    cwd: logs,
+    env: { PATH: `${PROGRAMS}:${process.env.PATH}:/usr/sbin`, APP: app, LOGS: logs },
+    stdio: ["ignore", "inherit", "inherit"],
+  });
+  atExit(() => child.kill("SIGKILL"));
+  const [code] = await once(child, "exit");
+  return code === 0;
+}
+
+const plans = process.argv.length > 2 ? process.argv.slice(2) : RELEASE_PLANS;
+for (const plan of plans) parsePlan(plan);
+if (process.getuid?.() !== 0) throw new Error("Run this as root, because it creates namespaces.");
+if (!existsSync(join(PROGRAMS, "coredns"))) throw new Error("Run .ci/install --release first.");
+
+// The containers do not run as root, and must be able to read the shop.
+process.umask(0o022);
+const image = mkdtempSync(join(tmpdir(), "gossip-shop-"));
+atExit(() => rmSync(image, { recursive: true, force: true }));
+const app = await installShop(image);
+
+const logs = mkdtempSync(join(tmpdir(), "gossip-kubernetes-logs-"));
+console.log(`Each cluster has its logs in a folder of ${logs}. Read events.log first.`);
+const results = await Promise.all(
+  plans.map((plan, index) => runCluster(plan, app, join(logs, String(index + 1)))),
+);
+process.exitCode = results.every(Boolean) ? 0 : 1;

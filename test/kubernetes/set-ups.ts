@@ -1,0 +1,46 @@
+// The objects that a cluster starts with: the shipped manifests, changed only as the manual tells an operator to.
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parseAllDocuments } from "yaml";
+import { ROOT } from "../files/packages.js";
+
+const RBAC_KINDS = ["ServiceAccount", "Role", "RoleBinding"];
+
+/** The scenarios act on the first Deployment or StatefulSet of a set-up. */
+export const SET_UPS = {
+  /** The shop, whose seed is a headless Service. */
+  dns: () => shop({}),
+
+  /** The shop, which lists its pods through the API, with the Role of the agents' manifest. */
+  k8s: () => [
+    ...read("deploy/kubernetes.yaml").filter(({ kind }) => RBAC_KINDS.includes(kind)),
+    ...shop({ GOSSIP_SEEDS: "k8s://app=shop" }, { serviceAccountName: "gossip" }),
+  ],
+
+  /** Three agents that hold the shop's stores. */
+  stores: () => [
+    ...read("deploy/kubernetes-stores.yaml"),
+    ...shop({ GOSSIP_SEEDS: "store-agents:7946", HOLD_STORES: "false" }),
+  ],
+
+  /** Three agents, without a shop or users. */
+  agents: () => read("deploy/kubernetes.yaml"),
+};
+
+function read(manifest: string) {
+  const documents = parseAllDocuments(readFileSync(join(ROOT, manifest), "utf8"));
+  return documents.map((document) => document.toJS());
+}
+
+function shop(variables: Record<string, string>, podFields = {}) {
+  const objects = read("examples/shop/kubernetes.yaml");
+  const pod = objects.find(({ kind }) => kind === "Deployment").spec.template.spec;
+  const [container] = pod.containers;
+  container.env = [
+    ...container.env.filter(({ name }) => !(name in variables)),
+    ...Object.entries(variables).map(([name, value]) => ({ name, value })),
+  ];
+  Object.assign(pod, podFields);
+  return objects;
+}
