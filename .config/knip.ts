@@ -38,6 +38,8 @@ export default {
     "go",
     "dpkg-query",
     "faketime",
+    "nsenter",
+    "unshare",
   ],
   ignore: ["src/**/gen/**", "test/packed/{project,frameworks,pubsub}/**"],
 } satisfies KnipConfig;
