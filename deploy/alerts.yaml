@@ -11,14 +11,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is part of no cluster"
           action: Check that its seeds are right, that a peer listens there, and that they reach each other.
+      # A failed member stays listed for a day, even if the platform has replaced it at another address. So the alert
+      # ends when as many members are live as an hour ago, or when the failure is an hour old.
       - alert: GossipMembersFailed
-        expr: max by (job, namespace, cluster) (gossip_members{status="failed"}) > 0
+        expr: >-
+          max by (job, namespace, cluster) (gossip_members{status="failed"}) > 0
+          unless max by (job, namespace, cluster) (gossip_members{status="live"})
+          >= max by (job, namespace, cluster) (gossip_members{status="live"} offset 1h)
+          unless max by (job, namespace, cluster) (gossip_members{status="failed"})
+          <= max by (job, namespace, cluster) (gossip_members{status="failed"} offset 1h)
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} members of {{ $labels.job }} failed and have not come back"
-          action: See `gossip members`; start them again, or take them off the lists with `gossip forget`.
+          summary: "{{ $value }} members of {{ $labels.job }} failed, and not all have been replaced"
+          action: See `gossip members`, and why your platform starts no replacement. Otherwise start them again.
       # The first part takes the crash loops that other members report, and finds the instance of each address.
       # The second counts the restarts that Prometheus sees, in case no other member survives. A start time that
       # goes back is no restart: it means that several processes answer at one port.

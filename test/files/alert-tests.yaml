@@ -186,3 +186,20 @@ tests:
       - expr: count_over_time(ALERTS[12m])
         eval_time: 12m
         exp_samples: []
+  # Each job loses a member after 70 minutes.
+  - interval: 1m
+    input_series:
+      - { series: 'gossip_members{status="failed",job="replaced"}', values: 0x69 1x130 }
+      - { series: 'gossip_members{status="live",job="replaced"}', values: 3x69 2 3x129 }
+      - { series: 'gossip_members{status="failed",job="missing"}', values: 0x69 1x130 }
+      - { series: 'gossip_members{status="live",job="missing"}', values: 3x69 2x130 }
+      - { series: 'gossip_members{status="failed",job="shrunk later"}', values: 0x69 1x130 }
+      - { series: 'gossip_members{status="live",job="shrunk later"}', values: 3x149 2x50 }
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="GossipMembersFailed",alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - { labels: '{job="missing"}', value: 1 }
+      - expr: count by (job) (ALERTS{alertname="GossipMembersFailed",alertstate="firing"})
+        eval_time: 180m
+        exp_samples: []
