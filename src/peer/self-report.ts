@@ -78,17 +78,46 @@ interface Reporter extends HealthSources {
 
 /**
  * Registers the request handler that produces this member's report for `gossip doctor`. Each report dials other
- * members, so only one is produced at a time, which limits the dials that remote requests can trigger.
+ * members, so concurrent requests share one report. That also limits the dials that remote requests can trigger.
  */
 export function serveSelfReport(peer: Reporter, requests: Requests): void {
-  requests.handlers.add(DIAGNOSIS_QUESTION, { concurrency: 1, maxWaiting: 2 }, (_, { signal }) =>
-    selfReport(peer, signal),
-  );
+  let shared: SharedReport | undefined;
+  requests.handlers.add(DIAGNOSIS_QUESTION, {}, async (_, { signal }): Promise<SelfReport> => {
+    const askedAt = peer.setup.environment.wallClockMs();
+    if (shared === undefined || shared.isOver) shared = new SharedReport(peer);
+    return { ...(await shared.awaitFor(signal)), askedAt };
+  });
 }
 
-async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfReport> {
+/** A report in the making. It is cut short only if all its requesters have given up. */
+class SharedReport {
+  readonly #over = new AbortController();
+  readonly #report: Promise<Omit<SelfReport, "askedAt">>;
+  #requesterCount = 0;
+
+  constructor(peer: Reporter) {
+    this.#report = selfReport(peer, this.#over.signal).finally(() => this.#over.abort());
+  }
+
+  get isOver(): boolean {
+    return this.#over.signal.aborted;
+  }
+
+  awaitFor(signal: AbortSignal): Promise<Omit<SelfReport, "askedAt">> {
+    this.#requesterCount += 1;
+    onAbort(signal, () => {
+      this.#requesterCount -= 1;
+      if (this.#requesterCount === 0) this.#over.abort();
+    });
+    return this.#report;
+  }
+}
+
+async function selfReport(
+  peer: Reporter,
+  signal: AbortSignal,
+): Promise<Omit<SelfReport, "askedAt">> {
   const { options, environment } = peer.setup;
-  const askedAt = environment.wallClockMs();
   const names = new NameResolver(options.lookup && sourcesOf(options.lookup));
   const [blockedMs, unreachable, exposedAt] = await Promise.all([
     longestBlockMs(signal),
@@ -103,7 +132,7 @@ async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfRepo
     source?.error === undefined ? [] : [`${seed}: ${source.error}`.slice(0, MAX_TEXT_LENGTH)],
   );
   const losses = peer.features.shards.latestLosses
-    .filter(({ at }) => askedAt - at < LOSS_REPORTED_MS)
+    .filter(({ at }) => environment.wallClockMs() - at < LOSS_REPORTED_MS)
     .map(({ message, at }) => ({ message: message.slice(0, MAX_TEXT_LENGTH), at }));
   return {
     losses,
@@ -114,7 +143,6 @@ async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfRepo
     keyIds,
     sourceFaults,
     version: VERSION,
-    askedAt,
     answeredAt: environment.wallClockMs(),
     ...measured,
   };

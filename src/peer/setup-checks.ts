@@ -5,6 +5,7 @@ import { isLoopback, parseListenAddress } from "../base/core/members/address.js"
 import { warnOnce } from "../base/logger.js";
 import { printable } from "../base/printable-text.js";
 import {
+  CHECK_NAMES,
   type FailedCheck,
   failedChecks,
   type HeldStore,
@@ -36,6 +37,9 @@ export interface SetupReport {
   readonly hasGoneAlone: boolean;
   readonly hasDataDir: boolean;
   readonly backedStores: readonly string[];
+  /** Releases up to 0.9.0 report neither this nor `ignoredChecks`. */
+  readonly hasGracePeriod?: boolean | undefined;
+  readonly ignoredChecks?: readonly string[] | undefined;
 }
 
 interface Checked {
@@ -90,6 +94,8 @@ export class SetupChecks {
       hasGoneAlone: this.#peer.join.hasGoneAlone,
       hasDataDir,
       backedStores: [...this.backedStores].slice(0, MAX_REPORTED),
+      hasGracePeriod: this.#peer.setup.options.gracePeriodMs !== undefined,
+      ignoredChecks: CHECK_NAMES.filter((check) => this.#isIgnored(check)),
     };
   }
 

@@ -5,6 +5,7 @@ import type { Command } from "commander";
 import { agentCommand } from "./agent/agent.js";
 import { certsCommand } from "./certs/certs.js";
 import { askCommand } from "./commands/ask.js";
+import { checkCommand } from "./commands/check.js";
 import { cordonCommand, readyCommand, uncordonCommand } from "./commands/cordon.js";
 import { doctorCommand } from "./commands/doctor.js";
 import { eventsCommand } from "./commands/events.js";
@@ -57,6 +58,7 @@ export function program(): Command {
       subscribeCommand(),
     ],
     "Diagnostic commands:": [
+      checkCommand(),
       doctorCommand(),
       explainCommand(),
       eventsCommand(),

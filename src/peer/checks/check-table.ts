@@ -110,10 +110,17 @@ export const LOST_INTERRUPT: FailedCheck = {
   remedy: 'pass signals: ["SIGTERM", "SIGINT"] to shutDownOnSignal',
 };
 
-/** The check that only `gossip doctor` can run, because it compares the members. */
+// Only an examination of the cluster runs the next three checks. The peer never warns of them.
 export const SHARED_MACHINE = "shared-machine";
+export const ONE_MACHINE = "one-machine";
+export const NO_GRACE_PERIOD = "no-grace-period";
 
-export const CHECK_NAMES: readonly string[] = [...Object.keys(CHECKS), SHARED_MACHINE];
+export const CHECK_NAMES: readonly string[] = [
+  ...Object.keys(CHECKS),
+  SHARED_MACHINE,
+  ONE_MACHINE,
+  NO_GRACE_PERIOD,
+];
 
 export function failedChecks(facts: SetupFacts): FailedCheck[] {
   return Object.entries(CHECKS).flatMap(([check, mistakesIn]) =>

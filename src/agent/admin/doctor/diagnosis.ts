@@ -17,6 +17,7 @@ import {
 import { isWithoutHandler, MAX_EXAMINED, NUMBER } from "../cluster/member-reports.js";
 import { listStores } from "../stores/store-list.js";
 import { type Examination, findingsOf } from "./findings.js";
+import { risksOf } from "./risks.js";
 import { isSingleProcess, type ReportingMember, setupNotes, survivalOf } from "./setup-notes.js";
 import { capacityFindings, memoryLimitsOf, workFindings } from "./work-findings.js";
 
@@ -36,6 +37,8 @@ const SETUP = v.object({
   ),
   machineId: v.optional(TEXT),
   backedStores: TEXTS,
+  hasGracePeriod: v.optional(v.boolean()),
+  ignoredChecks: v.optional(TEXTS),
 });
 const REPORT = v.object({
   version: TEXT,
@@ -107,6 +110,7 @@ export class Diagnosis {
       if (before.has(subject)) findings.push(finding);
     findings.push(...capacityFindings(this.#peer, stores));
     findings.sort((a, b) => a.severity.localeCompare(b.severity));
+    const ignored = this.#peer.runtime.setup.checks?.ignored ?? [];
     return create(DiagnoseResponseSchema, {
       findings,
       members: new Set([...incarnations.keys(), ...examined.keys()]).size,
@@ -114,6 +118,7 @@ export class Diagnosis {
       memoryLimits: memoryLimitsOf(stores),
       setup: {
         notes: setupNotes(reporting, stores),
+        risks: risksOf(reporting, stores).filter(({ check }) => !ignored.includes(check)),
         survivals: stores.map((store) => survivalOf(store, reporting)),
       },
     });

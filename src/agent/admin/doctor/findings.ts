@@ -47,14 +47,17 @@ type Problem = readonly [
   severity: Severity,
   problem: string,
   remedy: string,
-  at?: number,
+  more?: Pick<Finding, "at" | "harmless">,
 ];
+
+const HARMLESS = { harmless: true };
 
 const OUTBOUND_ONLY: Problem = [
   "one-way",
   "warning",
   "no member can connect to it, so it works only over the links that it opens",
   "none for a caller on a platform such as Cloud Run; otherwise open its port, and check the address that it advertises",
+  HARMLESS,
 ];
 
 /** One problem that `gossip doctor` reports, with the affected member and a remedy. */
@@ -66,6 +69,8 @@ export interface Finding {
   readonly problem: string;
   readonly remedy: string;
   readonly at?: Timestamp;
+  /** Whether the finding is about the past, or needs no remedy. It does not fail `gossip check`. */
+  readonly harmless?: boolean;
 }
 
 /** Information from the agent's own peer that supplements the self-reports. */
@@ -125,9 +130,8 @@ export function findingsOf(
       );
     }
     if (examination !== undefined) problems.push(...answerProblems(examination, version));
-    return problems.map(([check, severity, problem, remedy, at]) => {
-      const finding = { severity, check, address, name: info.name, problem, remedy };
-      return at === undefined ? finding : { ...finding, at: timestampOf(at) };
+    return problems.map(([check, severity, problem, remedy, more]) => {
+      return { severity, check, address, name: info.name, problem, remedy, ...more };
     });
   });
 }
@@ -153,10 +157,12 @@ function* crashProblems(
   } else if (status === "failed") {
     const reason = failureReasonOf(address);
     const problem = reason === undefined ? "it has failed" : `it has failed (${reason})`;
-    const restart = `start it again, or run gossip forget ${address}`;
+    const usual = `none if your platform has replaced it; otherwise start it again. This finding ends after a day, or with gossip forget ${address}`;
     const ifSilent =
-      "; if it still runs, see its log for a blocked event loop, and check its network";
-    yield ["failed", "warning", problem, reason?.includes("answer") ? restart + ifSilent : restart];
+      ". If it still runs, see its log for a blocked event loop, and check its network";
+    const remedy = reason?.includes("answer") ? usual + ifSilent : usual;
+    // A backup that is still missing has its own finding.
+    yield ["failed", "warning", problem, remedy, HARMLESS];
   }
 }
 
@@ -272,14 +278,10 @@ function* blockProblems({ blockedMs, recentBlocks }: SelfReport): Generator<Prob
   if (totalMs >= NOTABLE_BLOCKS_MS) {
     const blocks = count > 1 ? `, in ${count} blocks of up to ${longestMs} ms` : "";
     const problem = `its event loop was blocked for ${totalMs} ms of the last ${RECENT_BLOCKS_MS / 60_000} minutes${blocks}`;
-    yield ["event-loop", "warning", problem, BLOCKED_REMEDY];
+    yield ["event-loop", "warning", problem, BLOCKED_REMEDY, HARMLESS];
   } else if (blockedMs >= BLOCKED_MS) {
-    yield [
-      "event-loop",
-      "warning",
-      `its event loop was blocked for ${blockedMs} ms`,
-      BLOCKED_REMEDY,
-    ];
+    const problem = `its event loop was blocked for ${blockedMs} ms`;
+    yield ["event-loop", "warning", problem, BLOCKED_REMEDY, HARMLESS];
   }
 }
 
@@ -313,7 +315,7 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
   }
   for (const { message, at } of report.losses ?? []) {
     const remedy = "restore what the application cannot rebuild; this finding ends after an hour";
-    yield ["lost-state", "warning", message, remedy, at];
+    yield ["lost-state", "warning", message, remedy, { ...HARMLESS, at: timestampOf(at) }];
   }
 }
 
@@ -328,7 +330,9 @@ function* warningProblems(
     if (unreachable !== undefined && !dialable.has(unreachable)) continue;
     // A peer's warning has the form "problem: remedy". Split it at the last colon.
     const [, problem = warning, remedy = "see its log"] = /^(.*): (.*)$/s.exec(warning) ?? [];
-    yield ["warning", "warning", problem, remedy];
+    // A store that is still full has its own finding.
+    const harmless = problem.endsWith("has refused writes for lack of room");
+    yield ["warning", "warning", problem, remedy, harmless ? HARMLESS : {}];
   }
 }
 

@@ -11,13 +11,14 @@ import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
 import type { Finding } from "./findings.js";
 
 /** A member that has given a report. Releases up to 0.8.0 report no set-up. */
-export interface ReportingMember extends Pick<MemberDetail, "address" | "info" | "ownsKeys"> {
+export interface ReportingMember
+  extends Pick<MemberDetail, "address" | "info" | "ownsKeys" | "reason"> {
   readonly setup: SetupReport | undefined;
 }
 
-type Members = ReadonlyMap<string, ReportingMember>;
+export type Members = ReadonlyMap<string, ReportingMember>;
 type Mistake = SetupReport["failedChecks"][number];
-type Note = Omit<Finding, "severity"> & { readonly severity: "note" };
+export type Note = Omit<Finding, "severity"> & { readonly severity: "note" };
 
 const GONE_ALONE: Mistake = {
   check: "alone",
@@ -39,10 +40,18 @@ export function setupNotes(members: Members, stores: readonly StoreSummary[]): N
   });
 }
 
-function* missingChecks({ setup, ownsKeys }: ReportingMember): Generator<Mistake> {
+export function isAgent({ setup, ownsKeys }: ReportingMember): boolean {
   // An older agent shows only by its default for `ownsKeys`.
-  const isAgent = setup?.isAgent ?? ownsKeys === "auto";
-  if (isAgent || setup?.isChecked) return;
+  return setup?.isAgent ?? ownsKeys === "auto";
+}
+
+export function hasBacking({ name }: StoreSummary, members: Members): boolean {
+  return [...members.values()].some(({ setup }) => setup?.backedStores.includes(name));
+}
+
+function* missingChecks(member: ReportingMember): Generator<Mistake> {
+  const { setup } = member;
+  if (isAgent(member) || setup?.isChecked) return;
   yield {
     check: "no-checks",
     problem: "it holds a store, and ran no checks of its set-up",
@@ -85,8 +94,8 @@ export function survivalOf(store: StoreSummary, members: Members) {
   const { name, holders, shares, shardsWithoutBackup } = store;
   const atAll = (test: (address: string) => unknown) => holders.length > 0 && holders.every(test);
   const journalAt = (holder: string) => shares.find(({ address }) => address === holder)?.journal;
-  const isBacked = [...members.values()].some(({ setup }) => setup?.backedStores.includes(name));
-  const isDurable = isBacked || atAll((holder) => journalAt(holder) === "working");
+  const backed = hasBacking(store, members);
+  const isDurable = backed || atAll((holder) => journalAt(holder) === "working");
   const isSavedAtStop = atAll(
     (holder) => members.get(holder)?.setup?.hasDataDir && journalAt(holder) !== "stale",
   );
@@ -94,6 +103,7 @@ export function survivalOf(store: StoreSummary, members: Members) {
     store: name,
     oneCrash: isDurable || shardsWithoutBackup === 0,
     stopOfAll: isDurable || isSavedAtStop,
+    backed,
   };
 }
 

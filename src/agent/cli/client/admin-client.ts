@@ -60,12 +60,7 @@ export function clientCommand(
         .default(DEFAULT_ADMIN_ADDRESS)
         .argParser(parseAdminAddress),
     )
-    .addOption(
-      new Option("--timeout <duration>", "how long the agent may take to answer")
-        .env("GOSSIP_TIMEOUT")
-        .default(timeoutMs, `${timeoutMs / 1_000}s`)
-        .argParser(parseDuration),
-    )
+    .addOption(timeoutFlag(timeoutMs, "how long the agent may take to answer"))
     .addOption(fileFlag("--tls-ca <file>", "the trusted authorities, as PEM; connects with TLS"))
     .addOption(fileFlag("--tls-cert <file>", "a certificate to show the agent, as PEM"))
     .addOption(fileFlag("--tls-key <file>", "the key of that certificate"))
@@ -74,6 +69,24 @@ export function clientCommand(
     );
   addJoinFlag(command, needsAgent);
   return hasFormats ? withOutputFlags(command) : command;
+}
+
+/** Creates a command that never asks an agent, as if `--join` were always given. */
+export function joiningCommand(name: string, timeoutMs: number, timeoutText: string): Command {
+  const command = new Command(name)
+    .addOption(timeoutFlag(timeoutMs, timeoutText))
+    .addOption(fileFlag("--tls-ca <file>", "the trusted authorities, as PEM"))
+    .addOption(fileFlag("--tls-cert <file>", "a certificate to show the members, as PEM"))
+    .addOption(fileFlag("--tls-key <file>", "the key of that certificate"))
+    .addOption(new Option("--join").default(true).hideHelp());
+  return withOutputFlags(command);
+}
+
+function timeoutFlag(timeoutMs: number, description: string): Option {
+  return new Option("--timeout <duration>", description)
+    .env("GOSSIP_TIMEOUT")
+    .default(timeoutMs, `${timeoutMs / 1_000}s`)
+    .argParser(parseDuration);
 }
 
 function fileFlag(flags: string, description: string): Option {

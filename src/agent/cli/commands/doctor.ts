@@ -2,16 +2,13 @@
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import type {
-  DiagnoseResponse,
-  Finding,
-  StoreSurvival,
-} from "../../gen/gossip/admin/v1/admin_pb.js";
+import type { DiagnoseResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { EXIT_CRITICAL, EXIT_FAILURE } from "../common/exit-codes.js";
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
+import { showFinding, showSurvival } from "../output/diagnosis-text.js";
 
 const OLD_AGENT = "this agent is too old to check the set-up: upgrade it, or use --join";
 
@@ -22,7 +19,9 @@ export function doctorCommand(): Command {
     .action(async (flags: ClientFlags & { readonly strict?: boolean }) => {
       const answer = await ask(flags, (client, options) => client.diagnose({}, options));
       if (flags.strict) countNotes(answer);
-      printAnswer("doctor", answer, flags, () => show(answer, flags));
+      const hasStrictNotes = (answer.setup?.notes.length ?? 0) > 0;
+      answer.setup?.notes.push(...answer.setup.risks.splice(0));
+      printAnswer("doctor", answer, flags, () => show(answer, flags, hasStrictNotes));
       const { length } = answer.findings;
       if (length === 0 && flags.strict && answer.setup === undefined)
         throw new CommandFailed(OLD_AGENT);
@@ -44,7 +43,7 @@ export function doctorCommand(): Command {
     text: `It finds one-way and cut pairs, clock skew, crash loops, blocked event loops, mixed versions,
 certificates near expiry, limits nearly reached, plain text on a public address, members that failed or do
 not serve, and shards, singletons, stores and maps that have stopped, are full or have lost state.
-Its notes name mistakes in the set-up, and it says what each store survives.`,
+Its notes name mistakes in the set-up, and it says what each store survives. In a pipeline, use gossip check.`,
     failure: `the worst finding is a warning; ${EXIT_CRITICAL} if it is critical`,
   });
 }
@@ -57,28 +56,16 @@ function countNotes({ findings, setup }: DiagnoseResponse): void {
 function show(
   { findings, members, examined, memoryLimits, setup }: DiagnoseResponse,
   { header }: ClientFlags,
+  hasStrictNotes: boolean,
 ): void {
   const { notes = [], survivals = [] } = setup ?? {};
   for (const finding of findings) showFinding(finding);
   if (!header) return;
   for (const note of notes) showFinding(note);
-  for (const each of survivals)
-    console.log(printable(`store "${each.store}" survives ${survivalText(each)}`));
+  for (const survival of survivals) showSurvival(survival);
   for (const limit of memoryLimits) console.log(printable(`memory limit: ${limit}`));
-  const exception = notes.length === 0 ? "" : " but notes, for which --strict would fail";
+  const failing = hasStrictNotes ? "--strict" : "gossip check";
+  const exception = notes.length === 0 ? "" : ` but notes, for which ${failing} would fail`;
   const verdict = findings.length === 0 ? `, and found nothing${exception}` : "";
   console.log(`examined ${examined} of ${members} live members${verdict}`);
-}
-
-function showFinding({ severity, check, address, name, problem, remedy }: Finding): void {
-  const who = name === "" ? address : `${address} (${name})`;
-  console.log(printable(`${severity.padEnd(8)}  ${check}  ${who}: ${problem}`));
-  console.log(printable(`          remedy: ${remedy}`));
-}
-
-function survivalText({ oneCrash, stopOfAll }: StoreSurvival): string {
-  if (oneCrash) return `one crash, ${stopOfAll ? "and" : "but not"} a stop of all its holders`;
-  return stopOfAll
-    ? "a graceful stop of all its holders, but not a crash"
-    : "neither a crash nor a stop of all its holders";
 }

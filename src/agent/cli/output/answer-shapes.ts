@@ -62,6 +62,7 @@ export const ANSWER_SHAPES = {
   presence: { schema: method.listPresence.output, rows: "entries" },
   "presence names": { schema: method.listState.output, rows: "presence" },
   events: { schema: method.watchEvents.output },
+  check: { schema: method.diagnose.output, rows: "findings" },
   doctor: { schema: method.diagnose.output, rows: "findings" },
   stats: { schema: method.getStats.output, rows: "figures" },
 } as const satisfies Readonly<Record<string, AnswerShape>>;

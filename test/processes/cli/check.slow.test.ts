@@ -1,0 +1,77 @@
+// Runs `gossip check` against peers that are set up as in production.
+
+import { optionsFromEnv } from "gossip";
+import { expect, test, vi } from "vitest";
+import { gossip } from "../../support/command.js";
+import { eventually } from "../../support/eventually.js";
+import { freePorts } from "../../support/hosts.js";
+import { startPeer } from "../../support/peers.js";
+
+const PRODUCTION = {
+  NODE_ENV: "production",
+  GOSSIP_GRACE_PERIOD: "30s",
+  // The test process has no listener for SIGTERM.
+  GOSSIP_IGNORE_CHECKS: "no-shutdown",
+};
+
+/** Starts a replica on each machine, and returns the variables of the first. */
+async function replicas(machines, changes = {}) {
+  const addresses = (await freePorts(machines.length)).map((port) => `127.0.0.1:${port}`);
+  const variables = machines.map((machine, index) => ({
+    ...PRODUCTION,
+    GOSSIP_LISTEN: addresses[index],
+    GOSSIP_SEEDS: addresses[0],
+    GOSSIP_METADATA: `machine=${machine}`,
+    ...changes,
+  }));
+  const peers = await Promise.all(variables.map((each) => startPeer(optionsFromEnv(each))));
+  await Promise.all(peers.map((peer) => peer.store("sessions").ready()));
+  await peers[0].store("sessions").set("ada", 1);
+  return { peers, env: variables[0] };
+}
+
+test("after a crash, `gossip check` passes with a note, also four times at once, while the doctor fails", async () => {
+  const { peers, env } = await replicas(["a", "b", "c"]);
+  await peers[2].stop();
+  await eventually(() => expect(peers[0].members().size).toBe(2));
+  const checks = await Promise.all([1, 2, 3, 4].map(() => gossip(["check"], { env })));
+  for (const { code, stdout } of checks) {
+    expect(stdout).toMatch(/^passed.*\nstore "sessions" survives one crash.*note +failed /s);
+    expect(code).toBe(0);
+  }
+  expect(await gossip(["doctor", "--join"], { env })).toMatchObject({ code: 1 });
+});
+
+test("`gossip check` fails on one machine and without a grace period, which are only notes in the doctor", async () => {
+  const { env } = await replicas(["a", "a"], { GOSSIP_GRACE_PERIOD: undefined });
+  const risks = ["one-machine", "no-grace-period", "no-grace-period"].map((check) => ({ check }));
+  const check = await gossip(["check", "--json"], { env });
+  expect([check.code, JSON.parse(check.stdout).findings]).toMatchObject([1, risks]);
+  const doctor = await gossip(["doctor", "--join", "--strict", "--json"], { env });
+  expect(JSON.parse(doctor.stdout).setup.notes).toMatchObject(risks);
+});
+
+test("`gossip check` waits for a store's backups", async () => {
+  const { peers, env } = await replicas(["a", "b"]);
+  await peers[0].store("late").set("ada", 1);
+  const failed = await gossip(["check", "--timeout", "1s"], { env });
+  expect(failed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^failed: store/) });
+  using reports = vi.spyOn(peers[0].runtime.checks, "report");
+  const waiting = gossip(["check"], { env });
+  await eventually(() => expect(reports).toHaveBeenCalled());
+  peers[1].store("late");
+  expect(await waiting).toMatchObject({ code: 0 });
+});
+
+test("examinations at the same time share one report of a member", async () => {
+  const peer = await startPeer();
+  using reports = vi.spyOn(peer.runtime.checks, "report");
+  const quitter = new AbortController();
+  const ask = (signal?) => peer.request(peer.address, "gossip/diagnosis", undefined, { signal });
+  const quit = ask(quitter.signal).catch(() => {});
+  const answers = Promise.all(Array.from({ length: 8 }, () => ask()));
+  await eventually(() => expect(peer.runtime.features.requests.handlers.isWorking).toBe(true));
+  quitter.abort();
+  await Promise.all([quit, answers]);
+  expect(reports).toHaveBeenCalledTimes(1);
+});
