@@ -62,8 +62,11 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
       const run = Buffer.from(key);
       const witnesses = line.slice(0, WITNESSES);
       if (isOwner) {
+        const hasRunEarly = witness?.takeEarlyRun?.(job) === true;
         // Stand-ins rely on the owner's own record, so it must not depend on a request, which fails under overload.
-        return witness?.grant(run, owner) !== false && claimAsOwner(peer, run, witnesses);
+        if (witness?.grant(run, owner) === false) return false;
+        // Claim even a run that is skipped, so that the stand-ins learn that this owner has the job.
+        return claimAsOwner(peer, run, witnesses).then((isGranted) => isGranted && !hasRunEarly);
       }
       const isNeeded = (): boolean => witness?.needsStandIn(run, owner) === true;
       const mayStandIn = witnesses.includes(peer.address) && isNeeded();

@@ -194,3 +194,11 @@ test.each([
   await end(cluster);
   expect(warnings()).toEqual([[expect.anything(), expect.stringContaining("option where")]]);
 });
+
+test("an owner with a later due time than both stand-ins does not repeat their run, and has the later runs", async () => {
+  const { due } = await startSettled();
+  expect(await due(FIRST, [1, 2])).toEqual([false, true]);
+  expect(await due(SECOND, [0])).toEqual([false]);
+  expect(await due(FIRST.replace("-01T", "-02T"), [1, 2])).toEqual([false, false]);
+  expect(await due(SECOND.replace("-01T", "-02T"), [0])).toEqual([true]);
+});

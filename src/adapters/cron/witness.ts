@@ -45,7 +45,7 @@ interface AwaitedRun {
 }
 
 /** A witness that a bundle with an earlier release has created may lack these methods. */
-type SharedWitness = Omit<Witness, "noteDue" | "awaitsOwner"> & Partial<Witness>;
+type SharedWitness = Omit<Witness, "noteDue" | "awaitsOwner" | "takeEarlyRun"> & Partial<Witness>;
 
 /** The runs that one peer has granted. */
 export class Witness {
@@ -56,6 +56,8 @@ export class Witness {
   readonly #latestRunners = new Map<string, string>();
   /** By job. An entry outlasts a change of owner, or frequent deploys would keep a job from ever running. */
   readonly #awaited = new Map<string, AwaitedRun>();
+  /** The jobs that a stand-in has run in this owner's place, only because both stand-ins had the same due time. */
+  readonly #earlyRuns = new Map<string, true>();
   readonly #createdAtMs: number;
 
   /** Returns the peer's only witness. Returns undefined if a bundle with an earlier release handles the peer's claims. */
@@ -82,6 +84,9 @@ export class Witness {
       const awaited = this.#awaited.get(job);
       const isStandIn = awaited?.run === run && awaited.ownerProcess !== runner;
       if (!isStandIn) this.#awaited.delete(job);
+      const firstDueAt = this.#runners.get(runOf(dueKeyOf(key))) ?? address;
+      if (firstDueAt !== address && address !== this.#peer.address)
+        setLatest(this.#earlyRuns, job, true, MAX_CLAIMS);
     }
     return this.#runners.get(run) === address;
   }
@@ -121,6 +126,11 @@ export class Witness {
   /** Whether no owner has claimed the run's job since the run was due here. */
   awaitsOwner(key: Uint8Array): boolean {
     return this.#awaited.has(jobOf(runOf(key)));
+  }
+
+  /** Whether this owner must skip its first run, because a stand-in has already run the job at an earlier due time. */
+  takeEarlyRun(job: string): boolean {
+    return this.#earlyRuns.delete(job);
   }
 
   #answer(key: Uint8Array, from: string): boolean | string {
