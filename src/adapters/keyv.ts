@@ -13,7 +13,6 @@ import {
   type StoreAdapterOptions,
 } from "./stores/adapter-store.js";
 import { DEFAULT_STORES } from "./stores/default-stores.js";
-import { readInBatches } from "./stores/read-batches.js";
 import { toStoreKey } from "./stores/store-keys.js";
 
 export type { PeerOrPromise } from "./common/starting-peer.js";
@@ -99,15 +98,15 @@ export class KeyvStore extends EventEmitter {
     await this.#invalidation(this.store.clear({ prefix: this.#keyOf("") }));
   }
 
-  /** Resolves with the values of the given keys, in the same order. */
+  /**
+   * Resolves with the values of the given keys, in the same order. Every bulk method starts its calls at once, so that
+   * no later call overtakes them. Pass at most a few thousand keys at a time.
+   */
   async getMany(keys: readonly string[]): Promise<KeyvData[]> {
-    return await readInBatches(keys, (key) => this.get(key));
+    return await Promise.all(keys.map((key) => this.get(key)));
   }
 
-  /**
-   * Writes several values. Like `deleteMany`, it starts all writes at once, so that no later call overtakes them. Pass
-   * at most a few thousand entries at a time.
-   */
+  /** Writes several values. */
   async setMany(
     entries: readonly { key: string; value: KeyvData; ttl?: number }[],
   ): Promise<KeyvData> {
@@ -116,7 +115,7 @@ export class KeyvStore extends EventEmitter {
 
   /** Resolves with one boolean for each key, which is true if the key exists. */
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
-    return await readInBatches(keys, (key) => this.has(key));
+    return await Promise.all(keys.map((key) => this.has(key)));
   }
 
   /** Deletes the given keys. Resolves with true if any of them existed. */

@@ -294,29 +294,28 @@ test("stopping the peer cancels the timer of a deferred session touch", async ()
   expect(cancel).toHaveBeenCalledOnce();
 });
 
-test.each([
-  ["all", sessionStore, "recentEntry", (id) => ({ cookie: {}, id })],
-  ["getMany", keyvStore, "get", (id) => ({ cookie: {}, id })],
-  ["hasMany", keyvStore, "get", () => true],
-])(
-  "%s() reads 500 keys at a time, and returns every result",
-  async (method, open, read, resultOf) => {
-    const adapter = open(await startPeer());
-    const ids = Array.from({ length: 1_001 }, (_, index) => `key ${index}`);
-    await Promise.all(ids.map((id) => adapter.set(id, { cookie: {}, id })));
-    const original = adapter.store[read].bind(adapter.store);
-    let pending = 0;
-    let mostPending = 0;
-    vi.spyOn(adapter.store, read).mockImplementation((...given) => {
-      pending += 1;
-      mostPending = Math.max(mostPending, pending);
-      return original(...given).finally(() => {
-        pending -= 1;
-      });
+test("sessions.all() reads 500 sessions at a time, and returns every session", async () => {
+  const sessions = sessionStore(await startPeer());
+  const ids = Array.from({ length: 1_001 }, (_, index) => `key ${index}`);
+  await Promise.all(ids.map((id) => sessions.set(id, { cookie: {} })));
+  const original = sessions.store.recentEntry.bind(sessions.store);
+  let pending = 0;
+  let mostPending = 0;
+  vi.spyOn(sessions.store, "recentEntry").mockImplementation((...given) => {
+    pending += 1;
+    mostPending = Math.max(mostPending, pending);
+    return original(...given).finally(() => {
+      pending -= 1;
     });
-    const results = await (method === "all" ? adapter.all() : adapter[method](ids));
-    expect(results).toEqual((method === "all" ? await adapter.ids() : ids).map(resultOf));
-    expect(results).toHaveLength(ids.length);
-    expect(mostPending).toBe(500);
-  },
-);
+  });
+  expect((await sessions.all()).map(({ id }) => id).sort()).toEqual(ids.sort());
+  expect(mostPending).toBe(500);
+});
+
+test("a later deleteMany of Keyv does not overtake a large getMany", async () => {
+  const cache = keyvStore(await startPeer());
+  const keys = Array.from({ length: 600 }, (_, index) => `key ${index}`);
+  await cache.setMany(keys.map((key) => ({ key, value: key })));
+  const [values] = await Promise.all([cache.getMany(keys), cache.deleteMany(keys)]);
+  expect(values).toEqual(keys);
+});
