@@ -80,9 +80,14 @@ export class AdapterHost {
     return this.#runtime.setup.options.gracePeriodMs;
   }
 
-  /** Waits while the peer is a store's last holder, until `signal` is aborted. Its leave then waits in the same way. */
-  awaitSuccessor(signal: AbortSignal): Promise<void> {
-    return this.#runtime.awaitSuccessor(signal);
+  /** Waits while the peer is a store's last holder, until `over` is aborted. Its leave then waits in the same way. */
+  awaitSuccessor(over: AbortController): Promise<void> {
+    return this.#runtime.awaitSuccessor(over);
+  }
+
+  /** Lets a last holder go on without a successor. Returns false if it is not waiting for one. */
+  endSuccessorWait(): boolean {
+    return this.gracePeriodMs !== undefined && this.#runtime.features.stores.endSuccessorWait();
   }
 
   /** Marks the start of the application's graceful shutdown, and notifies the clients of the gRPC health check. */

@@ -260,10 +260,10 @@ export class PeerRuntime {
     return seeds.length + seedSources.length + this.seeds.latest.length > 0;
   }
 
-  /** If this peer is a store's last holder, waits until a successor serves the keys, or `signal` is aborted. */
-  async awaitSuccessor(signal: AbortSignal): Promise<void> {
+  /** If this peer is a store's last holder, waits until a successor serves the keys, or `over` is aborted. */
+  async awaitSuccessor(over: AbortController): Promise<void> {
     if (this.setup.options.isDev || !this.hasSeeds) return;
-    await this.features.stores.awaitSuccessors({ signal, backedStores: this.checks.backedStores });
+    await this.features.stores.awaitSuccessors(over, this.checks.backedStores);
   }
 
   /**

@@ -9,9 +9,11 @@ import type { StoresContext } from "./stores-context.js";
 /** The terms on which a shutdown waits for successors. */
 export interface SuccessorWait {
   /** Aborted when the shutdown can wait no longer. */
-  readonly signal: AbortSignal;
+  readonly over: AbortController;
   /** The stores whose keys are also in a backing store. They need no successor. */
   readonly backedStores: ReadonlySet<string>;
+  /** The stores that are waiting now. */
+  readonly waiting: Set<StoreState>;
 }
 
 /**
@@ -21,7 +23,7 @@ export interface SuccessorWait {
 export async function awaitSuccessor(
   store: StoreState,
   { address: own, logger }: Pick<StoresContext, "address" | "logger">,
-  { signal, backedStores }: SuccessorWait,
+  { over: { signal }, backedStores, waiting }: SuccessorWait,
 ): Promise<void> {
   const { directory, rules } = store;
   if (signal.aborted || rules.whenFull === "evict" || backedStores.has(directory.name)) return;
@@ -37,5 +39,7 @@ export async function awaitSuccessor(
     logger,
     `${store.subject}: no other holder takes work, so the shutdown waits for a successor within its grace period. A second signal ends the wait`,
   );
+  waiting.add(store);
   await store.waits.until(haveShardsMoved, { signal }, String).catch(() => {});
+  waiting.delete(store);
 }

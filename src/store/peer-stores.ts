@@ -210,10 +210,18 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   /** Resolves when no store needs this peer as its last holder, or the wait is over. A later leave waits likewise. */
-  async awaitSuccessors(wait: SuccessorWait): Promise<void> {
+  async awaitSuccessors(over: AbortController, backedStores: ReadonlySet<string>): Promise<void> {
+    const wait: SuccessorWait = { over, backedStores, waiting: new Set() };
     this.#successorWait = wait;
     const members = [...this.members.values()];
     await Promise.all(members.map((member) => awaitSuccessor(member, this.#context, wait)));
+  }
+
+  /** Lets a last holder go on without a successor. Returns false if it is not waiting for one. */
+  endSuccessorWait(): boolean {
+    if (!this.#successorWait?.waiting.size) return false;
+    this.#successorWait.over.abort();
+    return true;
   }
 
   /** Opens a store. The simulator passes a smaller `shardCount`, which makes its runs cheaper. */

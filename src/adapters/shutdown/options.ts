@@ -21,9 +21,10 @@ export interface ShutdownOptions<Server extends AnyServer = ClosableServer> {
    */
   readonly noticeMs?: number | undefined;
   /**
-   * The timeout of each shutdown step, in milliseconds: closing the servers, finishing the request handlers, handing
-   * over shards, and `onShutdown`. By default, the steps share the peer's `gracePeriodMs`, which this option never
-   * extends. Without a grace period they share 28 s, of which running requests get 13 s.
+   * The timeout of each shutdown step, in milliseconds: a last holder's wait for a successor, closing the servers,
+   * finishing the request handlers, handing over shards, and `onShutdown`. By default, the steps share the peer's
+   * `gracePeriodMs`, which this option never extends. Without a grace period they share 28 s, of which running requests
+   * get 13 s.
    */
   readonly timeoutMs?: number | undefined;
   /** Runs when the servers close. End here what never ends by itself, such as long polls and endless answers to a POST. */

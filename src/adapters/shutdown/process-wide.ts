@@ -9,3 +9,10 @@ export function processWide<Value>(name: string, create: () => Value): Value {
   if (!(key in globalThis)) Reflect.set(globalThis, key, create());
   return Reflect.get(globalThis, key);
 }
+
+/** The running shutdowns of a copy of release 0.9.0, if one is loaded. That copy exits the process when none is left. */
+export function olderShutdowns():
+  | (Pick<Set<object>, "add" | "delete"> & { isEmpty: boolean })
+  | undefined {
+  return Reflect.get(globalThis, Symbol.for("gossip.shutdown.running"));
+}

@@ -18,7 +18,7 @@ function stubPeer(onStep, { isDev, dependOnLeave, gracePeriodMs, successorMs = 0
   return {
     runtime: {
       setup: { options: { isDev, gracePeriodMs } },
-      awaitSuccessor: (signal) => pause(successorMs, signal),
+      awaitSuccessor: ({ signal }) => pause(successorMs, signal),
       features: { stores: { dependOnLeave } },
       announceShutdown() {},
     },

@@ -57,7 +57,6 @@ export class Shutdown {
   readonly #calls: ShutdownCall[] = [];
   readonly #beganAtMs = monotonicMs();
   readonly #successorWait = new AbortController();
-  #awaitsSuccessor = false;
 
   constructor(first: ShutdownCall) {
     this.#first = first;
@@ -80,8 +79,7 @@ export class Shutdown {
 
   /** Lets a last holder go on without a successor. Returns false if it is not waiting for one. */
   endSuccessorWait(): boolean {
-    if (this.#awaitsSuccessor) this.#successorWait.abort();
-    return this.#awaitsSuccessor;
+    return this.#first.host?.endSuccessorWait() ?? false;
   }
 
   async #run(): Promise<void> {
@@ -158,9 +156,7 @@ export class Shutdown {
   async #awaitSuccessor(waitMs: number): Promise<void> {
     const wait = this.#successorWait;
     void pause(waitMs, wait.signal).then(() => wait.abort());
-    this.#awaitsSuccessor = true;
-    await this.#first.host?.awaitSuccessor(wait.signal);
-    this.#awaitsSuccessor = false;
+    await this.#first.host?.awaitSuccessor(wait);
   }
 
   async #handOver(deadlines: Deadlines, timeouts: (number | undefined)[]): Promise<void> {

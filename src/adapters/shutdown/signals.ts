@@ -12,7 +12,7 @@ import { ShutdownCall } from "./call.js";
 import { exitWatch } from "./early-exit.js";
 import { watchInterrupt } from "./lost-interrupt.js";
 import type { AnyServerOptions, ShutdownOptions } from "./options.js";
-import { processWide } from "./process-wide.js";
+import { olderShutdowns, processWide } from "./process-wide.js";
 import { RunningRequests } from "./running-requests.js";
 import type { AnyServer } from "./server-closer.js";
 import { Shutdown } from "./shutdown.js";
@@ -80,8 +80,11 @@ export function shutDownOnSignal(
   // as signal-exit end the process if their listener is the only one.
   const onSignal = (signal: NodeJS.Signals): void => {
     if (monotonicMs() < echoUntilMs) return;
-    if (shutdown?.endSuccessorWait()) return;
-    if (shutdown !== undefined) exitWithSignal(signal, exit);
+    if (shutdown !== undefined) {
+      const waiting = [...shutdowns.keys()].filter((each) => each.endSuccessorWait());
+      if (waiting.length > 0) return;
+      exitWithSignal(signal, exit);
+    }
     // Save `process.exit` now, because the Next.js adapter replaces it during the shutdown.
     ({ exit } = process);
     if (signal === "SIGINT") echoUntilMs = monotonicMs() + ECHO_MS;
@@ -111,7 +114,13 @@ function begin(call: ShutdownCall, peer: PeerOrPromise, exit: () => void): Shutd
   begun?.add(call);
   const shutdown = begun ?? new Shutdown(call);
   shutdowns.set(shutdown, peer);
-  void shutdown.ended.finally(() => shutdowns.delete(shutdown) && shutdowns.size === 0 && exit());
+  const older = olderShutdowns();
+  older?.add(shutdowns);
+  void shutdown.ended.finally(() => {
+    if (!shutdowns.delete(shutdown) || shutdowns.size > 0) return;
+    older?.delete(shutdowns);
+    if (older?.isEmpty !== false) exit();
+  });
   return shutdown;
 }
 

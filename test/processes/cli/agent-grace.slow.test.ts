@@ -20,3 +20,16 @@ test("an agent that is a store's last holder serves after SIGTERM until a succes
   expect(await agent.ended()).toBe(0);
   expect(await Promise.all([sessions.get("ada"), sessions.get("grace")])).toEqual([true, true]);
 });
+
+test("a second signal ends an agent's wait for a successor, and the agent still leaves", async () => {
+  needsPosix("signals");
+  const caller = await startPeer();
+  const flags = ["--seed", caller.address, "--store", "sessions", "--grace-period", "1h"];
+  await using agent = await startAgent(flags);
+  await caller.store("sessions", { hold: false, onError() {} }).set("ada", true);
+  agent.signal("SIGTERM");
+  await agent.says(/waits for a successor/);
+  agent.signal("SIGTERM");
+  await agent.says(/told the other members that this peer leaves/);
+  expect(await agent.ended()).toBe(0);
+});

@@ -51,10 +51,9 @@ test.each([1, 3])(
   "%i holder(s) that all shut down wait until a successor serves their shards",
   async (count) => {
     const { sim, olds, next, start, keptCount } = await holders(count);
-    const { signal } = new AbortController();
     let waitingCount = count;
     const ended = olds.map(async ({ peer }) => {
-      await peer.runtime.awaitSuccessor(signal);
+      await peer.runtime.awaitSuccessor(new AbortController());
       waitingCount -= 1;
       sim.crash(sim.peerAt(peer.address));
     });
@@ -72,7 +71,7 @@ test("a holder that becomes the last one after its shutdown's wait, waits in its
   const [first, second] = olds.map(({ peer }) => peer);
   second.uncordon();
   await sim.runForAsync(1_000);
-  await settle(sim, first.runtime.awaitSuccessor(new AbortController().signal));
+  await settle(sim, first.runtime.awaitSuccessor(new AbortController()));
   await settle(sim, second.cordon("it shuts down"));
   const left = first.leave();
   await sim.runForAsync(20_000);
@@ -92,6 +91,6 @@ test.each([
   const [{ peer }] = olds;
   await settle(sim, Promise.resolve(prepare(peer)));
   const beganAtMs = sim.nowMs;
-  await peer.runtime.awaitSuccessor(new AbortController().signal);
+  await peer.runtime.awaitSuccessor(new AbortController());
   expect(sim.nowMs).toBe(beganAtMs);
 });

@@ -51,7 +51,10 @@ export async function runAgent(
   const output = new LogOutput();
   const logger = createLogger(settings.logFormat, settings.logLevel, output);
   // Listen for signals first: otherwise a signal during startup would end the process silently.
-  const signals: EndSignals = new EndSignals(() => exit(EXIT_OK, signals));
+  let peer: Peer | undefined;
+  const signals: EndSignals = new EndSignals(() => {
+    if (!peer?.runtime.features.stores.endSuccessorWait()) exit(EXIT_OK, signals);
+  });
   const hangups = new Hangups(logger);
   // Validate the admin options before starting the peer, so that an invalid option fails before other members see the
   // peer.
@@ -61,7 +64,10 @@ export async function runAgent(
   if (typeof started === "string") {
     // No member knows the peer yet, so there is no need to leave.
     logger.info({ reason: started }, `ended by ${started} before it had started`);
-  } else await runOrLeave({ peer: started, settings, logger }, { config, signals, hangups });
+  } else {
+    peer = started;
+    await runOrLeave({ peer, settings, logger }, { config, signals, hangups });
+  }
   await output.flush(FLUSH_MS);
   exit(EXIT_OK, signals);
 }
