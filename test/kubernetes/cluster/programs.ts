@@ -2,6 +2,8 @@
 
 import { execFile, execFileSync } from "node:child_process";
 
+const PROGRAM_BOUND_MS = 600_000;
+
 export interface Outcome {
   readonly code: number | string;
   /** The standard output, followed by the standard error. */
@@ -16,7 +18,7 @@ export function shell(script: string): string {
 /** Runs a program that may fail. */
 export function attempt(program: string, args: string[], env = process.env): Promise<Outcome> {
   return new Promise((resolve) => {
-    execFile(program, args, { env }, (error, stdout, stderr) => {
+    execFile(program, args, { env, timeout: PROGRAM_BOUND_MS }, (error, stdout, stderr) => {
       resolve({ code: error === null ? 0 : (error.code ?? error.signal), output: stdout + stderr });
     });
   });
