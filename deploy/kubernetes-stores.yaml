@@ -57,6 +57,7 @@ spec:
   # After a full stop the agents wait for each other's journals, so they must start together, unlike with OrderedReady.
   podManagementPolicy: Parallel
   # An update replaces the next pod only when the last one has had time to get its copies.
+  # Kubernetes before 1.34 ignores this with Parallel.
   minReadySeconds: 30
   selector:
     matchLabels:

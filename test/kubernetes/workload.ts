@@ -8,7 +8,8 @@ import { shell } from "./cluster/programs.js";
 import { livePods } from "./kubelet/nodes.js";
 import type { Pod } from "./kubelet/pod.js";
 
-const SETTLE_BOUND_MS = 200_000;
+/** After an unfinished hand-over, the shop's new pods wait two minutes for the journals of the old pods. */
+const SETTLE_BOUND_MS = 300_000;
 /** The time for the controllers to react to a command. Until then, the pods still look settled. */
 const REACTION_MS = 2_000;
 
