@@ -19,5 +19,6 @@ export const ENTRY_POINTS: Readonly<Record<string, string>> = {
   "gossip/pubsub": "src/adapters/pubsub.ts",
   "gossip/rate-limit": "src/adapters/rate-limit.ts",
   "gossip/socket.io": "src/adapters/socket.io.ts",
+  "gossip/streams": "src/adapters/streams.ts",
   "gossip/undici": "src/adapters/undici.ts",
 };

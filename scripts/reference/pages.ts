@@ -64,6 +64,7 @@ export const PAGES: readonly Page[] = [
   subpath("next", "The peer and the cache handler of a Next.js server.", "guides/nextjs"),
   subpath("pubsub", "A pub/sub client with the interface of ioredis.", "guides/pubsub"),
   subpath("socket.io", "An adapter for socket.io.", "guides/socket-io"),
+  subpath("streams", "Streams that any replica can resume.", "guides/streams"),
   subpath("cron", "Runs each job of node-cron at one member.", "guides/cron"),
   subpath("postgres", "Leases for singletons in PostgreSQL.", "guides/singletons"),
   subpath("kubernetes", "Leases and seeds from the Kubernetes API.", "guides/singletons"),

@@ -6,6 +6,11 @@ import type { PubSubContext } from "../pubsub/pubsub-context.js";
 import type { Peer } from "./peer.js";
 import type { PeerRuntime } from "./peer-runtime.js";
 
+const DRAINS = Symbol.for("gossip.shutdown.drains");
+
+/** Resolves when an adapter's work has ended. At `deadline` it cuts that work, and warns with the `cure`. */
+export type AdapterDrain = (deadline: AbortSignal, cure: string) => Promise<void>;
+
 /** One table of the registry. Each member writes its own entries, and reads the entries of all members. */
 export interface RegistryTable {
   set(key: string, value: Uint8Array): void;
@@ -55,6 +60,18 @@ export class AdapterHost {
   /** Whether a graceful shutdown, a leave or a stop has begun. From then on, adapters must not defer work. */
   get isClosing(): boolean {
     return this.#runtime.shutdown.aborted || this.#runtime.isStopping;
+  }
+
+  /** Whether a graceful shutdown has begun. A plain leave is none. */
+  get isShuttingDown(): boolean {
+    return this.#runtime.isShuttingDown;
+  }
+
+  /** The adapters' waits for work that a graceful shutdown lets finish, as it does with requests. */
+  get drains(): Set<AdapterDrain> {
+    const drains = this.getShared<Set<AdapterDrain>>(DRAINS) ?? new Set();
+    this.setShared(DRAINS, drains);
+    return drains;
   }
 
   /** Whether the peer is stopping, or has stopped. */

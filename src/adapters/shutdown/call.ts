@@ -69,6 +69,16 @@ export class ShutdownCall {
     return this.peer && new AdapterHost(this.peer);
   }
 
+  /** What to do about work that the shutdown has cut. */
+  get cure(): string {
+    const cure = this.host?.gracePeriodMs
+      ? "raise your platform's grace period and GOSSIP_GRACE_PERIOD"
+      : "set GOSSIP_GRACE_PERIOD to the time that your platform allows for a stop";
+    return this.options.timeoutMs === undefined
+      ? cure
+      : `raise timeoutMs, or remove it and ${cure}`;
+  }
+
   /** Runs an application callback, and reports any error that it throws. */
   callOut<T>(what: string, call: () => T | Promise<T>): Promise<T | undefined> {
     return this.peer?.callOut(what, call) ?? new Callbacks().run(what, call, SILENT_LOGGER);
@@ -156,11 +166,7 @@ export class ShutdownCall {
   #warnOfCut(count: number | undefined): void {
     if (count === 0) return;
     const what = count === 1 ? "1 running request" : `${count ?? "a server's"} running requests`;
-    let cure = "set GOSSIP_GRACE_PERIOD to the time that your platform allows for a stop";
-    if (this.host?.gracePeriodMs)
-      cure = "raise your platform's grace period and GOSSIP_GRACE_PERIOD";
-    if (this.options.timeoutMs !== undefined) cure = `raise timeoutMs, or remove it and ${cure}`;
-    const message = `the shutdown has cut ${what} at its deadline: ${cure}. End endless requests in onDrain`;
+    const message = `the shutdown has cut ${what} at its deadline: ${this.cure}. End endless requests in onDrain`;
     warnOnce(this.peer?.logger ?? SILENT_LOGGER, message);
   }
 }

@@ -131,6 +131,7 @@ export class Shutdown {
       Promise.all([ownOnShutdown, waitAtMost(call.options.timeoutMs ?? Infinity, () => answered)]),
     );
     await Promise.all(drains.map(({ handOver }) => handOver));
+    await this.#drainAdapters(deadlines, timeouts);
     deadlines.onStepEnded("drain", timeouts);
 
     // The hand-over precedes `onShutdown`, which may close the database that a shard's `close` callback writes to.
@@ -138,6 +139,8 @@ export class Shutdown {
     await Promise.all(
       drains.map(async ({ call, leave }, index) => {
         await mayCleanUp[index];
+        // A request that outlasted the hand-over may have started a stream.
+        await this.#drainAdapters(deadlines, timeouts);
         deadlines.onStepEnded("handOver", timeouts);
         const { onShutdown, timeoutMs } = call.options;
         const cleanUp = call.callOut("onShutdown", async () => await onShutdown?.());
@@ -157,6 +160,20 @@ export class Shutdown {
     const wait = this.#successorWait;
     void pause(waitMs, wait.signal).then(() => wait.abort());
     await this.#first.host?.awaitSuccessor(wait);
+  }
+
+  async #drainAdapters(deadlines: Deadlines, timeouts: (number | undefined)[]): Promise<void> {
+    const { host, cure } = this.#first;
+    if (!host?.drains.size) return;
+    const isUrgent = !deadlines.hasGracePeriod && host.storesDependOnLeave;
+    const leftMs = Math.min(deadlines.leftMs("drain", timeouts), isUrgent ? URGENT_MS : Infinity);
+    let drained: Promise<unknown> = Promise.resolve();
+    await waitAtMost(leftMs, (deadline) => {
+      drained = Promise.all(Array.from(host.drains, (drain) => drain(deadline, cure)));
+      return drained;
+    });
+    // The adapters store what they have cut.
+    await waitAtMost(Math.min(URGENT_MS, deadlines.leftMs("handOver", timeouts)), () => drained);
   }
 
   async #handOver(deadlines: Deadlines, timeouts: (number | undefined)[]): Promise<void> {

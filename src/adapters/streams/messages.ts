@@ -1,0 +1,64 @@
+// What producers tell readers, in answers and through the store.
+
+import { type FailureReason, GossipError } from "../../base/core/errors.js";
+
+/** Takes a list of {@link Position}, and answers with a packet of one {@link Reply} for each. */
+export const READ = "gossip/stream-read";
+/** Takes a {@link Control}, and answers with the run's {@link RunState} before it. */
+export const CONTROL = "gossip/stream-control";
+
+/** A run is one start of a stream. Its random number keeps a reader from mixing two streams with the same id. */
+export type Position = readonly [run: number, offset: number];
+/** The length of the bytes for one position. Null if the member does not have the run. */
+export type Reply = readonly [length: number, ending?: Ending] | null;
+export type RunState = "running" | "ending" | "unknown";
+
+export interface Control {
+  readonly run: number;
+  readonly stops: boolean;
+}
+
+export interface Failure {
+  readonly reason: FailureReason;
+  readonly message: string;
+  readonly handlerCode?: string | undefined;
+}
+
+export interface Ending {
+  readonly failure?: Failure;
+}
+
+/** The next bytes of a stream's log, and its ending if they are the last. */
+export interface Piece {
+  readonly bytes: Uint8Array;
+  readonly ending?: Ending | undefined;
+}
+
+export const MEMBER_LEFT: Failure = {
+  reason: "member-left",
+  message: "the stream is incomplete, because its producer's member has left: start a new one",
+};
+
+export const MEMBER_FAILED: Failure = {
+  reason: "member-failed",
+  message: "the stream is incomplete, because its producer's member has failed: start a new one",
+};
+
+export function errorOf({ message, reason, handlerCode }: Failure): GossipError {
+  return new GossipError("REQUEST_FAILED", message, {
+    reason,
+    ...(handlerCode && { handlerCode }),
+  });
+}
+
+/** A packet is a line of JSON, followed by bytes. */
+export function pack(header: unknown, bodies: readonly Uint8Array[] = []): Uint8Array {
+  return Buffer.concat([Buffer.from(`${JSON.stringify(header)}\n`), ...bodies]);
+}
+
+export function unpack<Header>(packet: unknown): { header: Header; body: Uint8Array } {
+  const { buffer, byteOffset, length } = packet as Uint8Array;
+  const bytes = Buffer.from(buffer, byteOffset, length);
+  const end = bytes.indexOf("\n");
+  return { header: JSON.parse(bytes.toString("utf8", 0, end)), body: bytes.subarray(end + 1) };
+}

@@ -1,0 +1,63 @@
+// What all stream sets of one peer share, including those of reloaded modules: the handlers, the polls, and the wait of
+// the shutdown.
+
+import { AdapterHost } from "../../peer/adapter-host.js";
+import type { Peer } from "../../peer/peer.js";
+import { sleep } from "../common/sleep.js";
+import type { Piece, Position } from "./messages.js";
+import { Producers } from "./producers.js";
+import { RemoteProducers } from "./remote-producers.js";
+
+const SHARED = Symbol.for("gossip.streams");
+const DRAIN_PERIOD_MS = 50;
+/** A reader that has fetched this recently is probably still sending to its client. */
+const SENDING_MS = 200;
+
+export class PeerStreams {
+  readonly own: Producers;
+  readonly remote: RemoteProducers;
+  readonly #peer: Peer;
+  #fetchCount = 0;
+  #fetchedAtMs = Number.NEGATIVE_INFINITY;
+
+  static of(peer: Peer): PeerStreams {
+    const host = new AdapterHost(peer);
+    const streams = host.getShared<PeerStreams>(SHARED) ?? new PeerStreams(peer);
+    host.setShared(SHARED, streams);
+    return streams;
+  }
+
+  private constructor(peer: Peer) {
+    this.#peer = peer;
+    this.own = new Producers(peer);
+    this.remote = new RemoteProducers(peer);
+    new AdapterHost(peer).drains.add((deadline, cure) => this.#drain(deadline, cure));
+  }
+
+  read(producer: string, position: Position): Promise<Piece | undefined> {
+    const isOwn = producer === this.#peer.address;
+    return isOwn ? this.own.read(position) : this.remote.read(producer, position);
+  }
+
+  /** Makes a shutdown wait for a reader's fetch. */
+  async track<Result>(fetch: Promise<Result>): Promise<Result> {
+    this.#fetchCount += 1;
+    try {
+      return await fetch;
+    } finally {
+      this.#fetchCount -= 1;
+      if (this.#fetchCount === 0) this.#fetchedAtMs = this.#peer.environment.now();
+    }
+  }
+
+  /** Waits for readers too, because the shutdown does not wait for an event stream that answers a GET. */
+  async #drain(deadline: AbortSignal, cure: string): Promise<void> {
+    const { environment } = this.#peer;
+    const isReading = (): boolean =>
+      this.#fetchCount > 0 || environment.now() - this.#fetchedAtMs < SENDING_MS;
+    while (!this.own.isIdle || (isReading() && !deadline.aborted)) {
+      if (deadline.aborted) this.own.cutAll(cure);
+      await sleep(environment, DRAIN_PERIOD_MS);
+    }
+  }
+}

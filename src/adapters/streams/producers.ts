@@ -1,0 +1,151 @@
+// The running streams of one peer: answers their readers, and ends them when the peer goes.
+
+import { kept } from "../../base/callbacks.js";
+import { warnOnce } from "../../base/logger.js";
+import { json } from "../../base/values/payload-encoding.js";
+import { AdapterHost } from "../../peer/adapter-host.js";
+import type { Peer } from "../../peer/peer.js";
+import { sleep } from "../common/sleep.js";
+import {
+  CONTROL,
+  type Control,
+  MEMBER_LEFT,
+  type Piece,
+  type Position,
+  pack,
+  READ,
+  type Reply,
+  type RunState,
+  unpack,
+} from "./messages.js";
+import type { Producer, Production } from "./production.js";
+
+/** A poll without news is answered after this long, so that a silent producer does not time out. */
+const POLL_MS = 2_000;
+const RENEWAL_MS = 2_000;
+const MAX_ANSWER_BYTES = 262_144;
+
+export class Producers {
+  readonly usage = { bytes: 0 };
+  readonly #peer: Peer;
+  /** By run. A run is here before its head is in the store, so that no member takes it for crashed. */
+  readonly #runs = new Map<number, Production>();
+  /** The runs that have their id, by the name of their store and that id. */
+  readonly #claimed = new Map<string, Production>();
+  #stopRenewals: (() => void) | undefined;
+
+  constructor(peer: Peer) {
+    this.#peer = peer;
+    peer.handle(READ, {}, (task) => this.#poll(unpack<Position[]>(task).header));
+    peer.handle(CONTROL, { codec: json<Control>() }, (task) => this.#control(task));
+    const host = new AdapterHost(peer);
+    host.beforeClosing.add(() => {
+      // The streams outlast the beginning of a shutdown, but not a plain leave or a stop.
+      if (host.isShuttingDown && !host.isClosing) return;
+      this.cutAll("end the process with shutDownOnSignal or shutDown, which wait for streams");
+      this.#stopRenewals?.();
+    });
+  }
+
+  get isIdle(): boolean {
+    return this.#runs.size === 0;
+  }
+
+  find(key: string): Production | undefined {
+    return this.#claimed.get(key);
+  }
+
+  /** Runs the stream if `claim` gets its id. */
+  async start(
+    key: string,
+    production: Production,
+    claim: () => Promise<boolean>,
+    produce: Producer,
+  ): Promise<boolean> {
+    const { run } = production.head;
+    this.#runs.set(run, production);
+    let isClaimed = false;
+    try {
+      isClaimed = await claim();
+    } finally {
+      if (isClaimed) void kept(this.#run(key, production, produce));
+      else this.#runs.delete(run);
+      // A claim that has timed out may still have been written, and have a waiting reader.
+      for (const tell of production.onNews) tell();
+    }
+    return isClaimed;
+  }
+
+  /** Resolves with a run's next bytes, or with undefined if it is not here. */
+  async read([run, offset]: Position): Promise<Piece | undefined> {
+    const production = this.#runs.get(run);
+    if (production?.hasNewsAfter(offset) === false) await this.#news([production]);
+    return production?.read(offset, MAX_ANSWER_BYTES);
+  }
+
+  cutAll(cure: string): void {
+    const running = [...this.#runs.values()].filter(({ isRunning }) => isRunning);
+    for (const production of running) production.abort(MEMBER_LEFT);
+    if (running.length === 0) return;
+    const what = running.length === 1 ? "1 running stream" : `${running.length} running streams`;
+    warnOnce(this.#peer.logger, `the end of this peer has cut ${what}: ${cure}`);
+  }
+
+  async #run(key: string, production: Production, produce: Producer): Promise<void> {
+    this.#claimed.set(key, production);
+    this.#scheduleRenewals();
+    const isKept = await production.run(produce);
+    if (this.#claimed.get(key) === production) this.#claimed.delete(key);
+    // Readers that are between two polls cannot get the rest from the store.
+    if (!isKept && !this.#peer.isEnding) await sleep(this.#peer.environment, POLL_MS);
+    this.#runs.delete(production.head.run);
+  }
+
+  #scheduleRenewals(): void {
+    this.#stopRenewals ??= this.#peer.environment.setTimer(() => {
+      this.#stopRenewals = undefined;
+      for (const production of this.#claimed.values()) production.renew();
+      if (this.#claimed.size > 0) this.#scheduleRenewals();
+    }, RENEWAL_MS);
+  }
+
+  #control({ run, stops }: Control): RunState {
+    const production = this.#runs.get(run);
+    if (production === undefined) return "unknown";
+    if (!production.isRunning) return "ending";
+    if (stops) production.abort();
+    return "running";
+  }
+
+  /** Answers one member's poll for all the streams that it reads here, once any of them has news. */
+  async #poll(positions: readonly Position[]): Promise<Uint8Array> {
+    const asked = positions.map(([run, offset]) => ({ production: this.#runs.get(run), offset }));
+    if (asked.every(({ production, offset }) => production?.hasNewsAfter(offset) === false)) {
+      const productions = asked.map(({ production }) => production as Production);
+      await this.#news(productions, POLL_MS);
+    }
+    let leftBytes = Math.min(MAX_ANSWER_BYTES, this.#peer.limits.maxPayloadBytes / 2);
+    const bodies: Uint8Array[] = [];
+    const replies = asked.map(({ production, offset }): Reply => {
+      if (production === undefined) return null;
+      if (leftBytes < 1) return [0];
+      const { bytes, ending } = production.read(offset, Math.floor(leftBytes));
+      bodies.push(bytes);
+      leftBytes -= bytes.length + (ending ? Buffer.byteLength(JSON.stringify(ending)) : 0);
+      return ending ? [bytes.length, ending] : [bytes.length];
+    });
+    return pack(replies, bodies);
+  }
+
+  #news(productions: readonly Production[], timeoutMs?: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        cancel?.();
+        for (const { onNews } of productions) onNews.delete(end);
+        resolve();
+      };
+      const cancel = timeoutMs ? this.#peer.environment.setTimer(end, timeoutMs) : undefined;
+      for (const { onNews } of productions) onNews.add(end);
+    });
+  }
+}

@@ -1,0 +1,188 @@
+// One running stream: takes the chunks of the application's producer, and stores them at the end.
+
+import { isUint8Array } from "node:util/types";
+import { onAbort } from "../../base/abort-listeners.js";
+import { kept } from "../../base/callbacks.js";
+import { GossipError } from "../../base/core/errors.js";
+import { thrownCode, thrownText } from "../../base/core/thrown.js";
+import { afterLoopIteration, type Clock } from "../../base/time/clock.js";
+import type { Report } from "../stores/adapter-store.js";
+import { type Chunk, ChunkLog, sizeOf } from "./chunk-log.js";
+import { type Ending, errorOf, type Failure, MEMBER_FAILED, type Piece } from "./messages.js";
+import type { Head, StreamStore } from "./stream-store.js";
+
+/** The most that the running streams of one peer hold together. */
+export const MAX_RUNNING_BYTES = 256 * 2 ** 20;
+/** After this many chunks the event loop gets a turn, because a producer may never wait by itself. */
+const CHUNKS_PER_TURN = 1_024;
+const MAX_MESSAGE_LENGTH = 1_000;
+
+/** Returns the chunks of a stream. Its `signal` is aborted if the stream ends before they do. */
+export type Producer = (context: {
+  readonly signal: AbortSignal;
+}) => ChunkSource | PromiseLike<ChunkSource>;
+
+/** The chunks that a {@link Producer} returns. */
+export type ChunkSource = AsyncIterable<Chunk> | ReadableStream<Chunk>;
+
+export interface ProductionContext {
+  readonly name: string;
+  readonly store: StreamStore;
+  readonly clock: Clock;
+  readonly maxStreamBytes: number;
+  /** The size of all running streams of the peer. */
+  readonly usage: { bytes: number };
+  readonly report: Report;
+}
+
+export class Production {
+  readonly id: string;
+  readonly head: Head;
+  /** Callbacks that run at each new chunk, and when the readers may see the ending. */
+  readonly onNews = new Set<() => void>();
+  readonly #context: ProductionContext;
+  readonly #log = new ChunkLog();
+  readonly #aborter = new AbortController();
+  #bytes = 0;
+  #ending: Ending | undefined;
+  #isEndingShown = false;
+  #onEnded = (): void => {};
+  /** The latest write of the head. Writes run in turn, so that a renewal cannot undo the ending. */
+  #renewal: Promise<void> | undefined;
+
+  constructor(id: string, head: Head, context: ProductionContext) {
+    this.id = id;
+    this.head = head;
+    this.#context = context;
+  }
+
+  get isRunning(): boolean {
+    return this.#ending === undefined;
+  }
+
+  /** Runs the producer, and stores the stream. Resolves with false if the store has failed. */
+  async run(produce: Producer): Promise<boolean> {
+    const { store, usage, report } = this.#context;
+    if (this.isRunning) {
+      await new Promise<void>((resolve) => {
+        this.#onEnded = resolve;
+        this.#takeChunks(produce).catch((error) => this.#fail(failureOf(error), error));
+      });
+    }
+    try {
+      await this.#renewal;
+      await store.keep(this.id, this.head, this.#log, this.#ending ?? {});
+      return true;
+    } catch (error) {
+      if (thrownCode(error) !== "STOPPED") report("a stream could not be kept", error);
+      return false;
+    } finally {
+      // Readers see the ending only now, so that whoever has read a whole stream can read it again.
+      this.#isEndingShown = true;
+      usage.bytes -= this.#log.length;
+      this.#tellReaders();
+    }
+  }
+
+  /** Ends the stream after the chunks so far, without waiting for the producer. */
+  abort(failure?: Failure): void {
+    if (!this.isRunning) return;
+    this.#end(failure === undefined ? {} : { failure });
+    this.#aborter.abort(failure && errorOf(failure));
+  }
+
+  renew(): void {
+    if (!this.isRunning) return;
+    const { store, clock } = this.#context;
+    const onAnswer = (isOurs: boolean): void => {
+      this.#renewal = undefined;
+      // This member was declared failed, and another has started the id anew.
+      if (!isOurs) this.abort(MEMBER_FAILED);
+    };
+    this.#renewal ??= store
+      .renew(this.id, this.head, clock.wallClockMs())
+      .then(onAnswer, () => onAnswer(true));
+  }
+
+  hasNewsAfter(offset: number): boolean {
+    return offset < this.#log.length || this.#isEndingShown;
+  }
+
+  read(offset: number, maxBytes: number): Piece {
+    const bytes = this.#log.slice(offset, maxBytes);
+    const isLast = this.#isEndingShown && offset + bytes.length === this.#log.length;
+    return { bytes, ending: isLast ? this.#ending : undefined };
+  }
+
+  async #takeChunks(produce: Producer): Promise<void> {
+    const { signal } = this.#aborter;
+    const chunks = iteratorOf(await produce({ signal }));
+    const close = async (): Promise<unknown> => await chunks.return?.();
+    if (signal.aborted) await close();
+    onAbort(signal, () => void kept(close()));
+    for (let count = 1; this.isRunning; count += 1) {
+      const { done, value } = await chunks.next();
+      if (!this.isRunning) return;
+      if (done) return this.#end({});
+      this.#append(value);
+      if (count % CHUNKS_PER_TURN === 0) await afterLoopIteration(this.#context.clock, () => {});
+    }
+  }
+
+  #append(chunk: unknown): void {
+    if (typeof chunk !== "string" && !isUint8Array(chunk)) {
+      const message = "a chunk must be a string or a Uint8Array: encode other values, as with JSON";
+      throw new GossipError("INVALID_VALUE", message);
+    }
+    const { maxStreamBytes, usage } = this.#context;
+    const size = Math.max(1, sizeOf(chunk));
+    this.#bytes += size;
+    if (this.#bytes > maxStreamBytes)
+      return this.#refuse(`it exceeds ${maxStreamBytes} bytes: raise maxStreamBytes, or end it`);
+    if (usage.bytes + size > MAX_RUNNING_BYTES)
+      return this.#refuse(`its member's streams exceed ${MAX_RUNNING_BYTES} bytes: add replicas`);
+    const before = this.#log.length;
+    this.#log.append(chunk);
+    usage.bytes += this.#log.length - before;
+    this.#tellReaders();
+  }
+
+  #refuse(cause: string): void {
+    const failure: Failure = { reason: "refused", message: `the stream was cut, because ${cause}` };
+    this.#fail(failure, errorOf(failure));
+  }
+
+  #fail(failure: Failure, error: unknown): void {
+    // A producer usually throws when its signal is aborted.
+    if (!this.isRunning) return;
+    this.#context.report(`a stream of "${this.#context.name}" failed`, error, "REQUEST_FAILED");
+    this.abort(failure);
+  }
+
+  #end(ending: Ending): void {
+    this.#ending = ending;
+    this.#onEnded();
+  }
+
+  #tellReaders(): void {
+    for (const tell of this.onNews) tell();
+  }
+}
+
+function failureOf(error: unknown): Failure {
+  const message = `the stream's producer failed: ${thrownText(error)}`.slice(0, MAX_MESSAGE_LENGTH);
+  const handlerCode = thrownCode(error)?.slice(0, MAX_MESSAGE_LENGTH);
+  return { reason: "handler-failed", message, handlerCode };
+}
+
+function iteratorOf(source: ChunkSource): AsyncIterator<unknown> {
+  if ("getReader" in Object(source)) {
+    // Unlike a stream's iterator, its reader can cancel it during a read.
+    const reader = (source as ReadableStream<Chunk>).getReader();
+    const cancel = () => reader.cancel().then(() => ({ done: true, value: undefined }));
+    return { next: () => reader.read(), return: cancel } as AsyncIterator<unknown>;
+  }
+  if (Symbol.asyncIterator in Object(source))
+    return (source as AsyncIterable<Chunk>)[Symbol.asyncIterator]();
+  throw new GossipError("INVALID_VALUE", "it must return an async iterable or a ReadableStream");
+}

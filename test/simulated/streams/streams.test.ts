@@ -1,0 +1,169 @@
+// Tests `gossip/streams` in the simulator.
+
+import { resumableStreams } from "gossip/streams";
+import { expect, test, vi } from "vitest";
+import { readAll, start, tokens } from "./cluster.js";
+
+const MIB = 2 ** 20;
+const NEVER = new Promise(() => {});
+
+async function* of(...chunks) {
+  yield* chunks;
+}
+
+async function* thenSilent(...chunks) {
+  yield* chunks;
+  await NEVER;
+}
+
+test("every member reads a stream from any position, while it runs and until ttlMs after its end", async () => {
+  const { sim, all, run, counting } = await start({ optionsOf: (index) => ({ hold: index < 2 }) });
+  const readers = () => Promise.all(all.map((each, after) => readAll(each.read("a", { after }))));
+  const expected = [0, 1, 2].map((after) => ({ chunks: tokens(after, 30) }));
+  expect(await run(all[2].start("a", counting(30)))).toBe(true);
+  expect(await run(all[0].start("a", counting(1)))).toBe(false);
+  expect(await run(readers())).toEqual(expected);
+  expect(await run(all[0].start("a", counting(1)))).toBe(false);
+  expect(await run(readers())).toEqual(expected);
+  await sim.runForAsync(300_000);
+  expect(await run(readers())).toEqual([undefined, undefined, undefined]);
+});
+
+test("a chunk may be larger than a message and than a value of the store", async () => {
+  const { all, run } = await start();
+  const chunks = ["a", "é".repeat(MIB), "z"];
+  await run(all[0].start("a", () => thenSilent(...chunks)));
+  const live = readAll(all[1].read("a"));
+  await run(all[2].stop("a"));
+  expect(await run(live)).toEqual({ chunks });
+  expect(await run(readAll(all[2].read("a")))).toEqual({ chunks });
+});
+
+test("a silent stream outlasts ttlMs and its claim, and a stop at another member ends it normally", async () => {
+  const { sim, all, run } = await start({ optionsOf: () => ({ ttlMs: 1_000 }) });
+  const [cancel, onAbort] = [vi.fn(), vi.fn()];
+  const produce = ({ signal }) => {
+    signal.addEventListener("abort", onAbort);
+    return new ReadableStream({ start: (controller) => controller.enqueue("first"), cancel });
+  };
+  await run(all[0].start("a", produce));
+  const read = readAll(all[1].read("a"));
+  await sim.runForAsync(90_000);
+  expect(await run(all[2].stop("a"))).toBe(true);
+  expect(await run(read)).toEqual({ chunks: ["first"] });
+  expect([cancel, onAbort].map(({ mock }) => mock.calls.length)).toEqual([1, 1]);
+  expect(await run(all[2].stop("a"))).toBe(false);
+});
+
+test.each([
+  ["throws", /handler-failed.*no model/, () => Promise.reject(new Error("no model"))],
+  ["yields an object", /handler-failed.*string or a Uint8Array/, () => ({})],
+  ["exceeds its limit", /refused.*maxStreamBytes/, () => "1234567"],
+])("if a producer %s, readers get an error after the chunks so far", async (_, error, last) => {
+  const { all, run, logger } = await start({ optionsOf: () => ({ maxStreamBytes: 10 }) });
+  let signal: AbortSignal;
+  const produce = async function* (context) {
+    ({ signal } = context);
+    yield* ["one", "2", last()];
+  };
+  await run(all[0].start("a", produce));
+  const failure = expect.stringMatching(error);
+  for (const streams of all)
+    expect(await run(readAll(streams.read("a")))).toEqual({ chunks: ["one", "2"], failure });
+  expect(signal.aborted).toBe(true);
+  expect(logger.messages.join()).toContain('a stream of "streams" failed');
+});
+
+test("the running streams of a peer share one bound, and free it at their end", async () => {
+  const { sim, all, run } = await start();
+  const { usage } = sim.peer(0).peer.runtime[Symbol.for("gossip.streams")].own;
+  const others = 256 * MIB - 100;
+  usage.bytes = others;
+  await run(all[0].start("a", () => thenSilent("x".repeat(60))));
+  await run(all[0].start("b", () => of("x".repeat(60))));
+  expect((await run(readAll(all[1].read("b")))).failure).toMatch(/refused.*add replicas/);
+  await run(all[0].stop("a"));
+  await run(readAll(all[0].read("a")));
+  expect(usage.bytes).toBe(others);
+});
+
+test.each([
+  ["crashes", "member-failed", true, (sim) => sim.crash(sim.peer(0))],
+  ["leaves", "member-left", false, (sim) => void sim.peer(0).peer.leave()],
+])(
+  "if a producer's member %s, readers get %s, and the id is free: %s",
+  async (_, reason, isFree, end) => {
+    const { sim, all, run } = await start();
+    await run(all[0].start("a", () => thenSilent("one")));
+    const read = readAll(all[1].read("a"));
+    await sim.runForAsync(100);
+    end(sim);
+    const failure = expect.stringContaining(`REQUEST_FAILED ${reason}`);
+    expect(await run(read)).toEqual({ chunks: ["one"], failure });
+    expect(await run(readAll(all[2].read("a")))).toEqual({
+      chunks: isFree ? [] : ["one"],
+      failure,
+    });
+    expect(await run(all[2].start("a", () => of("anew")))).toBe(isFree);
+  },
+);
+
+test("a paused producer that returns does not overwrite the stream that has taken its id", async () => {
+  const { sim, all, run, counting } = await start();
+  await run(all[0].start("a", counting(100)));
+  sim.pause(sim.peer(0));
+  await sim.runForAsync(15_000);
+  expect(await run(all[1].start("a", () => of("anew")))).toBe(true);
+  sim.resume(sim.peer(0));
+  await sim.runForAsync(15_000);
+  for (const streams of all)
+    expect(await run(readAll(streams.read("a")))).toEqual({ chunks: ["anew"] });
+});
+
+test("a full store drops the oldest streams, keeps a running one, and never gives a part as the whole", async () => {
+  const { sim, all, run } = await start({ optionsOf: () => ({ maxBytes: 8 * MIB }) });
+  const chunks = tokens(0, 3, "x".repeat(200_000));
+  await run(all[0].start("running", () => thenSilent("one")));
+  for (const id of tokens(0, 30)) {
+    await run(all[1].start(id, () => of(...chunks)));
+    await sim.runForAsync(500);
+  }
+  const reads = await run(Promise.all(tokens(0, 30).map((id) => readAll(all[2].read(id)))));
+  const isWhole = reads.map((read) => read?.chunks.length === chunks.length);
+  expect([isWhole[0], isWhole.at(-1)]).toEqual([false, true]);
+  expect(reads.filter((read, index) => read && !isWhole[index] && !read.failure)).toEqual([]);
+  expect(await run(all[2].stop("running"))).toBe(true);
+});
+
+test("a second call, as after a reload, and a call with the promise of a peer share the running streams", async () => {
+  const { sim, all, run } = await start();
+  await run(all[0].start("a", () => thenSilent("one")));
+  const reloaded = resumableStreams(Promise.resolve(sim.peer(0).peer));
+  expect(await run(reloaded.stop("a"))).toBe(true);
+  expect(await run(readAll(reloaded.read("a")))).toEqual({ chunks: ["one"] });
+});
+
+test("the readers of one member's streams share their requests", async () => {
+  const { sim, all, run, counting } = await start();
+  const ids = tokens(0, 50);
+  await run(Promise.all(ids.map((id) => all[0].start(id, counting(20)))));
+  using requests = vi.spyOn(sim.peer(1).peer, "request");
+  await run(Promise.all(ids.map((id) => readAll(all[1].read(id)))));
+  expect(requests.mock.calls.length).toBeLessThan(100);
+});
+
+test("bad ids, producers, positions and limits are refused", async () => {
+  const { sim, all } = await start({ peers: 1 });
+  const [streams] = all;
+  const calls = [
+    ...["", 7, "\ud83d", "x".repeat(1_001)].map((id) => streams.start(id, of)),
+    ...[-1, 1.5, Number.NaN, "3"].map((after) => streams.read("a", { after })),
+    streams.read("a", 3),
+    streams.start("a", of()),
+    streams.stop(undefined),
+    (async () => resumableStreams(sim.peer(0).peer, { maxStreamBytes: 0 }))(),
+  ];
+  await Promise.all(
+    calls.map((call) => expect(call).rejects.toMatchObject({ code: "INVALID_OPTION" })),
+  );
+});
