@@ -3,10 +3,8 @@
 import { SCENARIOS } from "./scenarios.js";
 import { SET_UPS } from "./set-ups.js";
 
-const DOCTOR = "exec npx --no gossip doctor --join";
-
 export const RELEASE_PLANS: readonly string[] = [
-  `dns: ${DOCTOR}, restart, bad-release, scale 5, scale 2, scale 3, drain-each, crash`,
+  "dns: check, pipeline, bad-release, scale 5, scale 2, check, scale 3, drain-each, check, crash, replace, check",
   // These two differ in their order, because two clusters that replace all pods at once would starve each other of CPU.
   "dns: crowd, vanish, pull 25, delete-all, scale 1, drain",
   "k8s: scale 1, pull 25, drain, scale 3, crowd, vanish, delete-all",

@@ -5,7 +5,7 @@
 // Each argument is a plan for one cluster: a set-up of set-ups.ts, and steps of scenarios.ts. The clusters run side by
 // side. Without an argument, the release's plans run. For example:
 //
-//   npm run test:kubernetes -- "dns: restart, exec npx --no gossip doctor --join" "k8s: pull 25, delete-all"
+//   npm run test:kubernetes -- "dns: restart, check, exec node --version" "k8s: pull 25, delete-all"
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -70,6 +70,25 @@ export const SCENARIOS = {
     await settled();
   },
 
+  /** One pod is killed without a shutdown, and replaced at another address. */
+  async replace() {
+    const [{ name, container }] = ownPods();
+    container.signal("SIGKILL");
+    await kubectl(`delete pod ${name} --grace-period=0 --force`);
+    await settled();
+  },
+
+  /** `gossip check` must pass, or fail with the given finding. */
+  check,
+
+  /** A pipeline restarts the pods, and checks as soon as the rollout is reported, while old pods still terminate. */
+  async pipeline() {
+    await kubectl(`rollout restart ${target()}`);
+    await kubectl(`rollout status ${target()} --timeout=500s`);
+    await check();
+    await settled();
+  },
+
   /** Runs a command in a pod, as `kubectl exec` does. The command must succeed. Its output goes to events.log. */
   async exec(...command: string[]) {
     const { code, output } = await ownPods()[0].container.exec(command);
@@ -83,6 +102,14 @@ export const SCENARIOS = {
     await settled();
   },
 };
+
+async function check(finding?: string): Promise<void> {
+  const command = ["npx", "--no", "gossip", "check", ...(finding ? ["--timeout", "1s"] : [])];
+  const { code, output } = await ownPods().at(-1).container.exec(command);
+  log(output);
+  const isRight = finding ? code === 1 && output.includes(`  ${finding}  `) : code === 0;
+  if (!isRight) problems.push(`gossip check exited with ${code}`);
+}
 
 function fullestNode(): string {
   return NODES.toSorted((a, b) => podsOn(b).length - podsOn(a).length)[0];
