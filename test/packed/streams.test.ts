@@ -1,0 +1,170 @@
+// Runs the code blocks of docs/guides/streams.md with the AI SDK's real client and a fake model.
+
+import { once } from "node:events";
+import { rmSync } from "node:fs";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { Peer } from "gossip";
+import { resumableStreams } from "gossip/streams";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { packBuilt } from "../../scripts/npm.js";
+import { install } from "../../scripts/other-node.js";
+import { ROOT } from "../files/packages.js";
+import { projectOf } from "./guide-driver.js";
+import { npmInstall, PINNED } from "./projects.js";
+import { Replicas } from "./replicas.js";
+
+/** The AI SDK does not support Node.js 20. */
+const NODE_RELEASE = "24.24.0";
+const PACKAGES = ["ai@7.1.21", "express@5.3.0", "eventsource@4.1.1"];
+const PATIENCE = { timeout: 30_000 };
+/** A shutdown that waits for a forgotten reader outlasts the test's patience. */
+const VARIABLES = { MODEL: "fake", GOSSIP_GRACE_PERIOD: "600s" };
+
+const FOLDER = projectOf("streams", {
+  // The model says each line of its standard input, and finishes at a full stop.
+  "model.mjs": `
+    import { createInterface } from "node:readline";
+    import { MockLanguageModelV4 } from "ai/test";
+    const lines = createInterface(process.stdin)[Symbol.asyncIterator]();
+    async function* parts() {
+      yield { type: "text-start", id: "text" };
+      for (let delta; delta !== "."; ) {
+        delta = (await lines.next()).value;
+        yield { type: "text-delta", id: "text", delta };
+      }
+      yield { type: "text-end", id: "text" };
+      yield { type: "finish", finishReason: { unified: "stop" }, usage: { inputTokens: {}, outputTokens: {} } };
+    }
+    async function doStream({ abortSignal }) {
+      abortSignal.addEventListener("abort", () => console.log("aborted"));
+      return { stream: ReadableStream.from(parts()) };
+    }
+    globalThis.AI_SDK_DEFAULT_PROVIDER = { languageModel: () => new MockLanguageModelV4({ doStream }) };`,
+  // useChat wraps the same class, and calls resumeStream for \`resume: true\`.
+  "client.mjs": `
+    import { AbstractChat, DefaultChatTransport } from "ai";
+    export { EventSource } from "eventsource";
+    export function openChat(url, messages = []) {
+      const state = {
+        status: "ready",
+        messages,
+        pushMessage: (message) => state.messages.push(message),
+        replaceMessage: (index, message) => state.messages.splice(index, 1, message),
+        snapshot: structuredClone,
+      };
+      return new AbstractChat({ id: "chat", state, transport: new DefaultChatTransport({ api: url + "/api/chat" }) });
+    }`,
+});
+let node: string;
+let client;
+
+beforeAll(async () => {
+  node = await install(NODE_RELEASE);
+  await npmInstall(FOLDER, "--ignore-scripts", PINNED, await packBuilt(ROOT, FOLDER), ...PACKAGES);
+  client = await import(join(FOLDER, "client.mjs"));
+});
+afterAll(() => rmSync(FOLDER, { recursive: true }));
+
+async function startReplicas(count: number): Promise<Replicas> {
+  const replicas = await Replicas.of(FOLDER, "--import=./model.mjs", "chat.mjs");
+  replicas.runtime = node;
+  await Promise.all(Array.from({ length: count }, (_, index) => replicas.start(index, VARIABLES)));
+  return replicas;
+}
+
+const say = (replica, text: string) => replica.process.stdin.write(`${text}\n`);
+const textOf = ({ parts }) => parts.map(({ text }) => text ?? "").join("");
+
+async function expectChat(chat, status: string, ...texts: string[]): Promise<void> {
+  const shown = () => [chat.status, ...chat.messages.map(textOf)];
+  await expect.poll(shown, PATIENCE).toEqual([status, ...texts]);
+}
+
+/** Asks replica 0, lets its model say "One", and resumes the answer at replica 1. */
+async function askAndResume({ urls, children }: Replicas) {
+  const asker = client.openChat(urls[0]);
+  void asker.sendMessage({ text: "Count" });
+  say(children[0], "One");
+  await expectChat(asker, "streaming", "Count", "One");
+  const resumer = client.openChat(urls[1], asker.messages.slice(0, 1));
+  void resumer.resumeStream();
+  await expectChat(resumer, "streaming", "Count", "One");
+  return { asker, resumer };
+}
+
+test("an answer arrives whole through reloads and a rolling deploy, and a client that has left delays no shutdown", async () => {
+  const replicas = await startReplicas(3);
+  const [producer, relay] = replicas.children;
+  const { asker, resumer } = await askAndResume(replicas);
+  await Promise.all([asker.stop(), resumer.stop()]);
+  relay.kill("SIGTERM");
+  await expect.poll(() => relay.hasEnded, PATIENCE).toBe(true);
+
+  await replicas.start(1, VARIABLES);
+  const chat = client.openChat(replicas.urls[2], asker.messages.slice(0, 1));
+  void chat.resumeStream();
+  expect((await replicas.fetch(0, "/readyz")).status).toBe(200);
+  producer.kill("SIGTERM");
+  await expect
+    .poll(() => replicas.fetch(0, "/readyz").catch(() => "closed"), PATIENCE)
+    .toBe("closed");
+  say(producer, ", two\n.");
+  await expectChat(chat, "ready", "Count", "One, two.");
+  expect(await producer.ended).toMatchObject({ signal: "SIGTERM", stdout: "", stderr: "" });
+
+  const reloaded = client.openChat(replicas.urls[1], resumer.messages);
+  await reloaded.resumeStream();
+  await expectChat(reloaded, "ready", "Count", "One, two.");
+});
+
+test("another replica stops an answer, and the next answer fails visibly when its producer crashes", async () => {
+  const replicas = await startReplicas(2);
+  expect((await replicas.fetch(1, "/api/chat/chat/stream")).status).toBe(204);
+  const stopped = await askAndResume(replicas);
+  await replicas.fetch(1, "/api/chat/chat/stop", { method: "POST" });
+  for (const chat of Object.values(stopped)) await expectChat(chat, "ready", "Count", "One");
+  await expect.poll(() => replicas.children[0].stdout, PATIENCE).toBe("aborted\n");
+
+  say(replicas.children[0], "."); // The stopped model still waits for a line.
+  const { asker, resumer } = await askAndResume(replicas);
+  await replicas.backedUp();
+  await replicas.children[0].stop();
+  for (const chat of [asker, resumer]) await expectChat(chat, "error", "Count", "One");
+  expect(resumer.error.message).toBe("The answer was interrupted.");
+});
+
+test.each([
+  ["whole", (producer) => producer.close()],
+  ["interrupted", (producer) => producer.error(new Error("overloaded"))],
+])(
+  "an EventSource resumes after its last event, and learns that the stream is %s",
+  async (ending, end) => {
+    const { sendEvents } = await import(join(FOLDER, "send-events.mjs"));
+    const peer = await Peer.start({ address: "127.0.0.1:0" });
+    onTestFinished(() => peer.stop());
+    const streams = resumableStreams(peer, { onError: () => {} });
+    let producer;
+    const chunks = new ReadableStream({ start: (controller) => void (producer = controller) });
+    await streams.start("answer", () => chunks);
+    const onReturn = vi.fn();
+    const server = createServer((request, response) =>
+      sendEvents(streams, "answer", request, response).then(onReturn),
+    );
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close());
+    const source = new client.EventSource(`http://127.0.0.1:${server.address().port}`);
+    onTestFinished(() => source.close());
+    const texts = [];
+    source.onmessage = ({ data }) => texts.push(JSON.parse(data));
+
+    producer.enqueue("one\n");
+    await expect.poll(() => texts, PATIENCE).toEqual(["one\n"]);
+    server.closeAllConnections();
+    await expect.poll(() => onReturn, PATIENCE).toHaveBeenCalled();
+    producer.enqueue("two");
+    await expect.poll(() => texts, PATIENCE).toEqual(["one\n", "two"]);
+    end(producer);
+    expect((await once(source, "end"))[0].data).toBe(ending);
+  },
+);
