@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { Peer } from "gossip";
 import { resumableStreams } from "gossip/streams";
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { packBuilt } from "../../scripts/npm.js";
 import { install } from "../../scripts/other-node.js";
 import { ROOT } from "../files/packages.js";
@@ -41,7 +41,7 @@ const FOLDER = projectOf("streams", {
       return { stream: ReadableStream.from(parts()) };
     }
     globalThis.AI_SDK_DEFAULT_PROVIDER = { languageModel: () => new MockLanguageModelV4({ doStream }) };`,
-  // useChat wraps the same class, and calls resumeStream for \`resume: true\`.
+  // useChat wraps the same class, and calls resumeStream for `resume: true`.
   "client.mjs": `
     import { AbstractChat, DefaultChatTransport } from "ai";
     export { EventSource } from "eventsource";
@@ -57,7 +57,7 @@ const FOLDER = projectOf("streams", {
     }`,
 });
 let node: string;
-let client;
+let client: Record<string, CallableFunction>;
 
 beforeAll(async () => {
   node = await install(NODE_RELEASE);
@@ -134,19 +134,20 @@ test("another replica stops an answer, and the next answer fails visibly when it
   expect(resumer.error.message).toBe("The answer was interrupted.");
 });
 
-test.each([
+// The cases run together, because an EventSource waits three seconds before it reconnects.
+test.concurrent.for([
   ["whole", (producer) => producer.close()],
-  ["interrupted", (producer) => producer.error(new Error("overloaded"))],
+  ["interrupted", (producer) => producer.abort(new Error("overloaded"))],
 ])(
   "an EventSource resumes after its last event, and learns that the stream is %s",
-  async (ending, end) => {
+  async ([ending, end], { expect, onTestFinished }) => {
     const { sendEvents } = await import(join(FOLDER, "send-events.mjs"));
     const peer = await Peer.start({ address: "127.0.0.1:0" });
     onTestFinished(() => peer.stop());
     const streams = resumableStreams(peer, { onError: () => {} });
-    let producer;
-    const chunks = new ReadableStream({ start: (controller) => void (producer = controller) });
-    await streams.start("answer", () => chunks);
+    const { readable, writable } = new TransformStream();
+    const producer = writable.getWriter();
+    await streams.start("answer", () => readable);
     const onReturn = vi.fn();
     const server = createServer((request, response) =>
       sendEvents(streams, "answer", request, response).then(onReturn),
@@ -158,13 +159,13 @@ test.each([
     const texts = [];
     source.onmessage = ({ data }) => texts.push(JSON.parse(data));
 
-    producer.enqueue("one\n");
+    await producer.write("one\n");
     await expect.poll(() => texts, PATIENCE).toEqual(["one\n"]);
     server.closeAllConnections();
     await expect.poll(() => onReturn, PATIENCE).toHaveBeenCalled();
-    producer.enqueue("two");
+    await producer.write("two");
     await expect.poll(() => texts, PATIENCE).toEqual(["one\n", "two"]);
-    end(producer);
+    void end(producer);
     expect((await once(source, "end"))[0].data).toBe(ending);
   },
 );
