@@ -37,9 +37,11 @@ export interface SetupReport {
   readonly hasGoneAlone: boolean;
   readonly hasDataDir: boolean;
   readonly backedStores: readonly string[];
-  /** Releases up to 0.9.0 report neither this nor `ignoredChecks`. */
+  /** Releases up to 0.9.0 report neither this nor the later fields. */
   readonly hasGracePeriod?: boolean | undefined;
   readonly ignoredChecks?: readonly string[] | undefined;
+  /** The stores that the member has opened with `hold: false`. */
+  readonly calledStores?: readonly string[] | undefined;
 }
 
 interface Checked {
@@ -85,6 +87,8 @@ export class SetupChecks {
 
   report(): SetupReport {
     const { hasSeeds, hasDataDir } = this.#facts();
+    const stores = [...this.#peer.features.stores.members.values()];
+    const called = stores.filter(({ role }) => role === "caller");
     return {
       isChecked: this.#isEnabled,
       isAgent: this.isAgent,
@@ -96,6 +100,7 @@ export class SetupChecks {
       backedStores: [...this.backedStores].slice(0, MAX_REPORTED),
       hasGracePeriod: this.#peer.setup.options.gracePeriodMs !== undefined,
       ignoredChecks: CHECK_NAMES.filter((check) => this.#isIgnored(check)),
+      calledStores: called.slice(0, MAX_REPORTED).map(({ name }) => name),
     };
   }
 

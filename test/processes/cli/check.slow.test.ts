@@ -51,6 +51,13 @@ test("`gossip check` fails on one machine and without a grace period, which are 
   expect(JSON.parse(doctor.stdout).setup.notes).toMatchObject(risks);
 });
 
+test("`gossip check` fails for a store that nobody holds", async () => {
+  const { peers, env } = await replicas(["a", "b"]);
+  peers[1].store("carts", { hold: false, onError() {} });
+  const { code, stdout } = await gossip(["check", "--timeout", "1s"], { env });
+  expect([code, stdout]).toEqual([1, expect.stringContaining('"carts": no member holds it')]);
+});
+
 test("`gossip check` waits for a store's backups", async () => {
   const { peers, env } = await replicas(["a", "b"]);
   await peers[0].store("late").set("ada", 1);

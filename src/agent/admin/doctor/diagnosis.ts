@@ -39,6 +39,7 @@ const SETUP = v.object({
   backedStores: TEXTS,
   hasGracePeriod: v.optional(v.boolean()),
   ignoredChecks: v.optional(TEXTS),
+  calledStores: v.optional(TEXTS),
 });
 const REPORT = v.object({
   version: TEXT,
@@ -106,21 +107,26 @@ export class Diagnosis {
     // Any other peer warns of every missing backup, because monitors rely on that exit code.
     const isSingle = (holders: readonly string[]): boolean =>
       this.#peer.runtime.setup.options.isOneOff && isSingleProcess(holders, reporting);
-    for (const [subject, finding] of workFindings(this.#peer, isSingle))
+    const ignored = this.#peer.runtime.setup.checks?.ignored ?? [];
+    const risks = risksOf(reporting, stores).filter(({ check }) => !ignored.includes(check));
+    for (const [subject, finding] of workFindings(this.#peer, isSingle)) {
+      // A fault that began during the examination may only be a move in progress.
       if (before.has(subject)) findings.push(finding);
+      else risks.push({ ...finding, severity: "note" });
+    }
     findings.push(...capacityFindings(this.#peer, stores));
     findings.sort((a, b) => a.severity.localeCompare(b.severity));
-    const ignored = this.#peer.runtime.setup.checks?.ignored ?? [];
+    const latest = new Map(this.#peer.storeStats().map((stats) => [stats.name, stats]));
+    const survivals = stores.map((store) => {
+      const { shardsWithoutBackup } = latest.get(store.name) ?? store;
+      return survivalOf({ ...store, shardsWithoutBackup }, reporting);
+    });
     return create(DiagnoseResponseSchema, {
       findings,
       members: new Set([...incarnations.keys(), ...examined.keys()]).size,
       examined: examined.size,
       memoryLimits: memoryLimitsOf(stores),
-      setup: {
-        notes: setupNotes(reporting, stores),
-        risks: risksOf(reporting, stores).filter(({ check }) => !ignored.includes(check)),
-        survivals: stores.map((store) => survivalOf(store, reporting)),
-      },
+      setup: { notes: setupNotes(reporting, stores), risks, survivals },
     });
   }
 

@@ -37,3 +37,8 @@ test.each([
 test("a store that evicts has no risks", () => {
   expect(risks([on("a", GUESSING), on("a")], true)).toEqual([]);
 });
+
+test("a store that members call but nobody holds is one risk", () => {
+  const caller = on("a", { calledStores: ["s", "unheld"] });
+  expect(risks([caller, caller], true)).toEqual(["store"]);
+});

@@ -1,5 +1,5 @@
-// Finds the risks to stores whose keys exist nowhere else. Only `gossip check` fails for them, because the exit codes of
-// `gossip doctor` are older than these findings.
+// Finds the risks to stores for which only `gossip check` fails. The exit codes of `gossip doctor` are older than these
+// findings, and must not change.
 
 import { NO_GRACE_PERIOD, ONE_MACHINE, SHUTDOWN_REASON } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -24,7 +24,25 @@ export function risksOf(members: Members, stores: readonly StoreSummary[]): Note
     risks.push(...oneMachine(store, staying));
     for (const holder of staying) allStaying.add(holder);
   }
-  return [...risks, ...[...allStaying].flatMap(missingGracePeriod)];
+  return [
+    ...risks,
+    ...[...allStaying].flatMap(missingGracePeriod),
+    ...unheldStores(members, stores),
+  ];
+}
+
+function* unheldStores(members: Members, stores: readonly StoreSummary[]): Generator<Note> {
+  const seen = new Set(stores.filter(({ holders }) => holders.length > 0).map(({ name }) => name));
+  for (const member of members.values()) {
+    // An agent opens any store that an operator asks it for.
+    if (isAgent(member)) continue;
+    for (const name of member.setup?.calledStores ?? []) {
+      if (seen.has(name)) continue;
+      seen.add(name);
+      const problem = `store "${name}": no member holds it, so its calls fail`;
+      yield noteOf(member, "store", problem, "list it at the agents, or remove hold: false");
+    }
+  }
 }
 
 function lastHolders({ name }: StoreSummary, stopping: ReportingMember): Note {
