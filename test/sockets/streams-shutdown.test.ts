@@ -27,7 +27,8 @@ test.each([
   ["reader", 1],
 ])("a shutdown waits for a stream's %s", async (_, index) => {
   const { peers, all, writer } = await start();
-  const read = readAll(all[1].read("a"));
+  // The consumer is slow: it begins to read only when the shutdown has waited for a while.
+  const stream = await all[1].read("a");
   const onShutdown = vi.fn();
   using timers = vi.spyOn(peers[index].environment, "setTimer");
   const ended = shutDown(peers[index], { noticeMs: 0, onShutdown });
@@ -36,6 +37,7 @@ test.each([
     expect(timers.mock.calls.filter(([, ms]) => ms === 50).length).toBeGreaterThan(10),
   );
   expect(onShutdown).not.toHaveBeenCalled();
+  const read = readAll(stream);
   await writer.write("two");
   await writer.close();
   await ended;

@@ -10,15 +10,19 @@ import { RemoteProducers } from "./remote-producers.js";
 
 const SHARED = Symbol.for("gossip.streams");
 const DRAIN_PERIOD_MS = 50;
-/** A reader that has fetched this recently is probably still sending to its client. */
-const SENDING_MS = 200;
+/**
+ * How long after the latest read a shutdown goes on. An open reader may be slow or abandoned, and the consumer of a
+ * closed one may still be sending the last chunk.
+ */
+const QUIET_MS = { open: 5_000, closed: 200 };
 
 export class PeerStreams {
   readonly own: Producers;
   readonly remote: RemoteProducers;
+  openReaderCount = 0;
   readonly #peer: Peer;
   #fetchCount = 0;
-  #fetchedAtMs = Number.NEGATIVE_INFINITY;
+  #readAtMs = Number.NEGATIVE_INFINITY;
 
   static of(peer: Peer): PeerStreams {
     const host = new AdapterHost(peer);
@@ -46,15 +50,21 @@ export class PeerStreams {
       return await fetch;
     } finally {
       this.#fetchCount -= 1;
-      if (this.#fetchCount === 0) this.#fetchedAtMs = this.#peer.environment.now();
+      this.onRead();
     }
+  }
+
+  onRead(): void {
+    this.#readAtMs = this.#peer.environment.now();
   }
 
   /** Waits for readers too, because the shutdown does not wait for an event stream that answers a GET. */
   async #drain(deadline: AbortSignal, cure: string): Promise<void> {
     const { environment } = this.#peer;
-    const isReading = (): boolean =>
-      this.#fetchCount > 0 || environment.now() - this.#fetchedAtMs < SENDING_MS;
+    const isReading = (): boolean => {
+      const quietMs = this.openReaderCount > 0 ? QUIET_MS.open : QUIET_MS.closed;
+      return this.#fetchCount > 0 || environment.now() - this.#readAtMs < quietMs;
+    };
     while (!this.own.isIdle || (isReading() && !deadline.aborted)) {
       if (deadline.aborted) this.own.cutAll(cure);
       await sleep(environment, DRAIN_PERIOD_MS);

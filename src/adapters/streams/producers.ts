@@ -48,7 +48,7 @@ export class Producers {
   }
 
   get isIdle(): boolean {
-    return this.#runs.size === 0;
+    return [...this.#runs.values()].every(({ isOver }) => isOver);
   }
 
   find(key: string): Production | undefined {
@@ -94,10 +94,13 @@ export class Producers {
   async #run(key: string, production: Production, produce: Producer): Promise<void> {
     this.#claimed.set(key, production);
     this.#scheduleRenewals();
-    const isKept = await production.run(produce);
+    await production.run(produce);
     if (this.#claimed.get(key) === production) this.#claimed.delete(key);
-    // Readers that are between two polls cannot get the rest from the store.
-    if (!isKept && !this.#peer.isEnding) await sleep(this.#peer.environment, POLL_MS);
+    // Serve the present readers to their end, because the store may have failed or be full.
+    while (production.hasReaders && !this.#peer.isEnding) {
+      production.hasReaders = false;
+      await sleep(this.#peer.environment, POLL_MS);
+    }
     this.#runs.delete(production.head.run);
   }
 

@@ -40,14 +40,17 @@ export class Production {
   readonly head: Head;
   /** Callbacks that run at each new chunk, and when the readers may see the ending. */
   readonly onNews = new Set<() => void>();
+  /** Set by each read that leaves more to read. */
+  hasReaders = false;
   readonly #context: ProductionContext;
   readonly #log = new ChunkLog();
   readonly #aborter = new AbortController();
   #bytes = 0;
+  #periodCount = 0;
   #ending: Ending | undefined;
-  #isEndingShown = false;
+  #isOver = false;
   #onEnded = (): void => {};
-  /** The latest write of the head. Writes run in turn, so that a renewal cannot undo the ending. */
+  /** The running renewal of the head. The ending is written after it, so that it cannot be undone. */
   #renewal: Promise<void> | undefined;
 
   constructor(id: string, head: Head, context: ProductionContext) {
@@ -60,8 +63,13 @@ export class Production {
     return this.#ending === undefined;
   }
 
-  /** Runs the producer, and stores the stream. Resolves with false if the store has failed. */
-  async run(produce: Producer): Promise<boolean> {
+  /** Whether the stream has ended, and its write to the store has too. */
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** Runs the producer, and stores the stream. Never rejects. */
+  async run(produce: Producer): Promise<void> {
     const { store, usage, report } = this.#context;
     if (this.isRunning) {
       await new Promise<void>((resolve) => {
@@ -72,16 +80,13 @@ export class Production {
     try {
       await this.#renewal;
       await store.keep(this.id, this.head, this.#log, this.#ending ?? {});
-      return true;
     } catch (error) {
       if (thrownCode(error) !== "STOPPED") report("a stream could not be kept", error);
-      return false;
-    } finally {
-      // Readers see the ending only now, so that whoever has read a whole stream can read it again.
-      this.#isEndingShown = true;
-      usage.bytes -= this.#log.length;
-      this.#tellReaders();
     }
+    // Readers see the ending only now, so that whoever has read a whole stream can read it again.
+    this.#isOver = true;
+    usage.bytes -= this.#log.length;
+    this.#tellReaders();
   }
 
   /** Ends the stream after the chunks so far, without waiting for the producer. */
@@ -91,8 +96,10 @@ export class Production {
     this.#aborter.abort(failure && errorOf(failure));
   }
 
+  /** Called periodically. The first call does nothing, because the claim is still fresh. */
   renew(): void {
-    if (!this.isRunning) return;
+    this.#periodCount += 1;
+    if (!this.isRunning || this.#periodCount === 1) return;
     const { store, clock } = this.#context;
     const onAnswer = (isOurs: boolean): void => {
       this.#renewal = undefined;
@@ -105,12 +112,13 @@ export class Production {
   }
 
   hasNewsAfter(offset: number): boolean {
-    return offset < this.#log.length || this.#isEndingShown;
+    return offset < this.#log.length || this.#isOver;
   }
 
   read(offset: number, maxBytes: number): Piece {
     const bytes = this.#log.slice(offset, maxBytes);
-    const isLast = this.#isEndingShown && offset + bytes.length === this.#log.length;
+    const isLast = this.#isOver && offset + bytes.length === this.#log.length;
+    this.hasReaders ||= !isLast;
     return { bytes, ending: isLast ? this.#ending : undefined };
   }
 

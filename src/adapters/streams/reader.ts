@@ -17,7 +17,7 @@ export class Reader {
   #toSkip: number;
   #offset = 0;
   #ending: Ending | undefined;
-  #isCancelled = false;
+  #isOpen = true;
 
   constructor(streams: PeerStreams, store: StreamStore, id: string, head: Head, after: number) {
     this.#streams = streams;
@@ -25,22 +25,36 @@ export class Reader {
     this.#id = id;
     this.#head = head;
     this.#toSkip = after;
+    streams.openReaderCount += 1;
   }
 
   async pull(controller: Controller): Promise<void> {
-    while (!this.#isCancelled) {
-      const chunk = this.#fetched.shift();
-      if (chunk !== undefined) {
-        if (this.#toSkip === 0) return controller.enqueue(chunk);
-        this.#toSkip -= 1;
-      } else if (this.#ending?.failure) throw errorOf(this.#ending.failure);
-      else if (this.#ending) return controller.close();
-      else await this.#streams.track(this.#fetch());
+    this.#streams.onRead();
+    try {
+      while (this.#isOpen && !this.#deliver(controller)) await this.#streams.track(this.#fetch());
+    } catch (error) {
+      this.cancel();
+      throw error;
     }
   }
 
   cancel(): void {
-    this.#isCancelled = true;
+    if (this.#isOpen) this.#streams.openReaderCount -= 1;
+    this.#isOpen = false;
+  }
+
+  /** Passes on the next chunk or the ending. Returns false if neither has been fetched yet. */
+  #deliver(controller: Controller): boolean {
+    while (this.#toSkip > 0 && this.#fetched.shift() !== undefined) this.#toSkip -= 1;
+    const chunk = this.#fetched.shift();
+    if (chunk !== undefined) controller.enqueue(chunk);
+    else if (this.#ending === undefined) return false;
+    else if (this.#ending.failure) throw errorOf(this.#ending.failure);
+    else {
+      this.cancel();
+      controller.close();
+    }
+    return true;
   }
 
   async #fetch(): Promise<void> {

@@ -17,8 +17,9 @@ import {
 } from "./messages.js";
 
 /** The least time between two polls of one member. A request costs far more than a chunk, so chunks travel together. */
-const POLL_SPACING_MS = 20;
-const MAX_POSITIONS = 1_000;
+const POLL_SPACING_MS = 60;
+/** A generous size of one position in a request, and of its reply. */
+const POSITION_BYTES = 64;
 const RETRY_MS = 100;
 /** How long to repeat a failed request to a live member, and to an unlisted member, which may have just joined. */
 const PATIENCE_MS = { live: 20_000, unlisted: 2_000 };
@@ -74,7 +75,8 @@ export class RemoteProducers {
     const next: Waiting[] = [];
     this.#waiting.set(address, next);
     this.#peer.environment.setTimer(() => this.#pollAll(address, next), POLL_SPACING_MS);
-    while (readers.length > 0) void kept(this.#poll(address, readers.splice(0, MAX_POSITIONS)));
+    const most = Math.ceil(this.#peer.limits.maxPayloadBytes / POSITION_BYTES);
+    while (readers.length > 0) void kept(this.#poll(address, readers.splice(0, most)));
   }
 
   async #poll(address: string, readers: readonly Waiting[]): Promise<void> {

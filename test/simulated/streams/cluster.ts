@@ -5,9 +5,9 @@ import { Simulator } from "../../../src/simulator/index.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
 import { settle } from "../support/settle.js";
 
-export async function start({ seed = 1, peers = 3, optionsOf = () => ({}) } = {}) {
+export async function start({ seed = 1, peers = 3, limits, optionsOf = () => ({}) } = {}) {
   const logger = new RecordingLogger();
-  const sim = new Simulator({ seed, peers, start: "converged", options: { logger } });
+  const sim = new Simulator({ seed, peers, start: "converged", options: { logger, limits } });
   const all = sim.peers.map(({ peer }, index) => resumableStreams(peer, optionsOf(index)));
   const run = (promise) => settle(sim, Promise.resolve(promise));
   await run(Promise.all(all.map((streams) => streams.ready())));

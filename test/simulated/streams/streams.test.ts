@@ -135,6 +135,17 @@ test("a full store drops the oldest streams, keeps a running one, and never give
   expect(await run(all[2].stop("running"))).toBe(true);
 });
 
+test("a live reader gets all of a stream that its store cannot keep", async () => {
+  const { all, run } = await start({ optionsOf: () => ({ maxBytes: MIB }) });
+  const chunks = tokens(0, 10, "x".repeat(100_000));
+  const { readable, writable } = new TransformStream();
+  await run(all[0].start("a", () => readable));
+  const read = readAll(await run(all[1].read("a")));
+  await run(ReadableStream.from(chunks).pipeTo(writable));
+  const { chunks: got, failure } = await run(read);
+  expect([got.length, failure]).toEqual([chunks.length, undefined]);
+});
+
 test("a second call, as after a reload, and a call with the promise of a peer share the running streams", async () => {
   const { sim, all, run } = await start();
   await run(all[0].start("a", () => thenSilent("one")));
@@ -143,12 +154,13 @@ test("a second call, as after a reload, and a call with the promise of a peer sh
   expect(await run(readAll(reloaded.read("a")))).toEqual({ chunks: ["one"] });
 });
 
-test("the readers of one member's streams share their requests", async () => {
-  const { sim, all, run, counting } = await start();
+test("the readers of one member's streams share requests that fit the payload limit", async () => {
+  const { sim, all, run, counting } = await start({ limits: { maxPayloadBytes: 1_024 } });
   const ids = tokens(0, 50);
   await run(Promise.all(ids.map((id) => all[0].start(id, counting(20)))));
   using requests = vi.spyOn(sim.peer(1).peer, "request");
-  await run(Promise.all(ids.map((id) => readAll(all[1].read(id)))));
+  const reads = await run(Promise.all(ids.map((id) => readAll(all[1].read(id)))));
+  expect(reads).toEqual(ids.map(() => ({ chunks: tokens(0, 20) })));
   expect(requests.mock.calls.length).toBeLessThan(100);
 });
 
