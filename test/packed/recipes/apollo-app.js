@@ -22,6 +22,7 @@ await Promise.all([apollo.start(), peer.ready()]);
 const server = createServer(express().use(express.json(), expressMiddleware(apollo)));
 const subscriptions = useServer({ schema, roots }, new WebSocketServer({ server }));
 async function onShutdown() {
+  apollo.assertStarted("onShutdown"); // The signal itself must not have stopped it.
   await subscriptions.dispose();
   await apollo.stop();
 }
