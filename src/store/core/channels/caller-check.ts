@@ -35,6 +35,7 @@ export class CallerCheck {
   /** Only an acknowledgement resets this. Any other frame may be old, and have a withdrawal behind it. */
   #isOutOfReach = false;
   #isAsking = false;
+  #isLateSinceAsking = false;
 
   constructor(silence: Silence, ask: Ask) {
     this.#silence = silence;
@@ -44,14 +45,17 @@ export class CallerCheck {
   onFrame(mayBeLate: boolean, now: number): void {
     this.#heardAtTick = this.#silence.tickCount;
     if (mayBeLate) this.#lateAtMs = now;
+    this.#isLateSinceAsking ||= mayBeLate;
   }
 
   /** Returns whether a write that arrived with `timeoutMs` left may run. If not, asks for an acknowledgement. */
   confirm(arrivedAtMs: number, timeoutMs: number, now: number): boolean {
     this.#isOutOfReach ||= this.#silence.tickCount - this.#heardAtTick >= OUT_OF_REACH_TICKS;
     if (!this.#isOutOfReach && !this.#awaitsBacklog(arrivedAtMs, timeoutMs, now)) return true;
-    if (!this.#isAsking) this.#ask((atMs) => this.#onFirstAnswer(atMs));
+    if (this.#isAsking) return false;
     this.#isAsking = true;
+    this.#isLateSinceAsking = false;
+    this.#ask((atMs) => this.#onFirstAnswer(atMs));
     return false;
   }
 
@@ -70,7 +74,7 @@ export class CallerCheck {
    * only once, because every acknowledgement can be late on a congested link.
    */
   #onFirstAnswer(now: number): void {
-    if (this.#lateAtMs === now) this.#ask((atMs) => this.#onAnswer(atMs));
+    if (this.#isLateSinceAsking) this.#ask((atMs) => this.#onAnswer(atMs));
     else this.#onAnswer(now);
   }
 
