@@ -21,7 +21,7 @@ const ORDER = {
     placement cache client backup capacity holder .`,
   "src/peer": "security storage discovery options checks settings engine members network worker .",
   "src/adapters":
-    "common stores sessions limiters shutdown next balancing sockets pubsub leases cron .",
+    "common stores sessions limiters shutdown next balancing sockets pubsub leases cron streams .",
   "src/simulator": "world checkers .",
   "src/verification": "checkers faults workloads experiments .",
   "src/agent": "gen admin dashboard cli",

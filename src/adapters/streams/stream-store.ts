@@ -6,7 +6,7 @@ import type { ChunkLog } from "./chunk-log.js";
 import { type Ending, errorOf, type Failure, type Piece, pack, unpack } from "./messages.js";
 
 const PART_BYTES = 262_144;
-/** The lifetime of a running stream's head, which its producer renews. */
+/** A running stream's head lives this much longer than `ttlMs`, so that its crash is remembered for `ttlMs` too. */
 const CLAIM_MS = 60_000;
 
 export const DROPPED: Failure = {
@@ -45,7 +45,7 @@ export class StreamStore {
 
   /** Writes the head of a running stream, if the id's head has this version. Version 0 means that it has none. */
   claim(id: string, head: Head, ifVersion: number): Promise<boolean> {
-    return this.#store.set(headKey(id), pack(head), { ifVersion, ttlMs: CLAIM_MS });
+    return this.#store.set(headKey(id), pack(head), { ifVersion, ttlMs: this.#ttlMs + CLAIM_MS });
   }
 
   /**
@@ -53,9 +53,11 @@ export class StreamStore {
    * another run has taken the id over.
    */
   async renew(id: string, head: Head, wallMs: number): Promise<boolean> {
-    const { run = head.run, version = 0, expiresAt = 0 } = (await this.headOf(id)) ?? {};
-    if (run === head.run && expiresAt - wallMs < CLAIM_MS / 2) await this.claim(id, head, version);
-    return run === head.run;
+    const stored = await this.headOf(id);
+    if (stored !== undefined && stored.run !== head.run) return false;
+    const leftMs = stored === undefined ? -1 : (stored.expiresAt ?? Infinity) - wallMs;
+    if (leftMs < this.#ttlMs + CLAIM_MS / 2) await this.claim(id, head, stored?.version ?? 0);
+    return true;
   }
 
   /** Stores a stream that has ended, unless another run has taken its id over. The head is written last. */

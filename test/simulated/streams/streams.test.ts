@@ -100,6 +100,7 @@ test.each([
     end(sim);
     const failure = expect.stringContaining(`REQUEST_FAILED ${reason}`);
     expect(await run(read)).toEqual({ chunks: ["one"], failure });
+    await sim.runForAsync(70_000);
     expect(await run(readAll(all[2].read("a")))).toEqual({
       chunks: isFree ? [] : ["one"],
       failure,
