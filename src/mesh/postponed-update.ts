@@ -8,7 +8,7 @@ import type { Clock } from "../base/time/clock.js";
  * runs if a test installs fake timers during the iteration.
  */
 export const LONGEST_TURN_MS = 200;
-/** While each short iteration brings more input, the update waits for the next one, but only this long in all. */
+/** The longest time for which an update is postponed again, while each event-loop iteration brings more input. */
 const GATHERING_MS = 2;
 
 /** Calls `update` once for any number of requests. It sets no real timer, so it never waits in an idle event loop. */

@@ -213,7 +213,7 @@ export class Readiness {
   }
 
   get #phase(): MemberPhase {
-    // No release gives work to a cordoned member.
+    // A one-off peer shows as cordoned, because members of every release then give it no work.
     if (this.#cordonReason !== undefined || this.#context.isOneOff) return "cordoned";
     if (this.#context.mode === undefined) return "ready";
     return this.#hasAgreed && this.#isApplicationReady ? "ready" : "joining";

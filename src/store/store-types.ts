@@ -9,6 +9,8 @@ export interface StoreOptions<
   Schema extends StandardSchema | undefined = undefined,
   Value = unknown,
 > extends ValueOptions<Schema, Value> {
+  /** The schema of values. Default none. Writing or reading a value that does not match fails with INVALID_VALUE. */
+  readonly schema?: Schema;
   /**
    * The lifetime of a key, in milliseconds, if its write does not specify one. Default: for ever, but a day in the
    * adapter for sessions.
@@ -38,8 +40,9 @@ export interface StoreOptions<
    */
   readonly recoveryMs?: number | undefined;
   /**
-   * The size limit of the near cache, in which this member keeps values for repeated reads. Cached values are never
-   * stale. Default 8 MiB; 0 keeps none.
+   * The size limit of the near cache, in which this member keeps values for repeated reads. A cached read is as
+   * fresh as any other: it sees every acknowledged write, except in the incidents that docs/start/guarantees.md#stores
+   * lists, such as a network split. Default 8 MiB; 0 keeps none.
    */
   readonly nearCacheBytes?: number | undefined;
   /** How long a call waits for a holder and its backup. Default 15,000; at most 60,000. */

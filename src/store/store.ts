@@ -445,7 +445,10 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    * together. If those copies cannot be made, or take longer than `timeoutMs` (by default a minute), it logs a warning
    * and resolves.
    *
-   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
+   * While a shard is closed or lacks its backup, it waits without a limit, unless you pass `timeoutMs`. At that timeout
+   * it rejects. It resolves instead if the store waits for absent members' journals, and `recoveryMs` is not set.
+   *
+   * @throws {@link GossipError} NOT_READY as described above; STOPPED. Whatever the signal was aborted with.
    */
   ready(options: WaitOptions = {}): Promise<void> {
     return kept(this.#member.ready(this.#known("ready", options, WAIT_OPTIONS)));

@@ -54,7 +54,7 @@ export class Witness {
   readonly #runners = new Map<string, string>();
   /** For each job, the process that was granted its latest run. */
   readonly #latestRunners = new Map<string, string>();
-  /** By job. An entry outlasts a change of owner, or frequent deploys would keep a job from ever running. */
+  /** The awaited run of each job. It is kept when the owner changes, so that frequent deploys cannot starve a job. */
   readonly #awaited = new Map<string, AwaitedRun>();
   /** The jobs that a stand-in has run in this owner's place, only because both stand-ins had the same due time. */
   readonly #earlyRuns = new Map<string, true>();

@@ -371,7 +371,10 @@ export class Maps implements Service<MapFrame> {
     this.#spread(table, push, (link) => !isMesh && link !== source, LAZY_ANNOUNCE_MS, now);
   }
 
-  /** Only pushed writes are checked. The age of an older write omits any time during which its holders slept. */
+  /**
+   * Reports a writer whose clock is behind. It checks only writes that were just pushed, because the age of an older
+   * write omits the time for which its holders' machines slept.
+   */
   #reportSlowWriter({ id, entries }: MapFrame, now: number): void {
     for (const { key, value, ms, writtenAtMs } of entries) {
       if (value === undefined || writtenAtMs === undefined) continue;

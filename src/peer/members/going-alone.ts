@@ -59,7 +59,8 @@ export class GoingAlone {
     const { options, environment, join, seeds, members } = this.#context;
     const { aloneAfterMs, minMembers, logger } = options;
     if (aloneAfterMs === undefined || minMembers > 1 || this.#isStopped) return;
-    // A wait that began during the join goes on after it, because the peer would otherwise stay cut off.
+    // Keep counting if the members failed during the join, even once the join is over. Otherwise the peer would never
+    // go on alone.
     const isWaiting = this.#absentSinceMs !== undefined;
     const isStranded = members.others === "failed" && (isWaiting || this.#context.isJoining());
     if (!join.isSeeking && !isStranded) {

@@ -171,8 +171,8 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly health?: HealthCheckOptions | undefined;
   /**
-   * The number of members that must be ready before any member owns a key. Default 1. From 1 to
-   * 1,000,000.
+   * The number of members that must be ready before any member owns a key. With fewer, no member takes over a shard or
+   * a singleton, and a member that is alone acknowledges no write to a store. Default 1. From 1 to 1,000,000.
    */
   readonly minMembers?: number | undefined;
   /**
@@ -237,8 +237,8 @@ export interface PeerOptions extends DeprecatedOptions {
   /** Overrides of {@link DEFAULT_LIMITS}. */
   readonly limits?: Partial<Limits> | undefined;
   /**
-   * A logger with pino's `debug`, `info`, `warn` and `error`. Default: no logging. With `dev`, the default logger
-   * prints warnings and errors.
+   * A logger with pino's `debug`, `info`, `warn` and `error`. Without one, mistakes and losses of data become process
+   * warnings, and nothing else is logged. With `dev`, the default logger prints all warnings and errors.
    */
   readonly logger?: Logger | undefined;
 }

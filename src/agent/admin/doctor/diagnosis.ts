@@ -104,7 +104,7 @@ export class Diagnosis {
       failureReasonOf: (address) => this.#failureReasonOf(address),
     });
     const reporting = this.#reportingMembers(examined);
-    // Any other peer warns of every missing backup, because monitors rely on that exit code.
+    // Only a command with `--join` excuses a single process's missing backup. Monitors rely on an agent's warning.
     const isSingle = (holders: readonly string[]): boolean =>
       this.#peer.runtime.setup.options.isOneOff && isSingleProcess(holders, reporting);
     const ignored = this.#peer.runtime.setup.checks?.ignored ?? [];

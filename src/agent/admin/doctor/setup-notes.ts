@@ -41,7 +41,7 @@ export function setupNotes(members: Members, stores: readonly StoreSummary[]): N
 }
 
 export function isAgent({ setup, ownsKeys }: ReportingMember): boolean {
-  // An older agent shows only by its default for `ownsKeys`.
+  // An agent of release 0.8.0 or earlier reports no set-up, but `ownsKeys: "auto"` is the default only at agents.
   return setup?.isAgent ?? ownsKeys === "auto";
 }
 

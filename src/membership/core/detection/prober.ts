@@ -137,7 +137,7 @@ export class Prober implements Module {
     // live, because its list would otherwise show them as failed. Clear those marks.
     if (isExchange && answer.comparison.type === "same" && table.isWitness(address)) {
       if (isTimely) this.matchCount += 1;
-      // A one-off peer keeps its marks, because the replica beside it may be cut off too.
+      // A one-off peer does not clear them, because its list may have matched that of a replica that is cut off too.
       if (table.isWitness(table.own.address)) table.setAllReachable();
       newcomers.onAgreed(now);
     }

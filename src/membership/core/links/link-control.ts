@@ -137,7 +137,7 @@ export class LinkControl implements Module {
       originals: identity.legacyPeers(),
       clock: Math.floor(wallClock.wallMs(now)),
       process: identity.process,
-      // A seed would adopt our ids. A one-off peer therefore calls as a newcomer, and checks the ids in the reply.
+      // A one-off peer sends no cluster ids to a seed, because the seed would adopt them and so merge two clusters.
       clusterIds: isMerging && isOneOff(table.own) ? [] : identity.clusterIds.all,
       isMerging,
       capabilities: OWN_CAPABILITIES,

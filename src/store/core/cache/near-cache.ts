@@ -201,7 +201,10 @@ export class NearCache {
   }
 }
 
-/** A cached expiry may lag by the entry's age. That must stay below the reader's limit, and half of the lifetime. */
+/**
+ * Whether the entry's expiry time may be too far out of date. A touch does not always invalidate the entry, so the error
+ * can be as large as the entry's age. It must stay below `expiryLagMs`, and below half of the key's lifetime.
+ */
 function mayLagTooMuch({ askedAtMs, endsAtMs }: Entry, expiryLagMs: number, now: number): boolean {
   return now - askedAtMs >= Math.min(expiryLagMs, (endsAtMs - askedAtMs) / 2);
 }

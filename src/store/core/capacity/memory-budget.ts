@@ -98,15 +98,15 @@ export class MemoryBudget {
   }
 
   /**
-   * Whether the store is filling up, and this holder's shards are already as full as all shards may become. A levelled
-   * share must not fill them further, because they would keep the excess after a rebalance.
+   * Whether this holder exceeds the budget that it would have without levelling. It then must not use the borrowed
+   * capacity, because its shards would be over budget after a rebalance. In a roomy store, only pending writes count.
    */
   get #isOverfilling(): boolean {
     const { factor, isRoomy } = this.share;
     return this.pendingBytes + (isRoomy ? 0 : this.#usedBytes) > this.#maxBytes / factor;
   }
 
-  /** Levelling reads all claims, so a nearly empty holder does not compute it. */
+  /** Compares with a lower bound first, because the exact budget of a levelled share requires reading all claims. */
   get #isOverBudget(): boolean {
     const { rules, shardCount } = this.#context;
     const leastBytes = (rules.maxBytes * this.#open.size * LEAST_FACTOR) / shardCount;

@@ -144,7 +144,7 @@ export class Channel {
     const atMs = clockAt(now);
     const hasUnknownDelay = !clock.canJudgeAt(atMs);
     shiftFrame(frame, clock.offsetOf(frame.clockMs, atMs));
-    // A holder that has stalled has delayed the frame itself. If it waited, it might never catch up.
+    // After this process has stalled, every frame looks late. Checking each with its caller would slow the recovery.
     const mayBeLate = (hasUnknownDelay || clock.isLate) && !hasJustStalled;
     this.callerCheck.onFrame(mayBeLate, now);
   }
