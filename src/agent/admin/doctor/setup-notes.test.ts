@@ -43,7 +43,7 @@ test.each([
     const store = { name: "s", holders: ["h0:1"], shares, shardsWithoutBackup };
     expect(survivalOf(store, byAddress([member(setup)]))).toEqual({
       store: "s",
-      backed: "backedStores" in facts,
+      backed: "backedStores" in facts || undefined,
       oneCrash,
       stopOfAll,
     });

@@ -103,7 +103,7 @@ export function survivalOf(store: StoreSummary, members: Members) {
     store: name,
     oneCrash: isDurable || shardsWithoutBackup === 0,
     stopOfAll: isDurable || isSavedAtStop,
-    backed,
+    ...(backed && { backed }),
   };
 }
 
