@@ -186,7 +186,7 @@ export class Exchanges implements Module {
     const records = this.#find(hashes);
     // A record that has changed since the probe no longer has the requested hash. If that is our own, a joining peer
     // would list no member with which to repeat the exchange.
-    const isJoining = table.live(link.address ?? "") === undefined;
+    const isJoining = table.get(link.address ?? "")?.record.generation !== link.generation;
     if (isJoining && records.length < hashes.length && !records.includes(table.own))
       records.push(table.own);
     this.#sendRecords(link, seq, records);
