@@ -1,16 +1,16 @@
 // `npm run test:released` checks that everything that worked with a release still works with the packed checkout.
 // It checks the recorded names and programs of all releases, and builds only the latest release, to run beside it.
 //
-// - `-- --all` builds every release, and adds the long checks.
+// - `-- --all` builds every release, and adds the long checks of the latest two.
 // - `-- --only TEXT` runs the checks whose title contains TEXT, out of all.
 // - `-- --record COMMIT` records the names, program output and files of a release that was added to releases.ts.
 
 import { parseArgs } from "node:util";
 import { buildRevision } from "../../scripts/revision.js";
 import { packCheckout } from "./build.js";
-import { LIVE_CHECKS } from "./live-checks.js";
+import { liveChecksOf } from "./live-checks.js";
 import { compiled, recordPrograms, runPrograms, typeUsesOf } from "./programs.js";
-import { isSince, RELEASES } from "./releases.js";
+import { RELEASES } from "./releases.js";
 import { recordSamples } from "./samples.js";
 import { keepNames, recordNames } from "./surface.js";
 
@@ -41,8 +41,8 @@ async function checkReleases(): Promise<void> {
   await report("README programs and examples", () => runPrograms(build));
   await report("generic wrappers and own interfaces", () => compiled(typeUsesOf(RELEASES), build));
   for (const name of all ? RELEASES : RELEASES.slice(-1)) {
-    for (const { title, since = name, isLong, run } of LIVE_CHECKS) {
-      if (!isSince(name, since) || (isLong && !all)) continue;
+    for (const { title, isLong, run } of liveChecksOf(name)) {
+      if (isLong && !all) continue;
       await report(`${name}: ${title}`, async () => run(await buildRevision(name), build));
     }
   }

@@ -3,9 +3,10 @@
 import type { BuiltRevision } from "../../scripts/revision.js";
 import { simulatorOf } from "./build.js";
 import { keepDefaults } from "./defaults.js";
-import { applicationTestsOf, runOwnTests, storeAndAdapterTestsOf } from "./own-tests.js";
+import { applicationTestsOf, runOwnTests, STORE_AND_ADAPTER_TESTS } from "./own-tests.js";
 import { shareOwnership } from "./ownership.js";
 import { compiled, typeUsesOf } from "./programs.js";
+import { isSince, RELEASES } from "./releases.js";
 import { mixSocketServers } from "./socket-io.js";
 import { FAILED_JOURNAL, type Incident, mergeOldCopies, RESTORED_BACKUP } from "./store/disks.js";
 import { importExport, recoverJournals, reopenStore, rollStore } from "./store/upgrades.js";
@@ -16,16 +17,25 @@ type Run = (release: BuiltRevision, build: BuiltRevision) => Promise<unknown>;
 
 interface LiveCheck {
   readonly title: string;
-  /** The first release to which the check applies. By default it applies to all. */
-  readonly since?: string;
   /** True if only `--all` runs the check. */
   readonly isLong?: boolean;
   readonly run: Run;
 }
 
-export const LIVE_CHECKS: readonly LiveCheck[] = [
-  // Release 0.2.0 changed some defaults of the earlier releases, and the checkout must match 0.2.0.
-  { title: "defaults", since: "191ed1c", run: keepDefaults },
+const FIRST_WITH_STORES = "3c2cf07";
+
+const OWNERSHIP: LiveCheck = { title: "shards, maps and owners beside it", run: shareOwnership };
+const UPGRADE: LiveCheck = {
+  title: "upgrade and rollback in place",
+  run: (release, build) => upgrade(release, build, true),
+};
+const STORE_UPGRADE: LiveCheck = {
+  title: "store under writes, with leaves",
+  run: (release, build) => rollStore(release, build, "leave"),
+};
+
+const ALL_CHECKS: readonly LiveCheck[] = [
+  { title: "defaults", run: keepDefaults },
   {
     // A sample that did not compile with its release would prove nothing about compatibility.
     title: "its sample in types/, if it has one",
@@ -42,61 +52,54 @@ export const LIVE_CHECKS: readonly LiveCheck[] = [
   },
   {
     title: "own tests of the store and the adapters",
-    since: "a8614dc",
     isLong: true,
-    run: (release, build) => runOwnTests(release, build, storeAndAdapterTestsOf(release)),
+    run: (release, build) => runOwnTests(release, build, STORE_AND_ADAPTER_TESTS),
   },
-  { title: "cursors, both ways", since: "070bc21", run: bothWays(resumeCursor) },
+  { title: "cursors, both ways", run: bothWays(resumeCursor) },
   { title: "snapshot, config file and certificates", run: openStored },
-  { title: "shards, maps and owners beside it", run: shareOwnership },
-  { title: "socket.io servers of both", since: "070bc21", run: mixSocketServers },
-  {
-    title: "upgrade and rollback in place",
-    run: (release, build) => upgrade(release, build, true),
-  },
+  OWNERSHIP,
+  { title: "socket.io servers of both", run: mixSocketServers },
+  UPGRADE,
   {
     title: "upgrade at new addresses",
     isLong: true,
     run: (release, build) => upgrade(release, build, false),
   },
-  {
-    title: "store under writes, with leaves",
-    since: "3c2cf07",
-    run: (release, build) => rollStore(release, build, "leave"),
-  },
+  STORE_UPGRADE,
   {
     title: "store under writes, with crashes",
-    since: "3c2cf07",
     isLong: true,
     run: (release, build) => rollStore(release, build, "crash"),
   },
   {
     title: "store files of one holder, both ways",
-    since: "3c2cf07",
     isLong: true,
     run: (release, build) => reopenStore(release, build, 1),
   },
   {
     title: "store files of three holders, both ways",
-    since: "3c2cf07",
     run: (release, build) => reopenStore(release, build, 3),
   },
-  { title: "journals after a crash of all holders", since: "a8614dc", run: recoverJournals },
-  { title: "store exports, both ways", since: "a8614dc", run: bothWays(importExport) },
+  { title: "journals after a crash of all holders", run: recoverJournals },
+  { title: "store exports, both ways", run: bothWays(importExport) },
   {
     title: "old copies, both ways",
-    since: "317ca3a",
     run: bothWays(async (writer, reader) =>
       mergeOldCopies(await simulatorOf(writer), await simulatorOf(reader)),
     ),
   },
-  {
-    title: "a failed journal's .old files, both ways",
-    since: "317ca3a",
-    run: recover(FAILED_JOURNAL),
-  },
-  { title: "the store's manifest, both ways", since: "317ca3a", run: recover(RESTORED_BACKUP) },
+  { title: "a failed journal's .old files, both ways", run: recover(FAILED_JOURNAL) },
+  { title: "the store's manifest, both ways", run: recover(RESTORED_BACKUP) },
 ];
+
+/**
+ * The latest two releases get all checks. An older release gets only a rolling upgrade, so that the time of the checks
+ * grows little with each release.
+ */
+export function liveChecksOf(release: string): readonly LiveCheck[] {
+  if (RELEASES.slice(-2).includes(release)) return ALL_CHECKS;
+  return isSince(release, FIRST_WITH_STORES) ? [STORE_UPGRADE] : [UPGRADE, OWNERSHIP];
+}
 
 function bothWays(run: Run): Run {
   return async (release, build) => {

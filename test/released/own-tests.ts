@@ -23,44 +23,16 @@ const COPIED = ["test", "examples", "bench", "proto", "src", "docs", "packages/a
 interface Selection {
   readonly include: readonly string[];
   readonly maxWorkers: number;
-  readonly testNamePattern?: string;
 }
-
-const REPLACES_AN_INTERNAL = "a journal stays while the process lacks file descriptors";
-const SKIPPED_OF_0_4 = [
-  REPLACES_AN_INTERNAL,
-  // This test is skipped because it asserts that a failed write deletes the old value. That is a data loss which
-  // release 0.3.0 did not have, so later builds need not reproduce it.
-  "a cache write that fails with (STORE_FULL|INVALID_VALUE) deletes the old value",
-];
-const SKIPPED_OF_0_5 = [
-  REPLACES_AN_INTERNAL,
-  // This test is skipped because it asserts that a 1 ms timer cuts a shutdown short and loses data. That is a data loss
-  // which release 0.4.0 did not have, so later builds need not reproduce it.
-  "a watchdog's timer ends the process",
-];
-
-const SKIPPED = { a8614dc: SKIPPED_OF_0_4, "317ca3a": SKIPPED_OF_0_5 };
 
 /** The simulated tests are excluded, because they open their stores through an internal API. */
-const PUBLIC_STORE_TESTS = [
-  "test/sockets/adapters/!(lease-records).test.ts",
-  "test/{sockets,processes}/store/*.test.ts",
-  // These are the paths of the same tests up to 0.5.0.
-  "test/sockets/store-*.test.ts",
-  "test/sockets/admin/stores.test.ts",
-  "test/processes/cli/store*.test.ts",
-];
-
-/** Selects the tests of the store and the adapters, for a release from 0.4.0 on. */
-export function storeAndAdapterTestsOf({ name }: BuiltRevision): Selection {
-  const skipped = SKIPPED[name] ?? [REPLACES_AN_INTERNAL];
-  return {
-    include: PUBLIC_STORE_TESTS,
-    maxWorkers: 3,
-    testNamePattern: `^(?!.*(${skipped.join("|")}))`,
-  };
-}
+export const STORE_AND_ADAPTER_TESTS: Selection = {
+  include: [
+    "test/sockets/adapters/!(lease-records).test.ts",
+    "test/{sockets,processes}/store/*.test.ts",
+  ],
+  maxWorkers: 3,
+};
 
 /**
  * Returns the release's application tests that `npm run test:long` does not already cover. If the release's
