@@ -16,7 +16,7 @@ import { startBroker } from "./messages/brokers.js";
 import { checkoutOf } from "./support/builds.js";
 import { chosenParts, printTable } from "./support/report.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
-import { STAY_WARM, warmUp } from "./support/warm-up.js";
+import { warmUp } from "./support/warm-up.js";
 
 const { values: flags } = parseArgs({
   options: {
@@ -58,8 +58,7 @@ interface Team {
 async function startTeam(system: string, values: string, count: number): Promise<Team> {
   const broker = await startBroker(system);
   const isProfiled = flags.profile !== undefined && broker === undefined;
-  const profiling = isProfiled ? ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`] : [];
-  const execArgv = [...STAY_WARM, ...profiling];
+  const execArgv = isProfiled ? ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`] : [];
   const [name = "", build = "gossip"] = system.split("@");
   const library = pathToFileURL(`${await checkoutOf(build)}/dist/index.js`).href;
   const program = new URL("messages/host.ts", import.meta.url);
@@ -88,9 +87,9 @@ async function measureTopics(values: string, count: number): Promise<void> {
   for (const system of SYSTEMS.filter((each) => each !== "http2")) {
     const team = await startTeam(system, values, count);
     await callAll(team.others, "subscribe");
-    await warmUp(() => deliver(team));
     teams.push(team);
   }
+  await warmUp(() => Promise.all(teams.map(deliver)));
   const row = `messages a second delivered to all, ${count} processes, ${values}`;
   await inTurns(teams, ROUNDS, async (team) => record(row, team.system, await deliver(team)));
   for (const team of teams) await team.stop();
@@ -121,9 +120,10 @@ async function measureLatency(): Promise<void> {
       await subscriber.call("subscribe");
       await subscriber.call("takeArrivals");
     }
-    await warmUp(async () => 1 / (await deliverSteadily(team, 2_500, 1)).cpuUs);
     teams.push(team);
   }
+  const rateOf = async (team: Team) => 1 / (await deliverSteadily(team, 2_500, 1)).cpuUs;
+  await warmUp(() => Promise.all(teams.map(rateOf)));
   for (const pauseMs of PAUSES_MS) {
     const count = Math.ceil(STEADY_TURN_MS / pauseMs);
     await inTurns(teams, ROUNDS, async (team) => {
@@ -158,10 +158,12 @@ async function measureRequests(): Promise<void> {
     const ask: Ask = (count, inFlight) => team.first.call("request", address, count, inFlight);
     await ask(1_000, 1);
     record("time of requests 1,000 to 3,000, µs", system, (await ask(2_000, 1)).medianUs);
-    await warmUp(async () => (await ask(20 * REQUESTS, 64)).perSecond);
-    await warmUp(async () => (await ask(5 * REQUESTS, 1)).perSecond);
     teams.push({ ...team, ask });
   }
+  const ratesOf = (count: number, inFlight: number): Promise<number[]> =>
+    Promise.all(teams.map(async ({ ask }) => (await ask(count, inFlight)).perSecond));
+  await warmUp(() => ratesOf(20 * REQUESTS, 64));
+  await warmUp(() => ratesOf(5 * REQUESTS, 1));
   await inTurns(teams, ROUNDS, async ({ system, ask }) => {
     record(ONE_REQUEST, system, (await ask(REQUESTS, 1)).medianUs);
     record("requests a second, 64 in flight", system, (await ask(10 * REQUESTS, 64)).perSecond);

@@ -1,5 +1,5 @@
 // An Express page with a rate limit, a session and three cached values, on Gossip and on Redis. Needs redis-server.
-// Users ask three replicas at random. Each contender warms up until its rate is steady. Lone pages go to all
+// Users ask three replicas at random. The contenders warm up together, until their rates are steady. Lone pages go to all
 // contenders in turn, and for rates and CPU time the contenders take turns. Ratios are over the first contender.
 //   --contender redis,gossip,gossip:relaxed
 //                              ":relaxed" sets tolerance and touchAfterMs; Redis counts exactly and always touches
@@ -11,7 +11,9 @@
 //   --mix plain,wide,hard      plain: 300 users and 200 items; wide: the same with 10,000 users
 //                              hard: 50,000 users, 100,000 items by Zipf's law, and a write in every tenth page
 //                              also parallel: as wide, but a page reads its three items at once
-//   --only rate,lone,flood     rate: with the CPU time; flood: one client that is over its limit
+//   --only rate,lone,rested,flood
+//                              rate: with the CPU time; flood: one client that is over its limit
+//                              rested: bursts of three seconds between rests, which leave the code cold for later parts
 //                              also queries: those to PostgreSQL, for --contender postgres,postgres:backing
 //                              also busy: 200 pages a second; and quiet: a page every 400 ms at each replica
 //   --round-trip-ms 0          between all replicas, holders and servers, such as 1,4. The relay that adds the delay
@@ -22,6 +24,7 @@
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { median } from "../src/verification/experiments/statistics.js";
 import { callAll } from "../test/support/process-cluster.js";
@@ -40,12 +43,14 @@ const LONE_SHARE = 0.1;
 const BUSY_PER_SECOND = 200;
 /** Longer than a read lease. */
 const QUIET_PERIOD_MS = 400;
+const REST_MS = 30_000;
+const BURST_MS = 3_000;
 
 const { values: flags } = parseArgs({
   options: {
     contender: { type: "string", default: "redis,gossip,gossip:relaxed" },
     mix: { type: "string", default: "plain,wide,hard" },
-    only: { type: "string", default: "rate,lone,flood" },
+    only: { type: "string", default: "rate,lone,rested,flood" },
     "round-trip-ms": { type: "string", default: "0" },
     pages: { type: "string", default: "15000" },
     rounds: { type: "string", default: "6" },
@@ -79,6 +84,15 @@ const PARTS: Readonly<Record<string, (next: () => string) => Promise<Rows>>> = {
   async lone(next) {
     const timesMs = await askAll(teams, next, 1, LONE_SHARE * pages);
     return { "median time of a lone page, ms": timesMs.map((each) => [median(each)]) };
+  },
+  async rested(next) {
+    const perSecond = teams.map((): number[] => []);
+    for (let round = 0; round < roundCount; round += 1) {
+      await sleep(REST_MS);
+      for (const [index, team] of teams.entries())
+        perSecond[index].push((await saturate(team, next, inFlight, BURST_MS, 0)).perSecond);
+    }
+    return { [`pages a second after a rest of ${REST_MS / 1_000} s`]: perSecond };
   },
   async busy(next) {
     const turns = await inTurns(teams, roundCount, (team) =>
@@ -119,14 +133,12 @@ function figuresOf<Each>(turns: Each[][], figureOf: (turn: Each) => number): num
   return turns.map((rounds) => rounds.map(figureOf));
 }
 
-async function warmUpAll(next: () => string): Promise<void> {
-  for (const team of teams) {
-    await warmUp(async () => {
-      const startMs = performance.now();
-      await askAll([team], next, inFlight, WARM_UP_PAGES.step);
-      return WARM_UP_PAGES.step / (performance.now() - startMs);
-    });
-  }
+function warmUpAll(next: () => string): Promise<void> {
+  return warmUp(async () => {
+    const startMs = performance.now();
+    await askAll(teams, next, inFlight * teams.length, WARM_UP_PAGES.step);
+    return [WARM_UP_PAGES.step / (performance.now() - startMs)];
+  });
 }
 
 async function queriesOf({ replicas }: Team): Promise<number> {

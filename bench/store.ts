@@ -1,5 +1,5 @@
 // A store with three holders and one caller, beside Redis. Values have 200 bytes. Needs redis-server.
-//   --only rates,cached,builds,journal,memory,stalls,scans,idle   these run by default
+//   --only rates,cached,builds,journal,memory,stalls,scans,idle,many   these run by default
 //          flood    three replicas with small heaps, through a deploy and a kill -9; fails if a session is lost
 //          agents   three agents hold the stores of examples/shop; then an import and an export
 //   --batches 10000   of `flood`; each has 500 new rate-limit keys and 200 kB of cache writes
@@ -11,6 +11,7 @@ import { agentFigures } from "./store/agents.js";
 import { floodFigures } from "./store/flood.js";
 import { idleFigures } from "./store/idle.js";
 import { journalFigures } from "./store/journal.js";
+import { manyFigures } from "./store/many.js";
 import { memoryFigures } from "./store/memory.js";
 import { buildFigures, cachedFigures, rateFigures } from "./store/rates.js";
 import { scanFigures } from "./store/scans.js";
@@ -34,13 +35,14 @@ const PARTS: Parts = {
   idle: async () => ({
     [`three idle processes, beside ${flags.with}`]: await idleFigures(flags.with),
   }),
+  many: async () => ({ "one more store, three holders": await manyFigures() }),
   flood: async () => ({ "three replicas": await floodFigures(Number(flags.batches)) }),
   agents: () => agentFigures(Number(flags.keys)),
 };
 
 const { values: flags } = parseArgs({
   options: {
-    only: { type: "string", default: "rates,cached,builds,journal,memory,stalls,scans,idle" },
+    only: { type: "string", default: "rates,cached,builds,journal,memory,stalls,scans,idle,many" },
     with: { type: "string", default: "a8614dc1" },
     batches: { type: "string", default: "10000" },
     keys: { type: "string", default: "1000000" },

@@ -50,6 +50,7 @@ export async function saturate(
   nextRequest: () => string,
   inFlight: number,
   forMs: number,
+  leadInMs = LEAD_IN_MS,
 ): Promise<Turn> {
   let count = 0;
   let isOver = false;
@@ -59,6 +60,7 @@ export async function saturate(
     client.close();
   };
   const lanes = Promise.all(Array.from({ length: inFlight }, lane));
+  await sleep(leadInMs);
   const turn = await measureTurn(team, forMs, () => count);
   isOver = true;
   await lanes;
@@ -66,7 +68,6 @@ export async function saturate(
 }
 
 async function measureTurn(team: Team, forMs: number, pageCount: () => number): Promise<Turn> {
-  await sleep(LEAD_IN_MS);
   const before = { cpuMs: cpuMsOf(team.pids()), pages: pageCount(), atMs: performance.now() };
   await sleep(forMs);
   const pages = pageCount() - before.pages;
@@ -115,7 +116,7 @@ export async function askSteadily(
     if (isCounted) timesMs.push(timeMs);
     idle.push(client);
   };
-  const turn = measureTurn(team, forMs, () => timesMs.length);
+  const turn = sleep(LEAD_IN_MS).then(() => measureTurn(team, forMs, () => timesMs.length));
   const drawGapMs = (): number => (-1_000 * Math.log(1 - Math.random())) / perSecond;
   const pages: Promise<void>[] = [];
   for (let dueMs = performance.now(); dueMs < startMs + forMs; dueMs += drawGapMs()) {

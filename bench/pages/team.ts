@@ -5,7 +5,6 @@ import type { Child } from "../../test/support/child.js";
 import { callAll, ProcessCluster } from "../../test/support/process-cluster.js";
 import { freePort, startBroker } from "../messages/brokers.js";
 import { checkoutOf } from "../support/builds.js";
-import { STAY_WARM } from "../support/warm-up.js";
 import type { Network } from "./network.js";
 import type { Place } from "./stores.js";
 
@@ -32,9 +31,7 @@ export async function startTeam(name: string, network: Network): Promise<Team> {
   const databaseUrl = postgres && (await urlThrough(network, postgres.url));
   // Separate holders run the same program as the replicas, but get no requests.
   const holderCount = name.endsWith(":callers") ? HOLDERS : 0;
-  const cluster = new ProcessCluster(new URL("replica.ts", import.meta.url), [], {
-    execArgv: STAY_WARM,
-  });
+  const cluster = new ProcessCluster(new URL("replica.ts", import.meta.url));
   const members = cluster.fork(holderCount + REPLICAS);
   const ports: number[] = [];
   let seed = broker && (await network.wayTo(broker.address));

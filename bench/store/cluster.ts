@@ -2,12 +2,11 @@
 
 import type { PeerOptions } from "gossip";
 import { ProcessCluster } from "../../test/support/process-cluster.js";
-import { STAY_WARM } from "../support/warm-up.js";
 
 /** A cluster without members yet. `library` is the entry point of a build. */
 export function newCluster(library = "gossip"): ProcessCluster {
   const program = new URL("member.ts", import.meta.url);
-  return new ProcessCluster(program, [library], { execArgv: ["--expose-gc", ...STAY_WARM] });
+  return new ProcessCluster(program, [library], { execArgv: ["--expose-gc"] });
 }
 
 /** Three holders, and a member that only calls. */

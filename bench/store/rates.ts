@@ -27,8 +27,9 @@ async function rates<Name extends string>(
 ): Promise<Record<Name, number>> {
   const all = Object.entries<Workload>(workloads);
   const rateOf = ([caller, ...load]: Workload) => caller.call<number>("rate", ...load, ROUNDS.ms);
-  for (const [, workload] of all) await warmUp(() => rateOf(workload));
-  const rounds = await inTurns(all, ROUNDS.measured, ([, workload]) => rateOf(workload));
+  const runRounds = (count: number) => inTurns(all, count, ([, workload]) => rateOf(workload));
+  await warmUp(async () => (await runRounds(1)).flat());
+  const rounds = await runRounds(ROUNDS.measured);
   const medians = all.map(([name], index) => [name, median(rounds[index])]);
   return Object.fromEntries(medians);
 }
@@ -117,8 +118,7 @@ export async function buildFigures(build: string): Promise<Figures> {
   const figures: Record<string, number> = {};
   for (const kind of ["get", "set"]) {
     const rateOf = (caller: Child) => caller.call<number>("rate", kind, 64, KEYS, SHORT_ROUNDS.ms);
-    for (const caller of callers)
-      await warmUp(() => caller.call("rate", kind, 64, KEYS, ROUNDS.ms));
+    await warmUp(() => callAll(callers, "rate", kind, 64, KEYS, 2 * ROUNDS.ms));
     const [own, other] = await inTurns(callers, SHORT_ROUNDS.measured, rateOf);
     figures[`${kind}s a second`] = median(own);
     figures[`${kind}s, over the other build`] = pairedRatio(own, other);
