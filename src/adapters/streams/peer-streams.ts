@@ -1,9 +1,9 @@
 // What all stream sets of one peer share, including those of reloaded modules: the handlers, the polls, and the wait of
 // the shutdown.
 
+import { sleep } from "../../base/time/sleep.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import { sleep } from "../common/sleep.js";
 import type { Piece, Position } from "./messages.js";
 import { Producers } from "./producers.js";
 import { RemoteProducers } from "./remote-producers.js";

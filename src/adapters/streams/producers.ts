@@ -2,10 +2,10 @@
 
 import { kept } from "../../base/callbacks.js";
 import { warnOnce } from "../../base/logger.js";
+import { sleep } from "../../base/time/sleep.js";
 import { json } from "../../base/values/payload-encoding.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import { sleep } from "../common/sleep.js";
 import {
   CONTROL,
   type Control,

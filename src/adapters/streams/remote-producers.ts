@@ -2,8 +2,8 @@
 
 import { kept } from "../../base/callbacks.js";
 import { GossipError } from "../../base/core/errors.js";
+import { sleep } from "../../base/time/sleep.js";
 import type { Peer } from "../../peer/peer.js";
-import { sleep } from "../common/sleep.js";
 import {
   errorOf,
   MEMBER_FAILED,
