@@ -60,6 +60,7 @@ export { isOneOff } from "../membership/core/table/one-off.js";
 export { type AskedMember, predicateOf } from "../membership/member-filter.js";
 export { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 export { NO_GRACE_PERIOD, ONE_MACHINE, SHARED_MACHINE } from "../peer/checks/check-table.js";
+export type { SetupReport } from "../peer/checks/setup-checks.js";
 export type { ExplainedStep } from "../peer/engine/explained-step.js";
 export { flatFigures } from "../peer/engine/flat-stats.js";
 export type { PeerStats } from "../peer/engine/stats.js";
@@ -115,7 +116,6 @@ export {
   wholeNumberOf,
 } from "../peer/settings/setting-types.js";
 export { hasStrayCharacters, strayCharacterHints } from "../peer/settings/stray-characters.js";
-export type { SetupReport } from "../peer/setup-checks.js";
 export { checkStart } from "../peer/start.js";
 export { projectDataDir } from "../peer/storage/project-folders.js";
 export { DIAGNOSIS_QUESTION, STORES_QUESTION } from "../requests/core/message.js";

@@ -18,6 +18,7 @@ import { CallReports } from "../routing/call-reports.js";
 import { weightOf } from "../routing/core/owner-candidates.js";
 import { BLOCKED_REASON, DEFAULT_NOTICE_MS } from "../routing/core/working-members.js";
 import { Ownership } from "../routing/ownership.js";
+import { SetupChecks } from "./checks/setup-checks.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { PeerStats } from "./engine/stats.js";
 import { EventLoopWatch } from "./event-loop-watch.js";
@@ -37,7 +38,6 @@ import { advertisedAddress } from "./options/advertised-address.js";
 import { checkInfo } from "./options/info-validation.js";
 import { Readiness } from "./readiness.js";
 import { serveSelfReport } from "./self-report.js";
-import { SetupChecks } from "./setup-checks.js";
 import { StartWarning } from "./start-warning.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
 

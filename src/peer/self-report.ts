@@ -13,6 +13,7 @@ import { AddressFilter } from "../transport/connections/address-filter.js";
 import { PortProbe } from "../transport/connections/port-probe.js";
 import { sourcesOf } from "../transport/dns/custom-lookup.js";
 import { NameResolver } from "../transport/dns/name-resolver.js";
+import type { SetupChecks, SetupReport } from "./checks/setup-checks.js";
 import type { PeerStats } from "./engine/stats.js";
 import type { Blocks, EventLoopWatch } from "./event-loop-watch.js";
 import type { Features } from "./features.js";
@@ -20,7 +21,6 @@ import type { HealthSources } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
 import { isUnspecified } from "./options/options.js";
 import { isPrivateIp } from "./options/own-address.js";
-import type { SetupChecks, SetupReport } from "./setup-checks.js";
 import { seekingText } from "./start-warning.js";
 
 const WATCH_MS = 3_000;

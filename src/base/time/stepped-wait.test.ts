@@ -13,3 +13,17 @@ test("waitInSteps counts a long process stall as only one step of its timeout, a
   for (nowMs of [50, 9_000, 9_060]) timers.shift()();
   expect([stalls, timers]).toEqual([[false, true, false], []]);
 });
+
+test("waitInSteps sets no further timer if its step callback cancels the wait", () => {
+  const timers = [];
+  const setTimer = (onTimeout) => {
+    timers.push(onTimeout);
+    return () => {};
+  };
+  const cancel = waitInSteps({ now: () => 0, setTimer }, 50, () => {
+    cancel();
+    return true;
+  });
+  timers.shift()();
+  expect(timers).toEqual([]);
+});

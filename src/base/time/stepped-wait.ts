@@ -8,7 +8,7 @@ const STALL_MS = 100;
 
 /**
  * After each step of `stepMs`, calls `goesOn` with the number of steps so far, until it returns false. Returns a
- * function that cancels the wait.
+ * function that cancels the wait, even if `goesOn` calls it.
  */
 export function waitInSteps(
   clock: Pick<Clock, "now" | "setTimer">,
@@ -16,12 +16,16 @@ export function waitInSteps(
   goesOn: (steps: number, hasStalled: boolean) => boolean,
 ): () => void {
   let cancel: () => void;
+  let isCancelled = false;
   const begin = (step: number): void => {
     const dueAtMs = clock.now() + stepMs;
     cancel = clock.setTimer(() => {
-      if (goesOn(step, clock.now() > dueAtMs + STALL_MS)) begin(step + 1);
+      if (goesOn(step, clock.now() > dueAtMs + STALL_MS) && !isCancelled) begin(step + 1);
     }, stepMs);
   };
   begin(1);
-  return () => cancel();
+  return () => {
+    isCancelled = true;
+    cancel();
+  };
 }

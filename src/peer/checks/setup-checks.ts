@@ -1,9 +1,14 @@
 // Runs the checks of the set-up on a running peer, and warns once of each mistake. It changes nothing about the peer.
 
 import { isMainThread } from "node:worker_threads";
-import { isLoopback, parseListenAddress } from "../base/core/members/address.js";
-import { warnOnce } from "../base/logger.js";
-import { printable } from "../base/printable-text.js";
+import { isLoopback, parseListenAddress } from "../../base/core/members/address.js";
+import { warnOnce } from "../../base/logger.js";
+import { printable } from "../../base/printable-text.js";
+import type { Clock } from "../../base/time/clock.js";
+import { waitInSteps } from "../../base/time/stepped-wait.js";
+import type { PeerStores } from "../../store/peer-stores.js";
+import type { ResolvedOptions } from "../options/options.js";
+import type { CheckSettings } from "./check-settings.js";
 import {
   CHECK_NAMES,
   type FailedCheck,
@@ -12,14 +17,11 @@ import {
   LOST_INTERRUPT,
   type SetupFacts,
   SHARED_MACHINE,
-} from "./checks/check-table.js";
-import { findLauncher } from "./checks/launcher.js";
-import { machineId } from "./checks/machine-id.js";
-import type { Features } from "./features.js";
-import type { MemberList } from "./members/member-list.js";
-import type { PeerSetup } from "./network/peer-setup.js";
+} from "./check-table.js";
+import { findLauncher } from "./launcher.js";
+import { machineId } from "./machine-id.js";
 
-/** Durations are counted in these periods, so that a long block of the event loop counts as a single period. */
+/** The checks run once in each period, and the duration of a mistake is counted in periods. */
 const PERIOD_MS = 1_000;
 const MAX_REPORTED = 100;
 
@@ -45,12 +47,16 @@ export interface SetupReport {
 }
 
 interface Checked {
-  readonly setup: PeerSetup;
+  readonly setup: {
+    readonly options: ResolvedOptions;
+    readonly environment: Clock;
+    readonly checks?: CheckSettings | undefined;
+  };
   readonly engine: { readonly address: string };
-  readonly members: MemberList;
+  readonly members: { readonly others: "none" | "present" | "failed" | "left" };
   readonly join: { readonly hasGoneAlone: boolean };
   readonly hasSeeds: boolean;
-  readonly features: Features;
+  readonly features: { readonly stores: PeerStores };
   readonly shutdown: AbortSignal;
 }
 
@@ -78,6 +84,10 @@ export class SetupChecks {
   begin(): void {
     if (!this.#isEnabled) return;
     this.#launcher = findLauncher();
+    this.#cancel = waitInSteps(this.#peer.setup.environment, PERIOD_MS, () => {
+      this.#check();
+      return true;
+    });
     this.#check();
   }
 
@@ -139,7 +149,6 @@ export class SetupChecks {
   }
 
   #check(): void {
-    this.#cancel = this.#peer.setup.environment.setTimer(() => this.#check(), PERIOD_MS);
     const earlier = this.#lastedMs;
     this.#lastedMs = new Map();
     for (const failure of this.#failed()) {
