@@ -18,7 +18,6 @@ import { storeCodec } from "./codec/store-codec.js";
 import { LeasePrefetch } from "./core/cache/lease-prefetch.js";
 import { FrameLoad } from "./core/channels/frame-load.js";
 import { PROBATION_TABLE } from "./core/compat/hashed-probation.js";
-import { MoveQueue } from "./core/context/move-queue.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
@@ -28,6 +27,7 @@ import {
   StoreDirectory,
   storeNameIn,
 } from "./core/directory/store-directory.js";
+import { MoveQueue } from "./core/holder/move-queue.js";
 import { BlockedMembers, SILENT_TABLE } from "./core/liveness/blocked-members.js";
 import type { Exclusion } from "./core/liveness/exclusion.js";
 import { exclusionOf } from "./core/liveness/exclusion.js";

@@ -87,7 +87,6 @@ export class StoreMember implements StoreState {
       silenceMs: silenceMsOf(context),
       patience: context.blockedMembers,
       guard: context.guard,
-      moveQueue: context.moveQueue,
       noticeMs: context.noticeMs,
       wallClockMs: environment.wallClockMs,
       wake: () => mesh.run(() => {}, context.service),
@@ -335,7 +334,7 @@ export class StoreMember implements StoreState {
   #beginHolding(): void {
     const { registry, shards } = this.#context;
     if (shards.isLeaving || this.stage === "stopped") return;
-    const { targets, succession } = this.core.hold();
+    const { targets, succession } = this.core.hold(this.#context.moveQueue);
     this.#announce(() =>
       registry.set(HOLDERS_TABLE, this.name, Buffer.from(textOfRules(this.rules))),
     );

@@ -21,6 +21,7 @@ import { newId, stampAt } from "./context/store-context.js";
 import type { Usage } from "./copy/copy.js";
 import { MissingHolders } from "./directory/missing-holders.js";
 import { Holder } from "./holder/holder.js";
+import type { MoveQueue } from "./holder/move-queue.js";
 import { Silence } from "./liveness/silence.js";
 import { Slabs } from "./memory/slabs.js";
 import type { Operation } from "./model/operation.js";
@@ -125,8 +126,8 @@ export class StoreCore {
   }
 
   /** Makes this member a holder: from now on it keeps copies, and serves the shards that it claims. */
-  hold(): Holder {
-    this.holder = new Holder(this.#context, this.copies, this.#leases);
+  hold(moveQueue: MoveQueue): Holder {
+    this.holder = new Holder(this.#context, this.copies, this.#leases, moveQueue);
     return this.holder;
   }
 

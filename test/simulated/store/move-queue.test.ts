@@ -3,7 +3,7 @@
 import { expect, test, vi } from "vitest";
 import { AdapterHost } from "../../../src/peer/adapter-host.js";
 import { Simulator } from "../../../src/simulator/index.js";
-import { MoveQueue } from "../../../src/store/core/context/move-queue.js";
+import { MoveQueue } from "../../../src/store/core/holder/move-queue.js";
 import { ShardReplicas } from "../../../src/store/core/holder/shard-replicas.js";
 import { settle } from "../support/settle.js";
 import { range, SHARDS } from "./cluster.js";

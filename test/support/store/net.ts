@@ -23,6 +23,9 @@ import { MemoryGuard } from "../../../src/store/core/memory/memory-guard.js";
 import { clockAt, hashOf } from "../../../src/store/core/model/store-frames.js";
 import { StoreCore } from "../../../src/store/core/store-core.js";
 
+/** A move queue in which no move waits. */
+const NO_QUEUE = { onCall() {}, add() {}, delete() {}, beginAllBy() {}, isWaiting: () => false };
+
 const WRITER = new ByteWriter();
 /**
  * Placement settings under which the store chooses only the backups and never moves the shard to another holder. The
@@ -97,7 +100,6 @@ class Member {
       patience: { factorAt: () => 1, onTick: () => {}, watch: () => {} },
       silenceMs: 500,
       guard: new MemoryGuard(UNLIMITED_MEMORY),
-      moveQueue: { onCall() {}, add() {}, delete() {}, beginAllBy() {}, isWaiting: () => false },
       noticeMs: () => 0,
       wallClockMs: () => net.now + this.sleptMs,
       wake: () => {},
@@ -243,7 +245,7 @@ export class StoreNet {
     member.claim = this.members.find(({ side }) => side === member.side)?.claim;
     this.members.push(member);
     member.load(file);
-    if (hold) member.core.hold();
+    if (hold) member.core.hold(NO_QUEUE);
     member.core.shortage.setEvicting(this.rules.whenFull === "evict");
     this.rewire();
     return member;

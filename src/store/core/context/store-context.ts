@@ -12,7 +12,6 @@ import type { Patience } from "../liveness/patience.js";
 import type { Silence } from "../liveness/silence.js";
 import type { GuardedStore, MemoryGuard } from "../memory/memory-guard.js";
 import type { Timers } from "../model/timers.js";
-import type { MoveQueue } from "./move-queue.js";
 
 /**
  * The options of a store at this member. A member may keep a departed holder's data for a store that its application
@@ -41,7 +40,6 @@ export interface StoreHost {
   readonly shardCount: number;
   readonly rules: StoreRules;
   readonly guard: MemoryGuard;
-  readonly moveQueue: MoveQueue;
   /** A member counts as silent if it sends nothing for this long while an answer is expected from it. */
   readonly silenceMs: number;
   readonly patience: Patience;

@@ -24,6 +24,7 @@ import { ShardTargets } from "../placement/shard-targets.js";
 import { CallBudget } from "./call-budget.js";
 import type { Job } from "./job-queue.js";
 import { Losses } from "./losses.js";
+import type { MoveQueue } from "./move-queue.js";
 import { Mover } from "./mover.js";
 import type { JobsParts } from "./shard-jobs.js";
 import { ShardJobs } from "./shard-jobs.js";
@@ -55,6 +56,7 @@ export class Holder implements Waiter {
   readonly #jobsParts: JobsParts;
   readonly #context: StoreContext;
   readonly #copies: LocalCopies;
+  readonly #moveQueue: MoveQueue;
   /** True if the memory budget must be recomputed, because the holders have changed or the periodic cleanup has run. */
   #isReviewDue = true;
   readonly #held = new Map<number, HeldShard>();
@@ -68,16 +70,17 @@ export class Holder implements Waiter {
    */
   readonly #busy = new Set<number>();
 
-  constructor(context: StoreContext, copies: LocalCopies, leases: Leases) {
+  constructor(context: StoreContext, copies: LocalCopies, leases: Leases, moveQueue: MoveQueue) {
     this.#context = context;
     this.#copies = copies;
+    this.#moveQueue = moveQueue;
     this.readers = new Readers(context, (shard) => this.#resumed.add(shard));
     this.succession = new Succession(context, (shard) => this.#resumed.add(shard));
     const { readers, succession } = this;
     this.renewals = new Renewals({ context, leases, readers, succession });
     this.eviction = new Eviction(context, this.readers);
     this.targets = new ShardTargets(context.directory, context.shardCount);
-    this.mover = new Mover(context, copies, this.#held, this.targets);
+    this.mover = new Mover(context, moveQueue, copies, this.#held, this.targets);
     const share = new BudgetShare(context, this.mover.room);
     this.budget = new MemoryBudget(context, this.#open, this.eviction, share);
     this.callBudget = new CallBudget(context.guard, (call) =>
@@ -159,7 +162,7 @@ export class Holder implements Waiter {
 
   onCalls(channel: Channel, { calls, from, releases }: CallsFrame, now: number): void {
     const { caller } = from;
-    this.#context.moveQueue.onCall(now);
+    this.#moveQueue.onCall(now);
     for (const release of releases) {
       this.#open.get(release.shard)?.jobs.releaseReceipts(release);
       if (release.answer.outcome === "absent")
