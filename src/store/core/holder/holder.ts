@@ -19,6 +19,7 @@ import type { Waiter } from "../liveness/silence.js";
 import type { Operation } from "../model/operation.js";
 import { OPERATIONS } from "../model/operation.js";
 import type { Answer, CallsFrame } from "../model/store-frames.js";
+import { isWithdrawal } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
 import { ShardTargets } from "../placement/shard-targets.js";
 import { CallBudget } from "./call-budget.js";
@@ -165,8 +166,7 @@ export class Holder implements Waiter {
     this.#moveQueue.onCall(now);
     for (const release of releases) {
       this.#open.get(release.shard)?.jobs.releaseReceipts(release);
-      if (release.answer.outcome === "absent")
-        this.#held.get(release.shard)?.jobs.withdraw(channel);
+      if (isWithdrawal(release)) this.#held.get(release.shard)?.jobs.withdraw(channel);
     }
     if (releases.length > 0) this.resumeAll();
     for (const call of calls) {

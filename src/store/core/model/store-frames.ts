@@ -166,12 +166,21 @@ export interface CallsFrame {
   readonly kind: "calls";
   readonly from: Caller;
   readonly calls: Call[];
-  /**
-   * Tells the holder that it may drop results that it stored to deduplicate the caller's retries. There is one entry
-   * per shard: a `Receipt` with a dummy answer, whose `oldestId` is the caller's oldest call that is still pending.
-   * The outcome `absent` also withdraws the calls to that shard which this link has carried so far.
-   */
-  readonly releases: readonly Receipt[];
+  /** At most one for each shard. */
+  readonly releases: readonly Release[];
+}
+
+/**
+ * Tells the holder that it may drop the receipts of the caller's calls before `oldestId`. A release travels as a
+ * `Receipt` with a dummy answer, whose outcome is one of {@link RELEASE_OUTCOMES}.
+ */
+export type Release = Receipt;
+
+/** A `withdrawal` also cancels the calls to the shard that its link has carried so far. */
+export const RELEASE_OUTCOMES = { plain: "done", withdrawal: "absent" } as const;
+
+export function isWithdrawal({ answer }: Release): boolean {
+  return answer.outcome === RELEASE_OUTCOMES.withdrawal;
 }
 
 export interface AnswersFrame {
