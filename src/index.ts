@@ -155,9 +155,9 @@ export type {
   SingletonFunction,
   SingletonOptions,
 } from "./shards/singleton.js";
-export type { StoreStats } from "./store/peer-stores.js";
 export type { Store } from "./store/store.js";
 export type { StoreShare } from "./store/store-share.js";
+export type { StoreStats } from "./store/store-stats.js";
 export type {
   GetOrSetOptions,
   LifetimeOptions,

@@ -5,7 +5,7 @@ import * as v from "valibot";
 import { setTimer } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import { STORES_QUESTION } from "../requests/core/message.js";
-import type { StoreStats } from "../store/peer-stores.js";
+import type { StoreStats } from "../store/store-stats.js";
 
 /**
  * A metrics scrape waits this long for the stores' holders to report their fullness. Answers that arrive later are used

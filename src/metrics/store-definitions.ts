@@ -1,8 +1,8 @@
 // The metrics of stores.
 
 import { Histogram, type HistogramFigures, mergeHistograms } from "../base/core/histogram.js";
-import type { StoreStats } from "../store/peer-stores.js";
 import type { StoreShare } from "../store/store-share.js";
+import type { StoreStats } from "../store/store-stats.js";
 import type { Fullness, MeasuredStore } from "./holders-fullness.js";
 import { type MeasuredPeer, type MetricDefinition, metric, type Sample, sumsBy } from "./metric.js";
 import { OTHER_NAMES } from "./name-labels.js";

@@ -30,6 +30,7 @@ export interface FeatureHost
     Pick<
       StoresContext,
       | "storeFolder"
+      | "memoryLimitBytes"
       | "metadataOf"
       | "hasMinMembersWithout"
       | "isServiceEnding"
@@ -38,7 +39,6 @@ export interface FeatureHost
       | "isOneOff"
     > {
   readonly mapFile: MapFile | undefined;
-  readonly memoryLimitBytes: number | undefined;
   readonly values: ValuesContext;
 }
 
@@ -59,7 +59,7 @@ export function newFeatures(host: FeatureHost) {
     maps,
     presence,
     shards,
-    stores: new PeerStores({ ...context, shards }, host.memoryLimitBytes),
+    stores: new PeerStores({ ...context, shards }),
   } satisfies Record<string, Feature>;
 }
 

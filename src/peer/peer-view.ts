@@ -14,7 +14,7 @@ import { type MemberFilter, withWhere } from "../membership/member-filter.js";
 import type { MemberMap } from "../membership/member-map.js";
 import type { KeyMove, OwnerOptions, OwnersOptions } from "../routing/ownership.js";
 import type { ShardStats } from "../shards/shard-stats.js";
-import type { StoreStats } from "../store/peer-stores.js";
+import { type StoreStats, storeStatsOf } from "../store/store-stats.js";
 import type { TopicStats } from "../topics/topic-stats.js";
 import {
   type ExplainedStep,
@@ -256,7 +256,7 @@ export class PeerView {
    * Returns statistics for the cluster's stores, sorted by name. They include how much of each store this member holds.
    */
   storeStats(): readonly StoreStats[] {
-    return this.#watched.features.stores.stats();
+    return storeStatsOf(this.#watched.features.stores.table);
   }
 
   /** Returns statistics for the cluster's maps and presence sets, sorted by kind and name. */

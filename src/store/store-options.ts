@@ -7,6 +7,20 @@ import type { StoreRules } from "./core/context/store-context.js";
 import { MAX_TIMEOUT_MS } from "./core/copy/receipts.js";
 import { MAX_TTL_MS } from "./core/model/store-frames.js";
 
+export const STORE_OPTIONS: readonly string[] = [
+  "schema",
+  "codec",
+  "ttlMs",
+  "maxBytes",
+  "whenFull",
+  "hold",
+  "timeoutMs",
+  "journal",
+  "recoveryMs",
+  "nearCacheBytes",
+  "onError",
+];
+
 const DEFAULT_MAX_BYTES = 256 * 1_024 * 1_024;
 const DEFAULT_NEAR_CACHE_BYTES = 8 * 1_024 * 1_024;
 export const DEFAULT_TIMEOUT_MS = 15_000;

@@ -30,6 +30,7 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
     "cutShutdowns" | "directory" | "groupOf" | "host" | "isLeaving" | "report"
   >;
   readonly storeFolder: StoreFolder | undefined;
+  readonly memoryLimitBytes: number | undefined;
   /** Other members cannot declare this peer failed if it stalls for less than this time. */
   readonly stallMs: number;
   readonly isDev: boolean;

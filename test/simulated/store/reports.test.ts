@@ -74,7 +74,9 @@ test("a store's count of moved shards excludes the shards that a member merely s
   const heldShards = () => paused.peer.storeStats()[0].own.heldShards;
   sim
     .peer(0)
-    .peer.runtime.features.stores.moves.listen(({ shards }) => seen.push([shards, heldShards()]));
+    .peer.runtime.features.stores.table.moves.listen(({ shards }) =>
+      seen.push([shards, heldShards()]),
+    );
   sim.resume(paused);
   await sim.runForAsync(30_000);
   const returned = sum("movedShards") - before;

@@ -81,7 +81,7 @@ export class EventLog {
   }
 
   async #follow(peer: Peer, logger: Logger): Promise<void> {
-    const stopListening = peer.runtime.features.stores.moves.listen(({ kind, message }) => {
+    const stopListening = peer.runtime.features.stores.table.moves.listen(({ kind, message }) => {
       const event = { type: "store-moved", kind, message } as const;
       this.changes.append({ event, at: Date.now(), member: undefined });
     });

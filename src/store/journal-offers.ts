@@ -1,0 +1,34 @@
+// Loads the journals of stores that the application has not opened. The application might not open a store until its
+// first use, but other members may already be waiting for the journal's data.
+
+import { hasShare, type StoreTable } from "./store-table.js";
+import { MAX_UNOPENED_STORES } from "./stores-context.js";
+
+export class JournalOffers {
+  readonly #table: StoreTable;
+  /** The names of the stores for which this peer has already checked its disk for a journal. */
+  readonly #checked = new Set<string>();
+
+  constructor(table: StoreTable) {
+    this.#table = table;
+  }
+
+  /** Called when a member announces its journal of a store in the registry, or the announcement disappears. */
+  onAnnouncement(name: string, isGone: boolean): void {
+    const member = this.#table.members.get(name);
+    // The journal that has disappeared may have had the only copies on disk. So if this member keeps copies of the
+    // store without having opened it (the role `heir`), start journaling them here.
+    if (isGone && member?.role === "heir" && hasShare(member)) void member.load();
+    void this.#offer(name);
+  }
+
+  async #offer(name: string): Promise<void> {
+    const { storeFolder } = this.#table.context;
+    if (!storeFolder || this.#checked.has(name) || this.#checked.size >= MAX_UNOPENED_STORES)
+      return;
+    this.#checked.add(name);
+    const files = await storeFolder.filesOf(name).catch(() => undefined);
+    const member = files?.segments.length ? this.#table.heirOf(name) : undefined;
+    if (member?.role === "heir") await member.load();
+  }
+}

@@ -1,0 +1,157 @@
+// The mesh service of a peer's stores. It dispatches frames, facts, timeouts and registry changes to them.
+
+import type { ReadyLink } from "../membership/core/links/link-details.js";
+import type { Service, ServiceFacts, ServiceFrames } from "../mesh/core/service.js";
+import { STORES_QUESTION } from "../requests/core/message.js";
+import { CANDIDATES_TABLE, CLAIMS_TABLE, readClaimKey } from "../shards/core/shard-entries.js";
+import { storeCodec } from "./codec/store-codec.js";
+import { FrameLoad } from "./core/channels/frame-load.js";
+import { PROBATION_TABLE } from "./core/compat/hashed-probation.js";
+import {
+  COPIES_TABLE,
+  HOLDERS_TABLE,
+  JOURNALS_TABLE,
+  NOTICES_TABLE,
+  SHORTAGES_TABLE,
+  storeNameIn,
+} from "./core/directory/store-directory.js";
+import { SILENT_TABLE } from "./core/liveness/blocked-members.js";
+import type { StoreFrame } from "./core/model/store-frames.js";
+import { JournalOffers } from "./journal-offers.js";
+import { newMemberContext } from "./member-context.js";
+import type { StoreMember } from "./store-member.js";
+import { sharesOf } from "./store-stats.js";
+import { StoreTable } from "./store-table.js";
+import type { MemberContext, StoresContext } from "./stores-context.js";
+
+export class StoreService implements Service<StoreFrame> {
+  readonly timesOutAlone = true;
+  readonly table: StoreTable;
+  readonly #members = new Map<string, StoreMember>();
+  readonly #context: MemberContext;
+  readonly #load = new FrameLoad();
+
+  readonly frames: ServiceFrames<StoreFrame> = {
+    store: (link, frame, now) => {
+      if (frame.kind === "pong") return this.#context.blockedMembers.onPong(link, now);
+      if (frame.kind === "ping") return this.#context.blockedMembers.onPing(link);
+      const member =
+        frame.kind === "keep" ? this.table.heirOf(frame.name) : this.#members.get(frame.name);
+      this.#load.onFrame(frame, now);
+      member?.core.onFrame(link, frame, now);
+    },
+  };
+
+  readonly facts: ServiceFacts = {
+    "link-ready": ({ link }) => {
+      this.#context.blockedMembers.onLinkReady(link);
+      this.#context.crashedHolders.onLinkReady(link.address);
+      this.#onLinkChanged(link);
+    },
+    "link-room": ({ link }) => this.#onLinkChanged(link),
+    "link-over": ({ link }, now) => {
+      this.#context.crashedHolders.onLinkOver(link, this.#maySucceed(link.address), now);
+      this.#context.blockedMembers.onLinkOver(link.address);
+      this.#onLinkChanged(link);
+    },
+    // When a member dies, also notify the holder logic of each store at this peer. The cluster may now be smaller than
+    // `minMembers`, in which case writes without a backup are forbidden.
+    "member-dead": ({ address }, now) => {
+      this.#context.blockedMembers.unwatch(address, now);
+      this.#context.crashedHolders.onDead(address, now);
+      this.#onBlockedChanged();
+      for (const { core } of this.#members.values()) core.holder?.onMemberChanged();
+    },
+    "member-blocked": () => this.#onBlockedChanged(),
+    "clock-stepped": () => {
+      for (const { core } of this.#members.values()) core.onClockStepped();
+    },
+  };
+
+  constructor(context: StoresContext) {
+    this.#context = newMemberContext(context, this, this.#members);
+    this.table = new StoreTable(this.#context, this.#members, () => this.#observe());
+    context.mesh.add(this, storeCodec);
+    const offers = new JournalOffers(this.table);
+    context.registry.core.observe(JOURNALS_TABLE, (name, owner, value, now) => {
+      this.#members.get(name)?.core.gate.onAnnouncement(owner, now);
+      offers.onAnnouncement(name, value === undefined);
+    });
+  }
+
+  isBusy(now: number): boolean {
+    return this.#load.isBusy(now);
+  }
+
+  update(now: number, hadOnlyOwnInput: boolean): void {
+    for (const member of this.#members.values()) {
+      if (!hadOnlyOwnInput || member.needsUpdate) member.update(now);
+    }
+    this.#context.moveQueue.update(now);
+    this.#context.blockedMembers.update(now);
+  }
+
+  nextAtMs(): number {
+    const { guard, blockedMembers, moveQueue } = this.#context;
+    let atMs = Math.min(guard.nextAtMs(), blockedMembers.nextAtMs, moveQueue.nextAtMs);
+    for (const { core } of this.#members.values()) atMs = Math.min(atMs, core.nextAtMs());
+    return atMs;
+  }
+
+  onTimeout(now: number): void {
+    this.#context.guard.onTimeout(now);
+    this.#context.blockedMembers.onTimeout(now);
+    for (const { core } of this.#members.values()) core.onTimeout(now);
+  }
+
+  /**
+   * Whether this peer could take over from the member at `address`, because it has copies of a store which that member
+   * holds.
+   */
+  #maySucceed(address: string): boolean {
+    return [...this.#members.values()].some(
+      ({ core, directory }) => core.copies.all.size > 0 && directory.candidates.has(address),
+    );
+  }
+
+  #onBlockedChanged(): void {
+    for (const member of this.#members.values()) member.onHoldersChanged();
+  }
+
+  #observe(): void {
+    this.#context.requests.handlers.add(STORES_QUESTION, {}, () => sharesOf(this.table));
+    const { core: registry } = this.#context.registry;
+    const memberOf = (group?: string): StoreMember | undefined =>
+      this.#members.get(storeNameIn(group));
+    registry.linger(COPIES_TABLE);
+    registry.linger(NOTICES_TABLE);
+    registry.observe(HOLDERS_TABLE, (name, owner, value, now) => {
+      this.#context.shards.cutShutdowns.onHolderChanged(owner, value !== undefined, now);
+      if (value === undefined) this.#members.get(name)?.onUnlisted(owner, now);
+      this.#members.get(name)?.onHoldersChanged();
+    });
+    registry.observe(SHORTAGES_TABLE, (name) => this.#members.get(name)?.onShortagesChanged());
+    registry.observe(NOTICES_TABLE, (name, owner) =>
+      this.#members.get(name)?.onNoticeChanged(owner),
+    );
+    registry.observe(PROBATION_TABLE, (name) => this.#members.get(name)?.onPlacementChanged());
+    registry.observe(SILENT_TABLE, (address, _owner, value, now) => {
+      if (value !== undefined) this.#context.blockedMembers.onDoubt(address, now);
+      this.#onBlockedChanged();
+    });
+    registry.observe(CANDIDATES_TABLE, (group) => memberOf(group)?.onHoldersChanged());
+    registry.observe(CLAIMS_TABLE, (key, _owner, _value, now) => {
+      const { group, shard = 0 } = readClaimKey(key) ?? {};
+      memberOf(group)?.onClaimChanged(shard, now);
+    });
+    registry.observe(COPIES_TABLE, (key, owner, value, now) => {
+      const { group, shard = 0 } = readClaimKey(key) ?? {};
+      if (value === undefined) memberOf(group)?.onUnlisted(owner, now);
+      memberOf(group)?.onCopiesChanged(shard);
+    });
+  }
+
+  #onLinkChanged(link: ReadyLink): void {
+    for (const { core } of this.#members.values()) core.onLinkChanged(link);
+  }
+}
