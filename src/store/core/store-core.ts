@@ -224,6 +224,7 @@ export class StoreCore {
     this.#timers.fire(now);
   }
 
+  /** Only this store's timers count. A more sensitive detector would exempt more late writes from `CallerCheck`. */
   #noteStall(now: number): void {
     const { silenceMs } = this.#context;
     if (now > this.#timers.nextAtMs + silenceMs) this.#catchesUpUntilMs = now + silenceMs;
