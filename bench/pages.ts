@@ -86,13 +86,9 @@ const PARTS: Readonly<Record<string, (next: () => string) => Promise<Rows>>> = {
     return { "median time of a lone page, ms": timesMs.map((each) => [median(each)]) };
   },
   async rested(next) {
-    const perSecond = teams.map((): number[] => []);
-    for (let round = 0; round < roundCount; round += 1) {
-      await sleep(REST_MS);
-      for (const [index, team] of teams.entries())
-        perSecond[index].push((await saturate(team, next, inFlight, BURST_MS, 0)).perSecond);
-    }
-    return { [`pages a second after a rest of ${REST_MS / 1_000} s`]: perSecond };
+    const turns = await inRounds(REST_MS, (team) => saturate(team, next, inFlight, BURST_MS, 0));
+    const title = `pages a second after a rest of ${REST_MS / 1_000} s`;
+    return { [title]: figuresOf(turns, (turn) => turn.perSecond) };
   },
   async busy(next) {
     const turns = await inTurns(teams, roundCount, (team) =>
@@ -126,7 +122,17 @@ const PARTS: Readonly<Record<string, (next: () => string) => Promise<Rows>>> = {
 };
 
 function saturateInTurns(next: () => string): Promise<Turn[][]> {
-  return inTurns(teams, roundCount, (team) => saturate(team, next, inFlight, turnMs));
+  return inRounds(0, (team) => saturate(team, next, inFlight, turnMs));
+}
+
+/** The order never changes, so that all teams rest equally long. A longer rest can cost a team its optimised code. */
+async function inRounds(restMs: number, measure: (team: Team) => Promise<Turn>): Promise<Turn[][]> {
+  const turns = teams.map((): Turn[] => []);
+  for (let round = 0; round < roundCount; round += 1) {
+    await sleep(restMs);
+    for (const [index, team] of teams.entries()) turns[index].push(await measure(team));
+  }
+  return turns;
 }
 
 function figuresOf<Each>(turns: Each[][], figureOf: (turn: Each) => number): number[][] {

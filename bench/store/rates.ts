@@ -73,8 +73,10 @@ export async function rateFigures(): Promise<Figures> {
   });
   return {
     "gets a second": rate.get,
+    "the same for Redis's GET": rate.redisGet,
     "gets, over Redis's GET": rate.get / rate.redisGet,
     "sets a second": rate.set,
+    "the same for SET with WAIT 1": rate.redisSet,
     "sets, over SET with WAIT 1": rate.set / rate.redisSet,
     "sets with a journal, over those without": rate.journalSet / rate.set,
     "sets with a journal, over SET with WAIT 1 and appendfsync everysec":
