@@ -1,7 +1,7 @@
 // `npm run test:released` checks that everything that worked with a release still works with the packed checkout.
 // It checks the recorded names and programs of all releases, and builds only the latest release, to run beside it.
 //
-// - `-- --all` builds every release, and adds the long checks of the latest two.
+// - `-- --release` runs the remaining checks instead: the long ones, and those beside the earlier releases.
 // - `-- --only TEXT` runs the checks whose title contains TEXT, out of all.
 // - `-- --record COMMIT` records the names, program output and files of a release that was added to releases.ts.
 
@@ -15,9 +15,10 @@ import { recordSamples } from "./samples.js";
 import { keepNames, recordNames } from "./surface.js";
 
 const { values } = parseArgs({
-  options: { all: { type: "boolean" }, only: { type: "string" }, record: { type: "string" } },
+  options: { release: { type: "boolean" }, only: { type: "string" }, record: { type: "string" } },
 });
-const { only = "", all = only !== "", record } = values;
+const { only, record } = values;
+const chosenSet = values.release ? "release" : "ci";
 const totals = { passed: 0, failed: 0 };
 
 if (record === undefined) await checkReleases();
@@ -37,21 +38,28 @@ async function recordRelease(commit: string): Promise<void> {
 
 async function checkReleases(): Promise<void> {
   const build = await packCheckout();
-  await report("names", () => keepNames(build));
-  await report("README programs and examples", () => runPrograms(build));
-  await report("generic wrappers and own interfaces", () => compiled(typeUsesOf(RELEASES), build));
-  for (const name of all ? RELEASES : RELEASES.slice(-1)) {
+  await report("names", "ci", () => keepNames(build));
+  await report("README programs and examples", "ci", () => runPrograms(build));
+  await report("generic wrappers and own interfaces", "ci", () =>
+    compiled(typeUsesOf(RELEASES), build),
+  );
+  for (const name of RELEASES) {
     for (const { title, isLong, run } of liveChecksOf(name)) {
-      if (isLong && !all) continue;
-      await report(`${name}: ${title}`, async () => run(await buildRevision(name), build));
+      const set = name === RELEASES.at(-1) && !isLong ? "ci" : "release";
+      await report(`${name}: ${title}`, set, async () => run(await buildRevision(name), build));
     }
   }
   if (totals.passed + totals.failed === 0) throw new Error(`No check has "${only}" in its title`);
   console.log(`${totals.passed} passed, ${totals.failed} failed`);
 }
 
-async function report(title: string, check: () => Promise<unknown>): Promise<void> {
-  if (!title.includes(only)) return;
+async function report(
+  title: string,
+  set: "ci" | "release",
+  check: () => Promise<unknown>,
+): Promise<void> {
+  const isWanted = only === undefined ? set === chosenSet : title.includes(only);
+  if (!isWanted) return;
   const startMs = performance.now();
   try {
     await check();

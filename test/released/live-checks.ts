@@ -17,7 +17,7 @@ type Run = (release: BuiltRevision, build: BuiltRevision) => Promise<unknown>;
 
 interface LiveCheck {
   readonly title: string;
-  /** True if only `--all` runs the check. */
+  /** True if only `--release` runs the check. */
   readonly isLong?: boolean;
   readonly run: Run;
 }
@@ -30,8 +30,8 @@ const UPGRADE: LiveCheck = {
   run: (release, build) => upgrade(release, build, true),
 };
 const STORE_UPGRADE: LiveCheck = {
-  title: "store under writes, with leaves",
-  run: (release, build) => rollStore(release, build, "leave"),
+  title: "store under writes, without a rollback",
+  run: (release, build) => rollStore([release, build], "leave"),
 };
 
 const ALL_CHECKS: readonly LiveCheck[] = [
@@ -65,11 +65,14 @@ const ALL_CHECKS: readonly LiveCheck[] = [
     isLong: true,
     run: (release, build) => upgrade(release, build, false),
   },
-  STORE_UPGRADE,
+  {
+    title: "store under writes, with leaves",
+    run: (release, build) => rollStore([release, build, release], "leave"),
+  },
   {
     title: "store under writes, with crashes",
     isLong: true,
-    run: (release, build) => rollStore(release, build, "crash"),
+    run: (release, build) => rollStore([release, build, release], "crash"),
   },
   {
     title: "store files of one holder, both ways",

@@ -18,15 +18,15 @@ const SIZE = 3;
 const ROUNDS = 25;
 
 /**
- * Upgrades the store's holders one at a time while writes continue, each at its old address and data directory. Then
- * rolls them back in the same way.
+ * Starts the store's holders on the first build, and rolls them to each later build in turn. Writes continue while the
+ * holders are replaced one at a time, each at its old address and data directory.
  */
-export async function rollStore(release: BuiltRevision, build: BuiltRevision, ending: Ending) {
+export async function rollStore([first, ...later]: readonly BuiltRevision[], ending: Ending) {
   await using holders = new Holders();
   const ledger = new StoreLedger();
-  await holders.startAll(release, SIZE);
+  await holders.startAll(first, SIZE);
   await writeDuring(ledger, holders.all, Promise.resolve());
-  for (const next of [build, release]) {
+  for (const next of later) {
     for (let index = 0; index < SIZE; index += 1) {
       const others = holders.all.filter((_, other) => other !== index);
       await explained(`replacing holder ${index} with ${next.name}`, async () => {
