@@ -194,10 +194,10 @@ catches("owner-writes", "raises the versions of others", "writes", () =>
   ),
 );
 catches("owner-writes", "raises the incarnation of a member that it hears from", "split", () =>
-  patch(MembershipTable, "setUnreachable", (sound, [address, isUnreachable], table) => {
+  patch(MembershipTable, "onReached", (sound, [address], table) => {
     const record = table.get(address)?.record;
-    sound(address, isUnreachable);
-    if (isUnreachable || record?.status !== "failed") return;
+    sound(address);
+    if (record?.status !== "failed") return;
     table.merge({ ...record, incarnation: record.incarnation + 1, status: "live", expiresAt: 0 });
   }),
 );
