@@ -39,7 +39,7 @@ export interface SoakResult {
 
 const SAMPLE_EVERY_MS = 5_000;
 /** The share of the test before sampling starts. Compiled code, caches and histories grow for about five minutes. */
-const WARM_UP_SHARE = 1 / 2;
+const WARM_UP_SHARE = 1 / 3;
 /**
  * For this long after the test stops a peer, events that report the peer as dead are not counted as false failure
  * detections.

@@ -11,7 +11,7 @@ import { Soak, type SoakPlan } from "./soak-run.js";
 
 const { values } = parseArgs({
   options: {
-    minutes: { type: "string", default: "10" },
+    minutes: { type: "string", default: "15" },
     peers: { type: "string", default: "32" },
     processes: { type: "string", default: "2" },
     churn: { type: "string", default: "5" },
