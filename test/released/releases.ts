@@ -10,6 +10,7 @@ export const RELEASES = [
   "4586a24", // 0.7.0
   "1ebfa3c", // 0.8.0
   "3ac5bb1", // 0.9.0
+  "4207721", // 0.10.0
 ];
 
 /** Returns true if `release` is `first` or a later release. */
