@@ -51,7 +51,7 @@ async function platform(size, keyCount = 128) {
   await start(releases[0]);
   await run(Promise.all(keys.map((key) => storeOf(sim.peer(0)).set(key, new Uint8Array(10_000)))));
   await sim.runForAsync(11_000);
-  return { sim, releases, warnings, start, keysLostByKilling };
+  return { sim, releases, warnings, storeOf, start, keysLostByKilling };
 }
 
 testEach({
@@ -67,6 +67,36 @@ testEach({
     await start(releases[1]);
     expect(await keysLostByKilling(releases[killed === "old" ? 0 : 1])).toEqual([]);
     expect(warnings).toEqual([]);
+  },
+);
+
+test.each([
+  ["are declared failed", 4_000, 0],
+  ["only go silent", 1_200, 300],
+])(
+  "new replicas that block after ready(), and %s, keep a copy of every shard when they return",
+  async (_, blockMs, gapMs) => {
+    const { sim, releases, storeOf, start } = await platform(2, 16);
+    const [[caller], newcomers] = releases;
+    const isAtNewcomer = (shard) =>
+      newcomers.some(({ peer }) => {
+        const { core } = peer.runtime.features.stores.members.get("s");
+        return core.copies.all.get(shard)?.copy.versions.isComplete;
+      });
+    async function runWithWrites(durationMs) {
+      for (let ms = 0; ms < durationMs; ms += 5) {
+        if (ms % 20 === 0) void storeOf(caller).set(`at ${sim.nowMs}`, 1);
+        await sim.runForAsync(5);
+        expect(range(SHARDS).filter((shard) => !isAtNewcomer(shard))).toEqual([]);
+      }
+    }
+    await start(newcomers);
+    for (const replica of newcomers) sim.pause(replica);
+    await runWithWrites(blockMs);
+    sim.resume(newcomers[0]);
+    await runWithWrites(gapMs);
+    sim.resume(newcomers[1]);
+    await runWithWrites(1_000);
   },
 );
 

@@ -19,7 +19,10 @@ export interface Site {
   readonly mayHold: boolean;
   /** Whether this holder has stopped answering the member that plans the placement of shards. */
   readonly isSilent: boolean;
-  /** The addresses of the members that are not answering this holder. */
+  /**
+   * The addresses of the members that are not answering this holder. Empty for the member that plans, whose view is in
+   * `isSilent`.
+   */
   readonly unreachable: readonly string[];
   /** Whether the holder has started within the last three minutes. */
   readonly isNew: boolean;

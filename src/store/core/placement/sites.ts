@@ -70,7 +70,8 @@ export function surveyOf(context: Context, now: number): Survey {
       status,
       mayHold: status === "working" && takers.has(address),
       isSilent: isSilent && address !== own,
-      unreachable: silent,
+      // This member's own notice repeats its previous plan, and would hold an ended silence against a member's copies.
+      unreachable: address === own ? [] : silent,
       isNew,
       isOnProbation: isNew && isLate(ageMs),
       isOutgoing: false,
