@@ -69,6 +69,7 @@ export {
   NOTABLE_BLOCKS_MS,
   RECENT_BLOCKS_MS,
 } from "../peer/event-loop-watch.js";
+export { type MemberWarning, roomRemedy, warningOf } from "../peer/member-warnings.js";
 export type { PeerEvent } from "../peer/members/event-queue.js";
 export type { SeedAttempt } from "../peer/members/seeds.js";
 export { AcceptErrors } from "../peer/network/accept-errors.js";
@@ -86,7 +87,7 @@ export {
 export { KEY_BYTES } from "../peer/security/shared-keys.js";
 export { isTlsOptions, type TlsOptions } from "../peer/security/tls-files.js";
 export { PeerTls } from "../peer/security/tls-reload.js";
-export { dialPartners, roomRemedy, type SelfReport } from "../peer/self-report.js";
+export { dialPartners, type SelfReport } from "../peer/self-report.js";
 export { DEPRECATED_SETTINGS } from "../peer/settings/deprecated-settings.js";
 export { isDev, optionsFromEnv } from "../peer/settings/options-from-env.js";
 export {

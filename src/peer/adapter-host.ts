@@ -122,7 +122,7 @@ export class AdapterHost {
     this.#checks?.onInterruptLost(print);
   }
 
-  /** Tells the checks of the set-up that a store's keys are also kept in a backing store. */
+  /** Tells the checks and the shutdown that the adapter reloads a store's lost keys from a backing store. */
   noteBackingStore(name: string): void {
     this.#checks?.backedStores.add(name);
   }

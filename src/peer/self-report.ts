@@ -17,6 +17,7 @@ import type { SetupChecks, SetupReport } from "./checks/setup-checks.js";
 import type { PeerStats } from "./engine/stats.js";
 import type { Blocks, EventLoopWatch } from "./event-loop-watch.js";
 import type { Features } from "./features.js";
+import { type MemberWarning, memberWarnings } from "./member-warnings.js";
 import type { HealthSources } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
 import { isUnspecified } from "./options/options.js";
@@ -34,7 +35,6 @@ const MAX_TEXT_LENGTH = 1_000;
 const DIAL_SPACING_MS = 30;
 const DIAL_TIMEOUT_MS = 1_500;
 const LOSS_REPORTED_MS = 3_600_000;
-const MAX_WORK_WARNINGS = 100;
 
 /**
  * The diagnostic report that a member produces about itself for `gossip doctor`. Timestamps are in milliseconds since
@@ -60,7 +60,9 @@ export interface SelfReport {
   /** The seed sources whose latest poll failed, each with its error. */
   readonly sourceFaults?: readonly string[] | undefined;
   readonly queues: Readonly<Record<string, { readonly length: number; readonly limit: number }>>;
+  /** The warnings as sentences, for the doctor of releases up to 0.10.0. Those releases report no `warningDetails`. */
   readonly warnings: readonly string[];
+  readonly warningDetails?: readonly MemberWarning[] | undefined;
   /** The member's latest reports of lost shard state, from the last hour. */
   readonly losses?: readonly { readonly message: string; readonly at: number }[] | undefined;
   /** Why the member still waits for its seeds, if it does. */
@@ -125,18 +127,24 @@ async function selfReport(
     exposedIp(peer, names, signal),
   ]).finally(() => names.close());
   const { certificateExpiresAt, queues } = peer.stats();
-  const warnings = [...peer.engine.warnings, ...workWarnings(peer)];
+  const warningDetails = memberWarnings(peer.engine, peer.features).map((warning) => ({
+    ...warning,
+    problem: shortened(warning.problem),
+    remedy: shortened(warning.remedy),
+  }));
+  const warnings = warningDetails.map(({ problem, remedy }) => shortened(`${problem}: ${remedy}`));
   const measured = { blockedMs, unreachable, exposedAt, certificateExpiresAt, queues, warnings };
   const keyIds = await peer.setup.network.keys?.ids();
   const sourceFaults = peer.seeds.latest.flatMap(({ seed, source }) =>
-    source?.error === undefined ? [] : [`${seed}: ${source.error}`.slice(0, MAX_TEXT_LENGTH)],
+    source?.error === undefined ? [] : [shortened(`${seed}: ${source.error}`)],
   );
   const losses = peer.features.shards.latestLosses
     .filter(({ at }) => environment.wallClockMs() - at < LOSS_REPORTED_MS)
-    .map(({ message, at }) => ({ message: message.slice(0, MAX_TEXT_LENGTH), at }));
+    .map(({ message, at }) => ({ message: shortened(message), at }));
   return {
+    warningDetails,
     losses,
-    seeking: peer.join.isSeeking ? seekingText(peer).slice(0, MAX_TEXT_LENGTH) : undefined,
+    seeking: peer.join.isSeeking ? shortened(seekingText(peer)) : undefined,
     setup: peer.checks.report(),
     recentBlocks: peer.eventLoop.recentBlocks,
     crashLoops: peer.engine.crashLoops().map(({ name: _name, ...loop }) => loop),
@@ -148,32 +156,8 @@ async function selfReport(
   };
 }
 
-/**
- * Returns warnings about this member's shards, stores and maps, which other members cannot see. Each has the form
- * "problem: remedy".
- */
-function workWarnings({ features: { maps, shards, stores } }: Reporter): string[] {
-  const { limits } = shards.context;
-  const all = [...shards.warnings, ...stores.warnings];
-  if (maps.fileFault !== undefined) all.push(`${maps.fileFault}: repair its data directory`);
-  for (const { name, bytes = 0 } of maps.stats()) {
-    const percent = Math.floor((100 * bytes) / limits.maxMapBytes);
-    if (percent >= 80) all.push(`the map "${name}" is ${percent}% full: raise limits.maxMapBytes`);
-  }
-  for (const { name, core, directory } of stores.members.values()) {
-    const problem = `the store "${name}" has refused writes for lack of room`;
-    if (core.holder?.budget.refusals) all.push(`${problem}: ${roomRemedy(directory.holders.size)}`);
-  }
-  return all.slice(0, MAX_WORK_WARNINGS).map((text) => text.slice(0, MAX_TEXT_LENGTH));
-}
-
-/**
- * Returns advice for a full store. It suggests adding holders only if the store already has more than three. With up to
- * three holders, a store has only the capacity of a single holder, and a fourth holder adds little.
- */
-export function roomRemedy(holders: number): string {
-  const remedy = "raise maxBytes or the holders' memory, or give keys a shorter lifetime";
-  return holders > 3 ? `${remedy}, or add holders` : remedy;
+function shortened(text: string): string {
+  return text.slice(0, MAX_TEXT_LENGTH);
 }
 
 async function longestBlockMs(signal: AbortSignal): Promise<number> {

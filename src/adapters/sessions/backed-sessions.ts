@@ -44,9 +44,12 @@ export class BackedSessions implements SessionStorage {
 
   constructor(options: BackedSessionsOptions) {
     const { peer, store, readFrom, timeoutMs } = options;
-    void kept(
-      started(peer).then((running) => new AdapterHost(running).noteBackingStore(store.name)),
-    );
+    // With `readFrom: "cluster"` no session is ever loaded from the backing store, so its rows protect no session.
+    if (readFrom !== "cluster") {
+      void kept(
+        started(peer).then((running) => new AdapterHost(running).noteBackingStore(store.name)),
+      );
+    }
     const report: Report = (what, cause) => options.report(what, cause, "REQUEST_FAILED");
     const repairs = new SessionRepairs((id) =>
       this.#queues.add(id, "repair", () => this.#reconciler.repair(id)),

@@ -249,6 +249,11 @@ export class NodeView {
     return [...warnings.messages(now), ...control.congestion.warnings];
   }
 
+  /** For each of the warnings that is about a member that this peer cannot reach, the address of that member. */
+  unreachableByWarning(): Map<string, string> {
+    return this.#parts.warnings.subjectsOf("member-unreachable");
+  }
+
   /** Lifeguard's score of our own health: 0 is good, 8 is worst. */
   get healthScore(): number {
     return this.#parts.health.score;

@@ -61,7 +61,7 @@ interface Checked {
 }
 
 export class SetupChecks {
-  /** The names of the stores whose keys an adapter also keeps in a backing store. */
+  /** The names of the stores whose lost keys an adapter reloads from a backing store. */
   readonly backedStores = new Set<string>();
   /** An agent runs no checks, and the doctor expects none of it. */
   isAgent = false;

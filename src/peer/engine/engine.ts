@@ -54,6 +54,7 @@ export const OPERATIONS = {
   details: { kind: "read" },
   linkDetails: { kind: "read" },
   crashLoops: { kind: "read" },
+  unreachableByWarning: { kind: "read" },
   stats: { kind: "read" },
   snapshot: { kind: "read" },
   detail: { kind: "read", isPerMember: true, fallback: undefined },
@@ -199,6 +200,11 @@ export abstract class Engine {
   /** The members that are in a crash loop. */
   crashLoops(): readonly CrashLoop[] {
     return this.native?.crashLoops(this.now) ?? [];
+  }
+
+  /** For each of the `warnings` that is about a member that this peer cannot reach, the address of that member. */
+  unreachableByWarning(): ReadonlyMap<string, string> {
+    return this.native?.unreachableByWarning() ?? new Map();
   }
 
   /** Asks a member for its links. The listener receives the result under `id`. */

@@ -17,8 +17,10 @@ import {
 import { isWithoutHandler, MAX_EXAMINED, NUMBER } from "../cluster/member-reports.js";
 import { listStores } from "../stores/store-list.js";
 import { type Examination, findingsOf } from "./findings.js";
+import type { ReportingMember } from "./reporting-members.js";
 import { risksOf } from "./risks.js";
-import { isSingleProcess, type ReportingMember, setupNotes, survivalOf } from "./setup-notes.js";
+import { setupNotes } from "./setup-notes.js";
+import { survivalOf } from "./survival.js";
 import { capacityFindings, memoryLimitsOf, workFindings } from "./work-findings.js";
 
 const MAX_AT_ONCE = 128;
@@ -41,6 +43,12 @@ const SETUP = v.object({
   ignoredChecks: v.optional(TEXTS),
   calledStores: v.optional(TEXTS),
 });
+const WARNING = v.object({
+  problem: TEXT,
+  remedy: TEXT,
+  isHarmless: v.optional(v.boolean()),
+  unreachable: v.optional(TEXT),
+});
 const REPORT = v.object({
   version: TEXT,
   askedAt: NUMBER,
@@ -60,6 +68,7 @@ const REPORT = v.object({
   sourceFaults: v.optional(TEXTS),
   queues: v.record(TEXT, v.object({ length: v.number(), limit: v.number() })),
   warnings: TEXTS,
+  warningDetails: v.optional(v.pipe(v.array(WARNING), v.maxLength(1_000))),
   seeking: v.optional(TEXT),
   setup: v.optional(SETUP),
   losses: v.optional(v.pipe(v.array(v.object({ message: TEXT, at: NUMBER })), v.maxLength(100))),
@@ -104,29 +113,31 @@ export class Diagnosis {
       failureReasonOf: (address) => this.#failureReasonOf(address),
     });
     const reporting = this.#reportingMembers(examined);
-    // Only a command with `--join` excuses a single process's missing backup. Monitors rely on an agent's warning.
-    const isSingle = (holders: readonly string[]): boolean =>
-      this.#peer.runtime.setup.options.isOneOff && isSingleProcess(holders, reporting);
-    const ignored = this.#peer.runtime.setup.checks?.ignored ?? [];
-    const risks = risksOf(reporting, stores).filter(({ check }) => !ignored.includes(check));
-    for (const [subject, finding] of workFindings(this.#peer, isSingle)) {
-      // A fault that began during the examination may only be a move in progress.
-      if (before.has(subject)) findings.push(finding);
-      else risks.push({ ...finding, severity: "note" });
-    }
-    findings.push(...capacityFindings(this.#peer, stores));
-    findings.sort((a, b) => a.severity.localeCompare(b.severity));
     const latest = new Map(this.#peer.storeStats().map((stats) => [stats.name, stats]));
     const survivals = stores.map((store) => {
       const { shardsWithoutBackup } = latest.get(store.name) ?? store;
       return survivalOf({ ...store, shardsWithoutBackup }, reporting);
     });
+    const risks = risksOf(reporting, stores, this.#peer.runtime.setup.checks?.ignored);
+    for (const [subject, finding] of workFindings(this.#peer, survivals)) {
+      // A fault that began during the examination may only be a move in progress.
+      if (before.has(subject)) findings.push(finding);
+      else if (!finding.harmless) risks.push({ ...finding, severity: "note" });
+    }
+    findings.push(...capacityFindings(this.#peer, stores));
+    findings.sort((a, b) => a.severity.localeCompare(b.severity));
+    const verdicts = survivals.map(({ store, oneCrash, stopOfAll, backed }) => ({
+      store,
+      oneCrash,
+      stopOfAll,
+      ...(backed && { backed }),
+    }));
     return create(DiagnoseResponseSchema, {
       findings,
       members: new Set([...incarnations.keys(), ...examined.keys()]).size,
       examined: examined.size,
       memoryLimits: memoryLimitsOf(stores),
-      setup: { notes: setupNotes(reporting, stores), risks, survivals },
+      setup: { notes: setupNotes(reporting, stores), risks, survivals: verdicts },
     });
   }
 

@@ -12,7 +12,7 @@ const HEALTHY = { version: "1", blockedMs: 0, unreachable: [], queues: {}, warni
  * Returns the findings for three members. `report`, `other` and `third` override the self-reports of `a:1`, `b:1` and
  * `c:1`.
  */
-function found({
+function findingsFor({
   member = {},
   examination = {},
   report = {},
@@ -31,10 +31,11 @@ function found({
   members[0] = { ...members[0], ...member };
   const byAddress = new Map(addresses.map((address, index) => [address, examined[index]]));
   const agent = { holders: new Set(holders), failureReasonOf: () => undefined };
-  return findingsOf(members, byAddress, notJoined, agent).map(
-    ({ address, severity, check }) => `${address} ${severity} ${check}`,
-  );
+  return findingsOf(members, byAddress, notJoined, agent);
 }
+
+const found = (faults) =>
+  findingsFor(faults).map(({ address, severity, check }) => `${address} ${severity} ${check}`);
 
 const clockAt = (atMs: number) => ({ askedAt: atMs, answeredAt: atMs });
 
@@ -90,6 +91,28 @@ test.each([
   ["a member that left", { member: { status: "left" } }],
 ])("gossip doctor reports no finding for %s", (_, state) => {
   expect(found(state)).toEqual([]);
+});
+
+const REFUSED = 'the store "s" has refused writes for lack of room';
+const detailed = (warning) => ({ report: { warningDetails: [{ remedy: "", ...warning }] } });
+
+test.each([
+  ["a failed member", false, { member: { status: "failed" } }],
+  ["a block that is over", false, { report: { blockedMs: 500 } }],
+  ["an earlier loss", false, { report: { losses: [{ message: "lost", at: 0 }] } }],
+  ["a crash loop", true, { member: { status: "failed" }, other: { crashLoops: [LOOP] } }],
+  ["a warning that is marked harmless", false, detailed({ problem: "any", isHarmless: true })],
+  ["an unmarked warning, whatever its words,", true, detailed({ problem: REFUSED })],
+  ["a refused write at release 0.10.0", false, { report: { warnings: [`${REFUSED}: raise`] } }],
+])("%s counts against gossip check: %s", (_, counts, fault) => {
+  expect(findingsFor(fault).map(({ harmless }) => !harmless)).toEqual([counts]);
+});
+
+test.each([
+  ["b:1", ["a:1 warning warning"]],
+  ["gone:1", []],
+])("a warning that a member cannot reach %s gives the findings %j", (unreachable, findings) => {
+  expect(found(detailed({ problem: "any", unreachable }))).toEqual(findings);
 });
 
 /**

@@ -13,6 +13,7 @@ import {
   type SelfReport,
 } from "gossip/internal/peer.js";
 import { timestampOf } from "../common/messages.js";
+import { olderWarningOf } from "./older-warnings.js";
 
 const SKEW_MS = 1_000;
 /**
@@ -323,16 +324,12 @@ function* warningProblems(
   report: SelfReport,
   dialable: ReadonlyMap<string, MemberDetail>,
 ): Generator<Problem> {
-  for (const warning of report.warnings) {
+  const warnings = report.warningDetails ?? report.warnings.map(olderWarningOf);
+  for (const { problem, remedy, isHarmless, unreachable } of warnings) {
     // Skip warnings about a member that can dial out but cannot be dialled, because that member already has its own
     // finding. A one-off member need not be dialled at all.
-    const [, unreachable] = /^\S+ cannot reach (\S+), though /.exec(warning) ?? [];
     if (unreachable !== undefined && !dialable.has(unreachable)) continue;
-    // A peer's warning has the form "problem: remedy". Split it at the last colon.
-    const [, problem = warning, remedy = "see its log"] = /^(.*): (.*)$/s.exec(warning) ?? [];
-    // A store that is still full has its own finding.
-    const harmless = problem.endsWith("has refused writes for lack of room");
-    yield ["warning", "warning", problem, remedy, harmless ? HARMLESS : {}];
+    yield ["warning", "warning", problem, remedy, isHarmless ? HARMLESS : {}];
   }
 }
 

@@ -9,12 +9,15 @@ const on = (machine?, setup = {}) => ({
 });
 const stopping = (member) => ({ ...member, reason: SHUTDOWN_REASON });
 const GUESSING = { hasGracePeriod: false };
+const IGNORING = { ...GUESSING, ignoredChecks: ["no-grace-period"] };
+const VOLUME = { hasDataDir: true };
 
-function risks(holders, evicting = false) {
+function notes(holders, evicting = false, ignored = []) {
   const members = new Map(holders.map((each, index) => [`h${index}:1`, each]));
-  const store = { name: "s", holders: [...members.keys()], evicting };
-  return risksOf(members, [store]).map(({ check }) => check);
+  const store = { name: "s", holders: [...members.keys()], shares: [], evicting };
+  return risksOf(members, [store], ignored);
 }
+const risks = (...setup) => notes(...setup).map(({ check }) => check);
 
 test.each([
   ["are on two machines", [], [on("a"), on("a"), on("b")]],
@@ -25,13 +28,32 @@ test.each([
   ["ignore their one machine", [], [on("a"), on("a", { ignoredChecks: ["one-machine"] })]],
   ["have a backing store", [], [on("a", GUESSING), on("a", { backedStores: ["s"] })]],
   ["lack a grace period", ["no-grace-period"], [on("a", GUESSING), on("b")]],
-  ["ignore that", [], [on("a", { ...GUESSING, ignoredChecks: ["no-grace-period"] })]],
+  ["ignore that, and have only memory", ["no-grace-period"], [on("a", IGNORING)]],
+  ["ignore that, and have volumes", [], [on("a", { ...IGNORING, ...VOLUME })]],
+  ["ignore that, and include an agent", [], [on("a", IGNORING), on("b", { isAgent: true })]],
   ["lack a grace period and seeds", [], [on("a", { ...GUESSING, hasSeeds: false })]],
   ["are agents", [], [on("a", { ...GUESSING, isAgent: true })]],
   ["replace one without a grace period", [], [stopping(on("a", GUESSING)), on("a"), on("b")]],
   ["are shutting down, but for one", ["store"], [stopping(on("a")), on("b")]],
 ])("if a store's holders %s, its risks are %j", (_, expected, holders) => {
   expect(risks(holders)).toEqual(expected);
+});
+
+test.each([
+  ["only memory", ["no-grace-period"], GUESSING],
+  ["volumes", [], { ...GUESSING, ...VOLUME }],
+])(
+  "if the examiner ignores both checks, holders with %s have the risks %j",
+  (_, expected, setup) => {
+    const ignored = ["no-grace-period", "one-machine"];
+    const holders = [on("a", setup), on("a", VOLUME)];
+    expect(risks(holders, false, ignored)).toEqual(expected);
+  },
+);
+
+test("the remedy advises ignoring no-grace-period only if the store survives a stop of all", () => {
+  expect(notes([on("a", GUESSING)])[0].remedy).toMatch(/start, keep the data on a volume/);
+  expect(notes([on("a", { ...GUESSING, ...VOLUME })])[0].remedy).toContain("IGNORE_CHECKS");
 });
 
 test("a store that evicts has no risks", () => {

@@ -1,34 +1,43 @@
 // Finds the risks to stores for which only `gossip check` fails. The exit codes of `gossip doctor` are older than these
 // findings, and must not change.
 
-import { NO_GRACE_PERIOD, ONE_MACHINE, SHUTDOWN_REASON } from "gossip/internal/peer.js";
+import { NO_GRACE_PERIOD, ONE_MACHINE } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
 import {
-  hasBacking,
+  holdersOf,
   isAgent,
+  isStopping,
   type Members,
-  type Note,
   type ReportingMember,
-} from "./setup-notes.js";
+} from "./reporting-members.js";
+import type { Note } from "./setup-notes.js";
+import { type Survival, survivalOf } from "./survival.js";
 
-export function risksOf(members: Members, stores: readonly StoreSummary[]): Note[] {
+/** `ignored` names the checks that the examining peer has turned off. They count as turned off at every member. */
+export function risksOf(
+  members: Members,
+  stores: readonly StoreSummary[],
+  ignored: readonly string[] = [],
+): Note[] {
+  const ignores = ({ setup }: ReportingMember, check: string): boolean =>
+    ignored.includes(check) || (setup?.ignoredChecks?.includes(check) ?? false);
   const risks: Note[] = [];
-  const allStaying = new Set<ReportingMember>();
+  const heldBy = new Map<ReportingMember, Survival[]>();
   for (const store of stores) {
-    if (store.evicting || hasBacking(store, members)) continue;
-    const holders = store.holders.flatMap((address) => members.get(address) ?? []);
+    const survival = survivalOf(store, members);
+    if (survival.isExpendable) continue;
+    const holders = holdersOf(store, members);
     // Judge the store by the holders that will remain when the running deploy has ended.
-    const staying = holders.filter(({ reason }) => reason !== SHUTDOWN_REASON);
-    const stopping = holders.find((holder) => !staying.includes(holder));
+    const staying = holders.filter((holder) => !isStopping(holder));
+    const stopping = holders.find(isStopping);
     if (stopping !== undefined && staying.length < 2) risks.push(lastHolders(store, stopping));
-    risks.push(...oneMachine(store, staying));
-    for (const holder of staying) allStaying.add(holder);
+    if (!staying.some((holder) => ignores(holder, ONE_MACHINE)))
+      risks.push(...oneMachine(store, staying));
+    for (const holder of staying) heldBy.set(holder, [...(heldBy.get(holder) ?? []), survival]);
   }
-  return [
-    ...risks,
-    ...[...allStaying].flatMap(missingGracePeriod),
-    ...unheldStores(members, stores),
-  ];
+  for (const [holder, held] of heldBy)
+    risks.push(...missingGracePeriod(holder, held, ignores(holder, NO_GRACE_PERIOD)));
+  return [...risks, ...unheldStores(members, stores)];
 }
 
 function* unheldStores(members: Members, stores: readonly StoreSummary[]): Generator<Note> {
@@ -55,27 +64,35 @@ function oneMachine({ name }: StoreSummary, holders: readonly ReportingMember[])
   const machine = first && machineOf(first);
   if (!machine || others.length === 0 || others.some((each) => machineOf(each) !== machine))
     return [];
-  if (holders.some((holder) => ignores(holder, ONE_MACHINE))) return [];
   const problem = `store "${name}": all ${holders.length} holders run on the machine ${machine}, so its loss would lose every key`;
   const remedy = `move a replica to another machine, as with kubectl rollout restart; if you have only one, set GOSSIP_IGNORE_CHECKS=${ONE_MACHINE}`;
   return [noteOf(first, ONE_MACHINE, problem, remedy)];
 }
 
-function missingGracePeriod(holder: ReportingMember): Note[] {
+/** Ignoring this check states that all replicas stop before the new ones start, so the stores must survive that. */
+function missingGracePeriod(
+  holder: ReportingMember,
+  held: readonly Survival[],
+  isIgnored: boolean,
+): Note[] {
   const { hasSeeds = false, hasGracePeriod = false } = holder.setup ?? {};
-  if (!hasSeeds || hasGracePeriod || isAgent(holder) || ignores(holder, NO_GRACE_PERIOD)) return [];
+  if (!hasSeeds || hasGracePeriod || isAgent(holder)) return [];
+  const lost = held.find(({ stopOfReplicas }) => !stopOfReplicas);
+  if (isIgnored && lost === undefined) return [];
   const problem =
-    "it has not stated its grace period, so as a store's last holder it would not wait for a successor";
-  const remedy = `set GOSSIP_GRACE_PERIOD; if all replicas stop before the new ones start, set GOSSIP_IGNORE_CHECKS=${NO_GRACE_PERIOD}`;
+    isIgnored && lost !== undefined
+      ? `it ignores ${NO_GRACE_PERIOD}, but a stop of all replicas would lose the store "${lost.store}"`
+      : "it has not stated its grace period, so as a store's last holder it would not wait for a successor";
+  const ifAllStop =
+    lost === undefined
+      ? `set GOSSIP_IGNORE_CHECKS=${NO_GRACE_PERIOD}`
+      : "keep the data on a volume (GOSSIP_DATA_DIR), at agents or in a database";
+  const remedy = `set GOSSIP_GRACE_PERIOD; if all replicas stop before the new ones start, ${ifAllStop}`;
   return [noteOf(holder, NO_GRACE_PERIOD, problem, remedy)];
 }
 
 function machineOf({ info }: ReportingMember): string | undefined {
   return info.metadata?.["machine"]?.toString();
-}
-
-function ignores({ setup }: ReportingMember, check: string): boolean {
-  return setup?.ignoredChecks?.includes(check) ?? false;
 }
 
 function noteOf(member: ReportingMember, check: string, problem: string, remedy: string): Note {

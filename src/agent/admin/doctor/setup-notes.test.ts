@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isSingleProcess, setupNotes, survivalOf } from "./setup-notes.js";
+import { setupNotes } from "./setup-notes.js";
 
 const SETUP = { isChecked: true, isAgent: false, failedChecks: [], backedStores: [] };
 const member = (setup = {}, metadata = {}) => ({
@@ -28,48 +28,10 @@ test.each([
   expect(setupNotes(byAddress(members), [STORE]).map(({ check }) => check)).toEqual(checks);
 });
 
-test.each([
-  ["backups", true, false, { shardsWithoutBackup: 0 }],
-  ["one copy in memory", false, false, {}],
-  ["a journal", true, true, { journal: "working" }],
-  ["a failing disk", false, false, { journal: "stale", hasDataDir: true }],
-  ["a disk but no journal", false, true, { hasDataDir: true }],
-  ["a backing store", true, true, { backedStores: ["s"] }],
-])(
-  "a store with %s survives one crash: %s, and a stop of all: %s",
-  (_, oneCrash, stopOfAll, facts) => {
-    const { journal = "off", shardsWithoutBackup = 64, ...setup } = facts;
-    const shares = [{ address: "h0:1", journal }];
-    const store = { name: "s", holders: ["h0:1"], shares, shardsWithoutBackup };
-    expect(survivalOf(store, byAddress([member(setup)]))).toEqual({
-      store: "s",
-      backed: "backedStores" in facts || undefined,
-      oneCrash,
-      stopOfAll,
-    });
-  },
-);
-
-test("a store without a holder does not survive a stop of all", () => {
-  const store = { name: "s", holders: [], shares: [], shardsWithoutBackup: 64 };
-  expect(survivalOf(store, byAddress([member()])).stopOfAll).toBe(false);
-});
-
 test("the remedy for an older holder's missing checks is an upgrade", () => {
   expect(setupNotes(byAddress([{ info: {} }]), [STORE])[0].remedy).toBe("upgrade it");
 });
 
 test("holders that do not know their machines get no note about sharing one", () => {
   expect(setupNotes(byAddress([on(undefined), on(undefined), on("b")]), [STORE])).toEqual([]);
-});
-
-test.each([
-  ["a checked holder with a disk and no seeds", true, 1, {}],
-  ["one of two holders", false, 2, {}],
-  ["a holder with seeds", false, 1, { hasSeeds: true }],
-  ["a holder without a disk", false, 1, { hasDataDir: false }],
-  ["an unchecked holder", false, 1, { isChecked: false }],
-])("%s counts as a single process: %s", (_, isSingle, count, setup) => {
-  const members = byAddress([member({ hasDataDir: true, ...setup })]);
-  expect(isSingleProcess(STORE.holders.slice(0, count), members)).toBe(isSingle);
 });

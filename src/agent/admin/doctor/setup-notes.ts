@@ -1,22 +1,11 @@
 // Judges the cluster's set-up from the members' reports. The results are notes, which only `gossip doctor --strict`
 // counts as warnings.
 
-import {
-  type MemberDetail,
-  machineOf,
-  type SetupReport,
-  SHARED_MACHINE,
-} from "gossip/internal/peer.js";
+import { machineOf, type SetupReport, SHARED_MACHINE } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
 import type { Finding } from "./findings.js";
+import { holdersOf, isAgent, type Members, type ReportingMember } from "./reporting-members.js";
 
-/** A member that has given a report. Releases up to 0.8.0 report no set-up. */
-export interface ReportingMember
-  extends Pick<MemberDetail, "address" | "info" | "ownsKeys" | "reason"> {
-  readonly setup: SetupReport | undefined;
-}
-
-export type Members = ReadonlyMap<string, ReportingMember>;
 type Mistake = SetupReport["failedChecks"][number];
 export type Note = Omit<Finding, "severity"> & { readonly severity: "note" };
 
@@ -40,15 +29,6 @@ export function setupNotes(members: Members, stores: readonly StoreSummary[]): N
   });
 }
 
-export function isAgent({ setup, ownsKeys }: ReportingMember): boolean {
-  // An agent of release 0.8.0 or earlier reports no set-up, but `ownsKeys: "auto"` is the default only at agents.
-  return setup?.isAgent ?? ownsKeys === "auto";
-}
-
-export function hasBacking({ name }: StoreSummary, members: Members): boolean {
-  return [...members.values()].some(({ setup }) => setup?.backedStores.includes(name));
-}
-
 function* missingChecks(member: ReportingMember): Generator<Mistake> {
   const { setup } = member;
   if (isAgent(member) || setup?.isChecked) return;
@@ -70,7 +50,7 @@ function* sharedMachine(
   const ownId = member.setup?.machineId;
   if (ownId === undefined) return;
   for (const store of held) {
-    const holders = store.holders.flatMap((address) => members.get(address) ?? []);
+    const holders = holdersOf(store, members);
     const hasOtherMachine = holders.some(({ setup }) => (setup?.machineId ?? ownId) !== ownId);
     const neighbour = holders.find(
       (other) => other.setup?.machineId === ownId && statedMachine(other) !== statedMachine(member),
@@ -87,28 +67,4 @@ function* sharedMachine(
 
 function statedMachine({ address, info }: ReportingMember): string {
   return machineOf(address, info.metadata?.["machine"]?.toString());
-}
-
-/** Says whether a store's keys would now survive the crash of one holder, and a graceful stop of all holders. */
-export function survivalOf(store: StoreSummary, members: Members) {
-  const { name, holders, shares, shardsWithoutBackup } = store;
-  const atAll = (test: (address: string) => unknown) => holders.length > 0 && holders.every(test);
-  const journalAt = (holder: string) => shares.find(({ address }) => address === holder)?.journal;
-  const backed = hasBacking(store, members);
-  const isDurable = backed || atAll((holder) => journalAt(holder) === "working");
-  const isSavedAtStop = atAll(
-    (holder) => members.get(holder)?.setup?.hasDataDir && journalAt(holder) !== "stale",
-  );
-  return {
-    store: name,
-    oneCrash: isDurable || shardsWithoutBackup === 0,
-    stopOfAll: isDurable || isSavedAtStop,
-    ...(backed && { backed }),
-  };
-}
-
-/** Whether a store's only holder is set up as a single process with a disk, and so is not meant to have a backup. */
-export function isSingleProcess(holders: readonly string[], members: Members): boolean {
-  const setup = holders.length === 1 ? members.get(holders[0] ?? "")?.setup : undefined;
-  return setup?.isChecked === true && setup.hasDataDir && !setup.hasSeeds;
 }

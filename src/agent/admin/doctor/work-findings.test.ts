@@ -26,12 +26,35 @@ test.each([
   },
 );
 
-test.each([
-  ["lacks backups", 1, 64, false],
-  ["has all backups", 0, 0, false],
-  ["belongs to a single process with a disk", 0, 64, true],
-])("a store that %s has %i findings", (_, count, shardsWithoutBackup, isSingle) => {
+function soleHolderFindings(survival, { shardsWithoutBackup = 64, isOneOff = true } = {}) {
   const store = { name: "s", holders: ["a:1"], shards: 64, closedShards: 0, shardsWithoutBackup };
-  const peer = { shardStats: () => [], storeStats: () => [store], detail() {} };
-  expect(workFindings(peer, () => isSingle).size).toBe(count);
+  const runtime = { setup: { options: { isOneOff } } };
+  const peer = { runtime, shardStats: () => [], storeStats: () => [store], detail() {} };
+  return [...workFindings(peer, [{ store: "s", ...survival }]).values()];
+}
+
+test.each([
+  ["has all backups", 0, {}, { shardsWithoutBackup: 0 }],
+  ["belongs to a single process", 0, { isSingleProcess: true }, {}],
+  [
+    "belongs to a single process, seen by an agent,",
+    1,
+    { isSingleProcess: true },
+    { isOneOff: false },
+  ],
+])("a store that %s has %i findings", (_, count, survival, facts) => {
+  expect(soleHolderFindings(survival, facts)).toHaveLength(count);
 });
+
+test.each([
+  ["only memory", true, {}, "a crash loses"],
+  ["a journal", true, { oneCrash: true }, "the loss of its disk loses"],
+  ["a backing store", false, { oneCrash: true, backed: true, isExpendable: true }, "backing store"],
+  ["a cache", false, { isExpendable: true }, "evicts"],
+])(
+  "the missing backup of a sole holder with %s fails gossip check: %s",
+  (_, fails, survival, advice) => {
+    const [{ harmless, remedy }] = soleHolderFindings(survival);
+    expect([!harmless, remedy]).toEqual([fails, expect.stringContaining(advice)]);
+  },
+);

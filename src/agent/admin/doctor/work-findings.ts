@@ -4,6 +4,7 @@
 import { type Peer, roomRemedy, stoppedShards } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { type Finding, NEARLY_FULL } from "./findings.js";
+import type { Survival } from "./survival.js";
 
 const NAMED_MEMBERS = 3;
 const SEE_LOG = "see the log of its members, and whether one of them is ready and not cordoned";
@@ -11,11 +12,11 @@ const SEE_LOG = "see the log of its members, and whether one of them is ready an
 /**
  * Returns findings about shards, singletons and stores that are not running, and about stores that lack backups. The
  * map is keyed by the affected shard set, singleton or store. The caller compares the results of two calls to tell a
- * lasting problem from a move in progress. `isSingle` says whether a store's only holder is meant to run alone.
+ * lasting problem from a move in progress.
  */
 export function workFindings(
   peer: Peer,
-  isSingle: (holders: readonly string[]) => boolean = () => false,
+  survivals: readonly Survival[] = [],
 ): Map<string, Finding> {
   const findings = new Map<string, Finding>();
   const add = (subject: string, { address, problem, ...rest }: Omit<Finding, "name">): void => {
@@ -34,19 +35,36 @@ export function workFindings(
   }
   for (const { name, holders, shards, closedShards, shardsWithoutBackup } of peer.storeStats()) {
     const [subject, address = peer.address] = [`store "${name}"`, holders[0]];
+    const survival = survivals.find(({ store }) => store === name);
     if (closedShards > 0) {
       const problem = `${closedShards} of ${shards} shards are not open`;
       add(subject, { severity: "critical", check: "store", address, problem, remedy: SEE_LOG });
-    } else if (shardsWithoutBackup > 0 && !isSingle(holders)) {
+    } else if (shardsWithoutBackup > 0 && !isExcused(peer, survival)) {
       const problem = `${shardsWithoutBackup} of ${shards} shards have no backup`;
-      const remedy =
-        holders.length > 1
-          ? "stop no holder until gossip stores shows none; check the holders' network"
-          : "start a second holder, or a crash loses the store";
-      add(subject, { severity: "warning", check: "store", address, problem, remedy });
+      const advice = backupAdvice(holders, survival);
+      add(subject, { severity: "warning", check: "store", address, problem, ...advice });
     }
   }
   return findings;
+}
+
+/** Only a command with `--join` excuses a single process's missing backup. Monitors rely on an agent's warning. */
+function isExcused(peer: Peer, survival: Survival | undefined): boolean {
+  return survival?.isSingleProcess === true && peer.runtime.setup.options.isOneOff;
+}
+
+function backupAdvice(
+  holders: readonly string[],
+  survival: Survival | undefined,
+): Pick<Finding, "remedy" | "harmless"> {
+  if (holders.length > 1)
+    return { remedy: "stop no holder until gossip stores shows none; check the holders' network" };
+  if (survival?.isExpendable) {
+    const reason = survival.backed ? "its backing store has the keys" : "the store evicts keys";
+    return { remedy: `none is needed, because ${reason}`, harmless: true };
+  }
+  const incident = survival?.oneCrash ? "the loss of its disk" : "a crash";
+  return { remedy: `start a second holder, or ${incident} loses the store` };
 }
 
 /**

@@ -9,7 +9,7 @@ import { CommandFailed } from "../common/command-failed.js";
 import { EXIT_NO_AGENT } from "../common/exit-codes.js";
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
-import { showFinding, showSurvival } from "../output/diagnosis-text.js";
+import { showFindings, showSurvival } from "../output/diagnosis-text.js";
 
 /** The time that one examination may take. The last one starts within `--timeout`, and may end after it. */
 const EXAMINATION_MS = 60_000;
@@ -79,5 +79,5 @@ function show(answer: DiagnoseResponse, { header }: ClientFlags): void {
   const { notes = [], survivals = [] } = header ? (answer.setup ?? {}) : {};
   if (header) console.log(verdictOf(answer));
   for (const survival of survivals) showSurvival(survival);
-  for (const finding of [...answer.findings, ...notes]) showFinding(finding);
+  showFindings([...answer.findings, ...notes]);
 }

@@ -8,7 +8,7 @@ import { CommandFailed } from "../common/command-failed.js";
 import { EXIT_CRITICAL, EXIT_FAILURE } from "../common/exit-codes.js";
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
-import { showFinding, showSurvival } from "../output/diagnosis-text.js";
+import { showFindings, showSurvival } from "../output/diagnosis-text.js";
 
 const OLD_AGENT = "this agent is too old to check the set-up: upgrade it, or use --join";
 
@@ -59,9 +59,9 @@ function show(
   hasStrictNotes: boolean,
 ): void {
   const { notes = [], survivals = [] } = setup ?? {};
-  for (const finding of findings) showFinding(finding);
+  showFindings(findings);
   if (!header) return;
-  for (const note of notes) showFinding(note);
+  showFindings(notes);
   for (const survival of survivals) showSurvival(survival);
   for (const limit of memoryLimits) console.log(printable(`memory limit: ${limit}`));
   const failing = hasStrictNotes ? "--strict" : "gossip check";

@@ -3,10 +3,27 @@
 import { printable } from "gossip/internal/peer.js";
 import type { Finding, StoreSurvival } from "../../gen/gossip/admin/v1/admin_pb.js";
 
-export function showFinding({ severity, check, address, name, problem, remedy }: Finding): void {
-  const who = name === "" ? address : `${address} (${name})`;
-  console.log(printable(`${severity.padEnd(8)}  ${check}  ${who}: ${problem}`));
-  console.log(printable(`          remedy: ${remedy}`));
+/** Prints the findings. A finding that several members share is printed once, and names all of them. */
+export function showFindings(findings: readonly Finding[]): void {
+  const groups = new Map<string, { readonly first: Finding; readonly others: Finding[] }>();
+  for (const finding of findings) {
+    const { severity, check, problem, remedy } = finding;
+    const key = JSON.stringify([severity, check, problem, remedy]);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, { first: finding, others: [] });
+    else group.others.push(finding);
+  }
+  for (const { first, others } of groups.values()) {
+    const { severity, check, problem, remedy } = first;
+    console.log(printable(`${severity.padEnd(8)}  ${check}  ${memberText(first)}: ${problem}`));
+    console.log(printable(`          remedy: ${remedy}`));
+    if (others.length > 0)
+      console.log(printable(`          also at: ${others.map(memberText).join(", ")}`));
+  }
+}
+
+function memberText({ address, name }: Finding): string {
+  return name === "" ? address : `${address} (${name})`;
 }
 
 export function showSurvival(survival: StoreSurvival): void {

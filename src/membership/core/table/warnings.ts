@@ -9,6 +9,8 @@ import type { PeerWarning } from "./member.js";
 export const MAX_WARNINGS = 64;
 
 interface Warning {
+  readonly kind: PeerWarning;
+  readonly subject: string;
   readonly message: string;
   readonly sinceMs: number;
   readonly untilMs: number;
@@ -47,13 +49,20 @@ export class Warnings {
     const sinceMs = held?.sinceMs ?? now;
     const isTold = course !== "may-settle" || now - sinceMs >= WARNING_SETTLES_MS;
     const untilMs = course === "stays" ? Number.POSITIVE_INFINITY : now + WARNING_LASTS_MS;
-    setLatest(this.#warnings, key, { message, sinceMs, untilMs, isTold }, MAX_WARNINGS);
+    const raised = { kind: warning, subject, message, sinceMs, untilMs, isTold };
+    setLatest(this.#warnings, key, raised, MAX_WARNINGS);
     if (isTold && held?.isTold !== true) this.#onWarning(warning, message);
   }
 
   /** Ends a warning. */
   clear(warning: PeerWarning, subject: string): void {
     if (this.#warnings.size > 0) this.#warnings.delete(`${warning} ${subject}`);
+  }
+
+  /** The subjects of the warnings of one kind, keyed by their messages. */
+  subjectsOf(warning: PeerWarning): Map<string, string> {
+    const ofKind = [...this.#warnings.values()].filter(({ kind }) => kind === warning);
+    return new Map(ofKind.map(({ message, subject }) => [message, subject]));
   }
 
   /** The messages of the active warnings. */

@@ -4186,7 +4186,7 @@ export type StoreSurvival = Message<"gossip.admin.v1.StoreSurvival"> & {
   stopOfAll: boolean;
 
   /**
-   * Set if a backing store has the keys too, so that no data directory is needed.
+   * Set if lost keys are reloaded from a backing store, so that no data directory is needed.
    *
    * @generated from field: optional bool backed = 4;
    */

@@ -1,0 +1,25 @@
+// The members that have given a report, as the findings about the set-up see them.
+
+import { type MemberDetail, type SetupReport, SHUTDOWN_REASON } from "gossip/internal/peer.js";
+import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
+
+/** A member that has given a report. Releases up to 0.8.0 report no set-up. */
+export interface ReportingMember
+  extends Pick<MemberDetail, "address" | "info" | "ownsKeys" | "reason"> {
+  readonly setup: SetupReport | undefined;
+}
+
+export type Members = ReadonlyMap<string, ReportingMember>;
+
+export function holdersOf({ holders }: StoreSummary, members: Members): ReportingMember[] {
+  return holders.flatMap((address) => members.get(address) ?? []);
+}
+
+export function isAgent({ setup, ownsKeys }: ReportingMember): boolean {
+  // An agent of release 0.8.0 or earlier reports no set-up, but `ownsKeys: "auto"` is the default only at agents.
+  return setup?.isAgent ?? ownsKeys === "auto";
+}
+
+export function isStopping({ reason }: ReportingMember): boolean {
+  return reason === SHUTDOWN_REASON;
+}

@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+import { Warnings } from "../membership/core/table/warnings.js";
+import { memberWarnings } from "./member-warnings.js";
+
+test("a member's report marks an unreachable member and refused writes with fields", () => {
+  const table = new Warnings(() => {});
+  table.raise("member-unreachable", "b:1", "no route: open it", 0);
+  table.raise("clock-wrong", "c:1", "a wrong clock", 0);
+  const engine = {
+    warnings: table.messages(0),
+    unreachableByWarning: () => table.subjectsOf("member-unreachable"),
+  };
+  const core = { holder: { budget: { refusals: 1 } } };
+  const full = { name: "s", core, directory: { holders: new Map() } };
+  const stores = { warnings: [], members: new Map([["s", full]]) };
+  const features = { maps: { stats: () => [] }, shards: { warnings: [] }, stores };
+  expect(memberWarnings(engine, features)).toEqual([
+    { problem: "no route", remedy: "open it", unreachable: "b:1" },
+    { problem: "a wrong clock", remedy: "see its log" },
+    expect.objectContaining({ isHarmless: true }),
+  ]);
+});
