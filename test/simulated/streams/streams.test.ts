@@ -109,6 +109,30 @@ test.each([
   },
 );
 
+test("a slow reader of a crashed producer fails, and does not continue with the stream that has taken the id", async () => {
+  const { sim, all, run } = await start();
+  await run(all[0].start("a", () => thenSilent("old")));
+  const stream = await run(all[1].read("a"));
+  const reader = stream.getReader();
+  expect(await run(reader.read())).toMatchObject({ value: "old" });
+  reader.releaseLock();
+  sim.crash(sim.peer(0));
+  await sim.runForAsync(10_000);
+  await run(all[2].start("a", () => of("new", "answer")));
+  expect(await run(readAll(all[2].read("a")))).toEqual({ chunks: ["new", "answer"] });
+  const failure = expect.stringContaining("member-failed");
+  expect(await run(readAll(stream))).toEqual({ chunks: [], failure });
+});
+
+test("two sets of one peer keep their running streams with the same id apart", async () => {
+  const { sim, all, run } = await start({ peers: 1 });
+  const other = resumableStreams(sim.peer(0).peer, { name: "other" });
+  await run(all[0].start("a", () => thenSilent("first")));
+  expect(await run(other.read("a"))).toBeUndefined();
+  expect(await run(other.start("a", () => of("second")))).toBe(true);
+  expect(await run(readAll(other.read("a")))).toEqual({ chunks: ["second"] });
+});
+
 test("a paused producer that returns does not overwrite the stream that has taken its id", async () => {
   const { sim, all, run, counting } = await start();
   await run(all[0].start("a", counting(100)));
