@@ -6,6 +6,9 @@ import { copiesWithKeys } from "./store-leave.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 
+/** How long a platform needs to send requests to a successor: its next probe, and then the update of its proxies. */
+export const ROUTING_MS = 5_000;
+
 /** The terms on which a shutdown waits for successors. */
 export interface SuccessorWait {
   /** Aborted when the shutdown can wait no longer. */
@@ -18,12 +21,13 @@ export interface SuccessorWait {
 
 /**
  * If keys would be lost because no other holder takes work, waits until such a holder serves them. A ready member is not
- * enough, because it may not have the shards yet. Never rejects.
+ * enough, because it may not have the shards yet. After such a wait, it waits `extraMs` more. Never rejects.
  */
 export async function awaitSuccessor(
   store: StoreState,
   { address: own, logger }: Pick<StoresContext, "address" | "logger">,
   { over: { signal }, backedStores, waiting }: SuccessorWait,
+  extraMs = 0,
 ): Promise<void> {
   const { directory, rules } = store;
   if (signal.aborted || rules.whenFull === "evict" || backedStores.has(directory.name)) return;
@@ -41,5 +45,9 @@ export async function awaitSuccessor(
   );
   waiting.add(store);
   await store.waits.until(haveShardsMoved, { signal }, String).catch(() => {});
+  // This pause also ends if the peer stops.
+  await store.waits
+    .until(() => extraMs === 0, { signal, timeoutMs: extraMs }, String)
+    .catch(() => {});
   waiting.delete(store);
 }

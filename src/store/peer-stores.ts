@@ -8,7 +8,7 @@ import type { ValueOptions } from "../base/values/value-options.js";
 import type { Feature, LeaveSteps } from "../mesh/feature.js";
 import { groupText } from "../shards/shard-faults.js";
 import { checkFunction } from "../shards/shard-groups.js";
-import { awaitSuccessor, type SuccessorWait } from "./last-holder.js";
+import { awaitSuccessor, ROUTING_MS, type SuccessorWait } from "./last-holder.js";
 import { Store } from "./store.js";
 import { dependsOnLeave } from "./store-leave.js";
 import type { StoreMember } from "./store-member.js";
@@ -49,12 +49,17 @@ export class PeerStores implements Feature {
     return [...this.members.values()].flatMap(({ warnings }) => warnings);
   }
 
-  /** Resolves when no store needs this peer as its last holder, or the wait is over. A later leave waits likewise. */
+  /**
+   * Resolves when no store needs this peer as its last holder and its successor gets requests, or the wait is over. A
+   * later leave also waits for a successor.
+   */
   async awaitSuccessors(over: AbortController, backedStores: ReadonlySet<string>): Promise<void> {
     const wait: SuccessorWait = { over, backedStores, waiting: new Set() };
     this.#successorWait = wait;
     const members = [...this.members.values()];
-    await Promise.all(members.map((member) => awaitSuccessor(member, this.#context, wait)));
+    await Promise.all(
+      members.map((member) => awaitSuccessor(member, this.#context, wait, ROUTING_MS)),
+    );
   }
 
   /** Lets a last holder go on without a successor. Returns false if it is not waiting for one. */

@@ -34,8 +34,8 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
 
 /**
  * Whether keys of the store would be lost unless this member leaves gracefully. A graceful leave saves such keys by
- * writing them to disk, or by handing them to members that have not opened the store. Always false for a store that
- * evicts.
+ * writing them to disk, or by handing them to workers that have not opened the store. Always false for a store that
+ * evicts. A starting member does not count, because an ordinary deploy has one, and must not cut requests short.
  */
 export function dependsOnLeave(
   store: StoreState,
@@ -45,7 +45,7 @@ export function dependsOnLeave(
   if (rules.whenFull === "evict" || directory.hasTaker || copiesWithKeys(store).length === 0)
     return false;
   const isSavedByStop = context.storeFolder !== undefined && !rules.journal;
-  return isSavedByStop || heirCandidates(context).length > 0;
+  return isSavedByStop || youngestHeirsFirst(context, isWorker).length > 0;
 }
 
 /**
@@ -123,17 +123,23 @@ export function copiesWithKeys({ core }: StoreState): Copy[] {
  * oldest, because the youngest is the most likely to survive a deploy. Members that are still starting come last.
  */
 function heirCandidates(context: Pick<Context, "mesh" | "members">): string[] {
-  const { membership } = context.mesh.context;
-  const youngestFirst = (isPicked: (member: Member) => boolean): string[] =>
-    [...context.members().values()]
-      .filter(isPicked)
-      .map(({ address }) => address)
-      .filter((address) => address !== membership.address)
-      .filter((address) => dialectOf(membership.capabilitiesOf(address)).canInherit)
-      .sort((a, b) => membership.generationOf(b) - membership.generationOf(a));
-  const workers = youngestFirst(isWorker);
+  const workers = youngestHeirsFirst(context, isWorker);
   const oldest = workers.splice(-1);
-  return [...oldest, ...workers, ...youngestFirst(isStartingWorker)].slice(0, MAX_HEIR_CANDIDATES);
+  const starting = youngestHeirsFirst(context, isStartingWorker);
+  return [...oldest, ...workers, ...starting].slice(0, MAX_HEIR_CANDIDATES);
+}
+
+function youngestHeirsFirst(
+  context: Pick<Context, "mesh" | "members">,
+  isPicked: (member: Member) => boolean,
+): string[] {
+  const { membership } = context.mesh.context;
+  return [...context.members().values()]
+    .filter(isPicked)
+    .map(({ address }) => address)
+    .filter((address) => address !== membership.address)
+    .filter((address) => dialectOf(membership.capabilitiesOf(address)).canInherit)
+    .sort((a, b) => membership.generationOf(b) - membership.generationOf(a));
 }
 
 function isStartingWorker(member: Member): boolean {

@@ -1,6 +1,6 @@
 // A plan says what happens in one cluster, as in "k8s: scale 1, pull 25, drain".
 
-import { SCENARIOS } from "./scenarios.js";
+import { DISRUPTIVE_SCENARIOS, SCENARIOS } from "./scenarios.js";
 import { SET_UPS } from "./set-ups.js";
 
 export const RELEASE_PLANS: readonly string[] = [
@@ -14,6 +14,7 @@ export const RELEASE_PLANS: readonly string[] = [
 
 export interface Step {
   readonly text: string;
+  readonly mayFailRequests: boolean;
   readonly run: () => unknown;
 }
 
@@ -27,7 +28,8 @@ export function parsePlan(plan: string): { setUp: string; steps: Step[] } {
 function parseStep(text: string): Step {
   const [name = "", ...args] = text.split(/\s+/);
   checkName("scenario", name, SCENARIOS);
-  return { text, run: () => SCENARIOS[name](...args) };
+  const mayFailRequests = DISRUPTIVE_SCENARIOS.includes(name);
+  return { text, mayFailRequests, run: () => SCENARIOS[name](...args) };
 }
 
 function checkName(kind: string, name: string, table: object): void {

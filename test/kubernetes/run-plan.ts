@@ -18,18 +18,23 @@ if (process.pid !== 1 || Object.keys(networkInterfaces()).length > 0)
 const { setUp, steps } = parsePlan(process.argv[2]);
 const objects = SET_UPS[setUp]();
 const hasUsers = objects.some(({ metadata }) => metadata.name === "shop");
+let hadPods = false;
 
 /** Runs a step, prints its outcome, and returns whether it has passed. */
-async function judge({ text, run }: Step): Promise<boolean> {
+async function judge({ text, mayFailRequests, run }: Step): Promise<boolean> {
   log(`BEGIN ${text}`);
   const beganAtMs = Date.now();
   await run();
   const seconds = Math.round((Date.now() - beganAtMs) / 1000);
+  const hasPods = (await replicas()) > 0;
   // Without pods nobody can answer, so a loss shows in the next step that has pods.
-  if (hasUsers && (await replicas()) > 0) await awaitAnswers();
+  if (hasUsers && hasPods) await awaitAnswers();
 
   const { requests, failures, lostSessions, lostWrites, longestMs } = takeTally();
-  const hasPassed = lostSessions + lostWrites + problems.length === 0;
+  const mustServe = hadPods && hasPods && !mayFailRequests;
+  hadPods = hasPods;
+  const unexpectedFailures = mustServe ? failures.length : 0;
+  const hasPassed = lostSessions + lostWrites + unexpectedFailures + problems.length === 0;
   const causes = failures.length > 0 ? ` (${[...new Set(failures)].join(", ")})` : "";
   const line = [
     `${hasPassed ? "ok" : "FAIL"} ${basename(process.env.LOGS)} ${setUp}, ${text}: ${seconds} s`,
@@ -52,7 +57,8 @@ await startControlPlane();
 await startKubelets();
 startUsers();
 
-if (!(await judge({ text: "apply", run: () => apply(objects) }))) process.exit(1);
+const first = { text: "apply", mayFailRequests: true, run: () => apply(objects) };
+if (!(await judge(first))) process.exit(1);
 let hasFailed = false;
 for (const step of steps) if (!(await judge(step))) hasFailed = true;
 process.exit(hasFailed ? 1 : 0);

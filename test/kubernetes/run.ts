@@ -1,6 +1,6 @@
 // `npm run test:kubernetes` runs the shipped manifests under a real control plane and CoreDNS, with 100 users who must
 // stay logged in. A stand-in replaces the kubelets. It prints one line for each step, and fails if a session or a write
-// was lost, or if a step did not finish.
+// was lost, if a request failed in a planned operation, or if a step did not finish.
 //
 // Each argument is a plan for one cluster: a set-up of set-ups.ts, and steps of scenarios.ts. The clusters run side by
 // side. Without an argument, the release's plans run. For example:

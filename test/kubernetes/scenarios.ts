@@ -11,6 +11,9 @@ const BAD_RELEASE_MS = 45_000;
 /** How long a cloud's controller takes to delete the Node of a lost machine. */
 const NODE_DELETION_MS = 60_000;
 
+/** The scenarios in which requests may fail. Any other scenario is a planned operation, and must fail no request. */
+export const DISRUPTIVE_SCENARIOS: readonly string[] = ["vanish", "crash", "replace", "kubectl"];
+
 export const SCENARIOS = {
   /** From now on, each new pod takes this long to pull its image. */
   pull(seconds: string) {
