@@ -96,8 +96,8 @@ export class ShutdownCall {
     this.#requests?.endKeepAlive();
   }
 
-  /** Closes the servers and runs `onDrain`. `mayEndPolls` says that another call's `onShutdown` may end long polls. */
-  drain(deadlines: Deadlines, mayEndPolls: boolean): Drain {
+  /** Closes the servers and runs `onDrain`. `others` are the peer's other calls. */
+  drain(deadlines: Deadlines, others: readonly ShutdownCall[]): Drain {
     const { timeoutMs, onDrain } = this.options;
     const leftMs = deadlines.leftMs("drain", [timeoutMs]);
     const closing = this.#closers.map((closer) => closer.drain(this.#isAloneInDev ? 0 : undefined));
@@ -120,12 +120,15 @@ export class ShutdownCall {
       this.#awaitRequests(requestsMs, pollsMs),
       this.#awaitStreams(drained),
     ]);
-    const closedExceptPolls = waitAtMost(leftMs, async (signal) => {
-      await Promise.race([closed, pause(mayEndPolls ? LONG_POLLS_MS : Infinity, signal)]);
+    // Another call's `onShutdown` may end the long polls at these servers. It waits longer for them under `timeoutMs`.
+    const cleaners = others.filter(({ options }) => options.onShutdown);
+    const timeouts = [this, ...cleaners].map(({ options }) => options.timeoutMs ?? 0);
+    const closedExceptPolls = async (signal: AbortSignal): Promise<void> => {
+      await Promise.race([closed, pause(Math.max(LONG_POLLS_MS, ...timeouts), signal)]);
       await Promise.all([...prepared, ...this.#closers.map((each) => each.onlyPollsRun(signal))]);
-    });
+    };
     return {
-      handOver: mayEndPolls ? closedExceptPolls : closed,
+      handOver: cleaners.length > 0 ? waitAtMost(leftMs, closedExceptPolls) : closed,
       ownOnShutdown: Promise.all([closed, everyOnShutdown]),
       everyOnShutdown,
       leave: this.#awaitRequests(requestsMs),

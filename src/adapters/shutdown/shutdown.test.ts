@@ -154,6 +154,18 @@ test.each([
     { endsPolls: true },
     6,
   ],
+  [
+    "waits for a GET at another call's server under that call's timeoutMs",
+    { hasServers: true, timeoutMs: 25_000, respond: endsAfter(9_000) },
+    {},
+    9,
+  ],
+  [
+    "waits for that GET under its own timeoutMs",
+    { hasServers: true, respond: endsAfter(9_000) },
+    { options: { timeoutMs: 25_000 } },
+    9,
+  ],
   ["waits for a POST at another call's server", { hasServers: true, method: "POST" }, {}, 13],
   ["waits for another call's requests", { method: "POST" }, {}, 13],
   [
@@ -212,6 +224,7 @@ async function jointSeconds({
   cleanUpMs = 0,
   leaveMs = 0,
   dependOnLeave,
+  lastHolderFromMs,
   ...options
 }) {
   vi.useFakeTimers({ now: 0 });
@@ -230,6 +243,9 @@ async function jointSeconds({
     leave: taking("leave", leaveMs),
     stop: taking("stop", 0),
   };
+  const becomeLastHolder = () =>
+    Object.assign(peer.runtime.features.stores, { dependOnLeave: true });
+  if (lastHolderFromMs !== undefined) setTimeout(becomeLastHolder, lastHolderFromMs);
   const first = {
     servers: [{ stop: taking("close", 0) }],
     onShutdown: taking("onShutdown", 1_000),
@@ -256,6 +272,16 @@ test.each([
     "delay a last holder's leave by at most 2.5 s",
     { noticeMs: 30_000, dependOnLeave: true },
     { leave: 3, warning: 3 },
+  ],
+  [
+    "also hurry if the peer becomes a last holder after the shorter notice",
+    { noticeMs: 0, drainMs: 99_000, lastHolderFromMs: 20 },
+    { onShutdown: 1, leave: 3, warning: 3 },
+  ],
+  [
+    "also hurry if the peer becomes a last holder while the servers drain",
+    { drainMs: 99_000, lastHolderFromMs: 5_000 },
+    { onShutdown: 5, leave: 6, warning: 6 },
   ],
 ])("two calls %s", async (_, setup, expected) => {
   expect(await jointSeconds(setup)).toMatchObject(expected);

@@ -4,7 +4,7 @@ import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
 import { monotonicMs, nextTurn, pause } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
 import type { PeerOrPromise } from "../common/starting-peer.js";
-import { ShutdownCall, URGENT_MS } from "./call.js";
+import { type Drain, ShutdownCall, URGENT_MS } from "./call.js";
 import { Deadlines, type Step, waitAtMost } from "./deadlines.js";
 import { exitWatch } from "./early-exit.js";
 import type { AnyServerOptions, ShutdownOptions } from "./options.js";
@@ -12,8 +12,16 @@ import type { AnyServer } from "./server-closer.js";
 
 /** The fraction of `timeoutMs` for which the hand-over of shards waits for running handlers before it abandons them. */
 const HANDLERS_SHARE = 0.75;
+/** How often a call that waits for other calls checks whether the shutdown has become urgent. */
+const URGENCY_PERIOD_MS = 50;
 /** When the peer's first shutdown began. A later one, as from `shutDown` in a hook, has the same grace period. */
 const BEGAN_AT = Symbol.for("gossip.shutdown.beganAt");
+
+/** A call whose servers have begun to drain. */
+interface DrainingCall extends Drain {
+  readonly call: ShutdownCall;
+  readonly deadlines: Deadlines;
+}
 
 /**
  * Runs the steps of `shutDownOnSignal` immediately, for use in a framework's shutdown hook. It resolves when the peer
@@ -88,15 +96,14 @@ export class Shutdown {
     this.takesCalls = false;
     const calls = this.#calls;
     const stated = this.#statedDeadlines();
-    if (stated === undefined) await pause(Math.min(...calls.map(({ noticeMs }) => noticeMs)));
-    // The process may be killed soon, so if only the leave saves a store's keys, no call waits for another call's steps.
-    const isUrgent = stated === undefined && this.#first.host?.storesDependOnLeave;
-    const groups = isUrgent ? calls.map((call) => [call]) : [calls];
-    const prepared = groups.map((group) => this.#prepareLeave(group, stated));
+    const noticeMs = Math.max(...calls.map(({ noticeMs }) => noticeMs));
+    const mayDrain = this.#awaitNotice(noticeMs, stated).then(() => this.#awaitSuccessor(stated));
+    const draining = calls.map((call) => this.#drain(call, mayDrain, stated));
+    const prepared = draining.map(async (each) => await this.#prepareLeave(await each, draining));
     await Promise.all(
-      groups.map(async (group, index) => {
-        const deadlines = await (prepared[index] as Promise<Deadlines>);
-        await this.#leave(group, deadlines, Promise.all(prepared));
+      draining.map(async (each, index) => {
+        await prepared[index];
+        await this.#leave(await each, Promise.all(prepared));
       }),
     );
     for (const call of calls) call.onLeft();
@@ -113,60 +120,87 @@ export class Shutdown {
     return new Deadlines(beganAtMs, host.gracePeriodMs);
   }
 
-  /** Takes the steps before the leave, and returns their deadlines. */
-  async #prepareLeave(calls: ShutdownCall[], stated: Deadlines | undefined): Promise<Deadlines> {
-    const noticeMs = Math.min(this.#noticeLeftMs(calls), stated?.leftMs("successor") ?? Infinity);
-    if (noticeMs > 0) await pause(noticeMs);
-    const deadlines = stated ?? new Deadlines(monotonicMs());
-    const timeouts = calls.map(({ options }) => options.timeoutMs);
-    if (stated !== undefined) await this.#awaitSuccessor(stated.leftMs("successor", timeouts));
+  /**
+   * Whether only the leave saves a store's keys, while the process may be killed soon. This can change at any time,
+   * because other holders may begin to shut down too.
+   */
+  get #isUrgent(): boolean {
+    const { host } = this.#first;
+    return host !== undefined && host.gracePeriodMs === undefined && host.storesDependOnLeave;
+  }
 
-    const drains = calls.map((call) => {
-      const mayEndPolls = calls.some((other) => other !== call && other.options.onShutdown);
-      return { call, ...call.drain(deadlines, mayEndPolls) };
-    });
+  /** Waits until all calls have finished a step, unless the shutdown is or becomes urgent. */
+  async #awaitAllCalls(finished: Promise<unknown>): Promise<void> {
+    let hasFinished = false;
+    while (!hasFinished && !this.#isUrgent)
+      hasFinished = await waitAtMost(URGENCY_PERIOD_MS, () => finished);
+  }
+
+  /** The option `timeoutMs` of each call for which `call` waits. */
+  #timeoutsOf(call: ShutdownCall): (number | undefined)[] {
+    return (this.#isUrgent ? [call] : this.#calls).map(({ options }) => options.timeoutMs);
+  }
+
+  async #awaitNotice(noticeMs: number, stated: Deadlines | undefined): Promise<void> {
+    const leftMs = Math.min(this.#leftMs(noticeMs), stated?.leftMs("successor") ?? Infinity);
+    if (leftMs > 0) await pause(leftMs);
+  }
+
+  /** How much is left of a duration that has begun with the shutdown. */
+  #leftMs(durationMs: number): number {
+    return this.#beganAtMs + durationMs - monotonicMs();
+  }
+
+  async #awaitSuccessor(stated: Deadlines | undefined): Promise<void> {
+    if (stated === undefined) return;
+    const wait = this.#successorWait;
+    const waitMs = stated.leftMs("successor", this.#timeoutsOf(this.#first));
+    void pause(waitMs, wait.signal).then(() => wait.abort());
+    await this.#first.host?.awaitSuccessor(wait);
+  }
+
+  async #drain(
+    call: ShutdownCall,
+    mayDrain: Promise<void>,
+    stated: Deadlines | undefined,
+  ): Promise<DrainingCall> {
+    if (stated === undefined) await pause(call.noticeMs);
+    await this.#awaitAllCalls(mayDrain);
+    const deadlines = stated ?? new Deadlines(monotonicMs());
+    const others = this.#calls.filter((other) => other !== call);
+    return { call, deadlines, ...call.drain(deadlines, others) };
+  }
+
+  /** Takes one call's steps between its drain and the leave. */
+  async #prepareLeave(own: DrainingCall, all: readonly Promise<DrainingCall>[]): Promise<void> {
+    const { call, deadlines } = own;
+    const { onShutdown, timeoutMs } = call.options;
+    const awaitAll = (part: keyof Drain): Promise<void> =>
+      this.#awaitAllCalls(Promise.all(all.map(async (each) => await (await each)[part])));
     // A call's `timeoutMs` also limits its wait for the other calls' requests, which may be polls that it ends.
-    const answered = Promise.all(drains.map(({ everyOnShutdown }) => everyOnShutdown));
-    const mayCleanUp = drains.map(({ call, ownOnShutdown }) =>
-      Promise.all([ownOnShutdown, waitAtMost(call.options.timeoutMs ?? Infinity, () => answered)]),
-    );
-    await Promise.all(drains.map(({ handOver }) => handOver));
+    const answered = waitAtMost(timeoutMs ?? Infinity, () => awaitAll("everyOnShutdown"));
+    await own.handOver;
+    await awaitAll("handOver");
+    const timeouts = this.#timeoutsOf(call);
     await this.#drainAdapters(deadlines, timeouts);
     deadlines.onStepEnded("drain", timeouts);
 
     // The hand-over precedes `onShutdown`, which may close the database that a shard's `close` callback writes to.
     await this.#handOver(deadlines, timeouts);
-    await Promise.all(
-      drains.map(async ({ call, leave }, index) => {
-        await mayCleanUp[index];
-        // A request that outlasted the hand-over may have started a stream.
-        await this.#drainAdapters(deadlines, timeouts);
-        deadlines.onStepEnded("handOver", timeouts);
-        const { onShutdown, timeoutMs } = call.options;
-        const cleanUp = call.callOut("onShutdown", async () => await onShutdown?.());
-        await waitAtMost(deadlines.leftMs("onShutdown", [timeoutMs]), () => cleanUp);
-        await leave;
-      }),
-    );
-    deadlines.onStepEnded("onShutdown", timeouts);
-    return deadlines;
-  }
-
-  #noticeLeftMs(calls: ShutdownCall[]): number {
-    return this.#beganAtMs + Math.max(...calls.map(({ noticeMs }) => noticeMs)) - monotonicMs();
-  }
-
-  async #awaitSuccessor(waitMs: number): Promise<void> {
-    const wait = this.#successorWait;
-    void pause(waitMs, wait.signal).then(() => wait.abort());
-    await this.#first.host?.awaitSuccessor(wait);
+    await Promise.all([own.ownOnShutdown, answered]);
+    // A request that outlasted the hand-over may have started a stream.
+    await this.#drainAdapters(deadlines, timeouts);
+    deadlines.onStepEnded("handOver", timeouts);
+    const cleanUp = call.callOut("onShutdown", async () => await onShutdown?.());
+    await waitAtMost(deadlines.leftMs("onShutdown", [timeoutMs]), () => cleanUp);
+    await own.leave;
   }
 
   async #drainAdapters(deadlines: Deadlines, timeouts: (number | undefined)[]): Promise<void> {
     const { host, cure } = this.#first;
     if (!host?.drains.size) return;
-    const isUrgent = !deadlines.hasGracePeriod && host.storesDependOnLeave;
-    const leftMs = Math.min(deadlines.leftMs("drain", timeouts), isUrgent ? URGENT_MS : Infinity);
+    const urgentMs = this.#isUrgent ? URGENT_MS : Infinity;
+    const leftMs = Math.min(deadlines.leftMs("drain", timeouts), urgentMs);
     let drained: Promise<unknown> = Promise.resolve();
     await waitAtMost(leftMs, (deadline) => {
       drained = Promise.all(Array.from(host.drains, (drain) => drain(deadline, cure)));
@@ -191,20 +225,17 @@ export class Shutdown {
     await ends(handedOver, "handOver", 1 - HANDLERS_SHARE);
   }
 
-  async #leave(
-    calls: ShutdownCall[],
-    deadlines: Deadlines,
-    others: Promise<unknown>,
-  ): Promise<void> {
-    if (!(await waitAtMost(this.#noticeLeftMs(calls) + URGENT_MS, () => others))) {
+  async #leave({ call, deadlines }: DrainingCall, prepared: Promise<unknown>): Promise<void> {
+    await this.#awaitAllCalls(prepared);
+    if (!(await waitAtMost(this.#leftMs(call.noticeMs + URGENT_MS), () => prepared))) {
       const message =
         "a store's last holder leaves now to save its keys, although another shutDownOnSignal call still runs: give all options in one call";
       warnOnce(this.peer?.logger ?? SILENT_LOGGER, message);
     }
+    const timeouts = this.#timeoutsOf(call);
+    deadlines.onStepEnded("onShutdown", timeouts);
     // `timeoutMs` does not bound the leave, and lifts its default deadline.
-    const timeouts = calls.map(({ options }) =>
-      options.timeoutMs === undefined ? undefined : Infinity,
-    );
-    await waitAtMost(deadlines.leftMs("leave", timeouts), async () => await this.peer?.leave());
+    const lifted = timeouts.map((ms) => (ms === undefined ? undefined : Infinity));
+    await waitAtMost(deadlines.leftMs("leave", lifted), async () => await this.peer?.leave());
   }
 }
