@@ -2,6 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { knownOptions } from "../base/input/call-options.js";
+import { AdapterHost } from "../peer/adapter-host.js";
 import type { Peer } from "../peer/peer.js";
 import { isTakingWork } from "../routing/core/working-members.js";
 import { isPromise, type PeerOrPromise, started } from "./common/starting-peer.js";
@@ -41,8 +42,10 @@ export type HealthHandler = (
 /** Returns whether the peer takes work: it is part of the cluster, ready, serving and not cordoned. */
 export function readinessOf(peer: Peer): Readiness {
   const { isJoined, isCutOff, reason } = peer.health();
-  // A peer that has lost contact with all other members stays ready, because it may be the only survivor.
-  if (!isJoined && isCutOff !== true)
+  // A peer that has lost contact with all other members stays ready, because it may be the only survivor. If that
+  // happened during its join, it can serve no store or shard.
+  const isSurvivor = isCutOff === true && new AdapterHost(peer).hasJoined;
+  if (!isJoined && !isSurvivor)
     return { isReady: false, reason: reason ?? "it is not part of a cluster" };
   const own = peer.members().get(peer.address);
   if (own === undefined || isTakingWork(own)) return { isReady: true };

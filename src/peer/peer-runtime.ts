@@ -395,7 +395,10 @@ export class PeerRuntime {
       },
       onMemberEvent: (event) => this.#onMemberEvent(event),
       onStalled: (durationMs) => this.eventLoop.onLate(durationMs),
-      onSeedOutcome: (outcome) => this.seeds.onOutcome(outcome),
+      onSeedOutcome: (outcome) => {
+        this.seeds.onOutcome(outcome);
+        this.#goingAlone.onSeedOutcome();
+      },
       onLeaveEnded: () => this.#onLeaveEnded(),
       onLinkInquiryEnded: (end) => this.linkRequests.onEnded(end),
     };

@@ -123,6 +123,11 @@ export class Join implements Service {
     });
   }
 
+  /** Re-evaluates the stage after a change of the facts that no membership event accompanies. */
+  onFactsChanged(): void {
+    this.#context.run((now) => this.update(now));
+  }
+
   /** Whether this peer is joining through a seed, and does not have the cluster's complete member list yet. */
   get isLearning(): boolean {
     const { stage } = this;

@@ -5,7 +5,8 @@ import { GossipError } from "../../base/core/errors.js";
 import { parseAddress } from "../../base/core/members/address.js";
 import { knownOptions } from "../../base/input/call-options.js";
 import type { KubernetesClient, KubernetesOptions } from "../../transport/kubernetes-client.js";
-import { namedSource, type SeedSource, withEnding } from "./seed-source.js";
+import { namedSource, type SeedSource } from "./seed-source.js";
+import { setTerminating } from "./terminating-pods.js";
 
 /** Options of {@link kubernetesPods}. */
 export interface KubernetesPodsOptions extends KubernetesOptions {
@@ -79,8 +80,9 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
     );
     const addressOf = ({ ip }: PodAddress): string =>
       `${isIPv6(ip) ? `[${ip}]` : ip}${port === undefined ? "" : `:${port}`}`;
-    const terminating = pods.filter(({ isTerminating }) => isTerminating);
-    if (pods.length > 0) return withEnding(pods.map(addressOf), terminating.map(addressOf));
+    const terminating = pods.filter(({ isTerminating }) => isTerminating).map(({ ip }) => ip);
+    setTerminating(JSON.stringify([selector, connection]), terminating);
+    if (pods.length > 0) return pods.map(addressOf);
     // Fail instead of returning an empty list, which would make each pod start a cluster of its own.
     const message = `no pod with an IP address matches ${selector}: check the selector and the namespace`;
     throw new GossipError("LOOKUP_FAILED", message);

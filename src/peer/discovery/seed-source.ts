@@ -37,13 +37,8 @@ export interface SourceState {
 /** The outcome of one poll of a seed source. If only some of the returned addresses are valid, both fields are set. */
 export interface SourceAnswer {
   readonly addresses?: readonly string[];
-  /** The addresses whose processes are being stopped. They are dialled, but no start waits for a silent one. */
-  readonly ending?: readonly string[];
   readonly error?: string;
 }
-
-/** A global symbol, because the source may come from another copy of this package. */
-const ENDING = Symbol.for("gossip.seeds.ending");
 
 const MAX_ADDRESSES = 10_000;
 const MAX_ADDRESS_LENGTH = 300;
@@ -51,11 +46,6 @@ const MAX_ADDRESS_LENGTH = 300;
 /** Sets the name under which `peer.seeds()` and the log show a source. */
 export function namedSource(name: string, source: SeedSource): SeedSource {
   return Object.defineProperty(source, "name", { value: name });
-}
-
-/** Marks some of a source's addresses as ending. @internal */
-export function withEnding(addresses: string[], ending: readonly string[]): string[] {
-  return Object.defineProperty(addresses, ENDING, { value: ending });
 }
 
 /**
@@ -108,9 +98,7 @@ function checkedAnswer(answer: unknown, port: number): SourceAnswer {
     if (parseAddress(address) === undefined) wrong.push(item);
     else addresses.add(address);
   }
-  const ending: string[] | undefined = Reflect.get(answer, ENDING);
-  const marked = ending && { ending: ending.map((item) => typedAddress(item, port)) };
-  if (wrong.length === 0) return { addresses: [...addresses], ...marked };
+  if (wrong.length === 0) return { addresses: [...addresses] };
   const error = `${wrong.length} of its ${answer.length} items are not a host:port, such as ${described(wrong[0])}`;
   return addresses.size === 0 ? { error } : { addresses: [...addresses], error };
 }

@@ -42,8 +42,6 @@ export interface SourceUser {
 /** Polls one source repeatedly, with backoff. */
 export class SourcePoller {
   state: SourceState = { addresses: [], answeredAtMs: undefined, error: undefined };
-  /** The addresses in `state` whose processes are being stopped. */
-  ending: readonly string[] = [];
   readonly #source: SeedSource;
   readonly #user: SourceUser;
   #polls = 0;
@@ -68,15 +66,10 @@ export class SourcePoller {
     this.#cancel = () => polling.abort();
     const port = parseAddress(address)?.port ?? 0;
     const wait = { timeoutMs: TIMEOUT_MS, polling, own: address };
-    const {
-      addresses,
-      ending = [],
-      error,
-    } = await askSource(this.#source, port, wait, environment);
+    const { addresses, error } = await askSource(this.#source, port, wait, environment);
     if (this.#isStopped) return;
     const answer = addresses && { addresses, answeredAtMs: environment.wallClockMs() };
     this.state = { ...this.state, ...answer, error };
-    if (answer) this.ending = ending;
     this.#polls += 1;
     try {
       if (error !== undefined) this.#user.onError(error);

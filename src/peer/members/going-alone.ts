@@ -1,4 +1,5 @@
 // Implements the option `aloneAfterMs`: a joining peer that no seed or member has answered for that long stops waiting.
+// Without the option, it stops waiting only for failed members that its seeds no longer list.
 
 import { warnOnce } from "../../base/logger.js";
 import { WakeUpTimer } from "../../base/time/wake-up-timer.js";
@@ -85,6 +86,19 @@ export class GoingAlone {
     members.giveUpFailed();
     join.goAlone();
     this.#context.onGoneAlone();
+  }
+
+  /**
+   * Ends a join whose members have all failed, once the seeds list no other replica. Had this peer started a moment
+   * later, it would have met nobody, and become the first member.
+   */
+  onSeedOutcome(): void {
+    const { join, seeds, members, isJoining, onGoneAlone } = this.#context;
+    if (this.#isStopped || members.others !== "failed") return;
+    if (!isJoining() || !seeds.listOnlyThisPeer) return;
+    members.giveUpFailed();
+    join.onFactsChanged();
+    onGoneAlone();
   }
 
   /** Restarts the wait, because the join may have depended on the member that failed. */

@@ -8,6 +8,7 @@ import type { SeedOutcome } from "../../membership/core/discovery/seed-schedule.
 import type { Environment } from "../../transport/host/environment.js";
 import type { SeedSource, SourceState } from "../discovery/seed-source.js";
 import { SourcePoller } from "../discovery/source-poller.js";
+import { isTerminating } from "../discovery/terminating-pods.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { ResolvedOptions } from "../options/options.js";
 import { checkDialAddress } from "../options/options.js";
@@ -111,6 +112,17 @@ export class Seeds {
     return [...this.#ends.keys()].every((seed) => this.#lone.get(seed)?.seemsLone);
   }
 
+  /**
+   * Whether the seed sources and DNS names list this peer as the only replica. The peer's own address as a seed is no
+   * such evidence.
+   */
+  get listOnlyThisPeer(): boolean {
+    const seeds = [...this.#ends.keys()].filter((seed) => seed !== this.#engine.address);
+    const isOwn = (finding: SeedFinding): boolean => finding === "self";
+    const listsOnlyThisPeer = (seed: string) => [...this.findingsAt(seed).values()].every(isOwn);
+    return seeds.length > 0 && !this.leadToOthers && seeds.every(listsOnlyThisPeer);
+  }
+
   get areAllTried(): boolean {
     return ![...this.#ends.values()].includes(undefined);
   }
@@ -205,8 +217,9 @@ export class Seeds {
     if (outcome.findings !== undefined) {
       const lone = this.#lone.get(seed) ?? this.#newLone();
       this.#lone.set(seed, lone);
-      const { state, ending } = this.#pollers.get(seed) ?? {};
-      lone.onAttempt(outcome.findings, state?.addresses ?? [], this.#environment.now(), ending);
+      const listed = this.#pollers.get(seed)?.state.addresses ?? [];
+      const ending = listed.filter(isTerminating);
+      lone.onAttempt(outcome.findings, listed, this.#environment.now(), ending);
     }
     if (outcome.type === "seed-answered") this.#ends.set(seed, { type: "answered", atMs });
     else {
