@@ -112,10 +112,10 @@ export class MapWaits {
     );
   }
 
-  /** Waits until this peer has received all maps of its neighbours. */
-  supplied(options: WaitOptions): Promise<void> {
+  /** Waits until this peer has received all maps of its neighbours, or those with this `name`. */
+  supplied(options: WaitOptions, name?: string): Promise<void> {
     const { mesh, maps } = this.#context;
-    const isSupplied = (): boolean => mesh.run((now) => maps.isSupplied(now));
+    const isSupplied = (): boolean => mesh.run((now) => maps.isSupplied(now, name));
     return this.#arrivals.until(isSupplied, options, () => "the maps are still on their way");
   }
 

@@ -131,9 +131,9 @@ export class PeerMaps implements Feature {
     return new SharedMap(this.#parts, name, options);
   }
 
-  /** Waits until this peer has received its neighbours' maps, whatever their names and lifetimes. */
-  supplied(options: WaitOptions): Promise<void> {
-    return this.#parts.waits.supplied(options);
+  /** Waits until this peer has received its neighbours' maps, or those with this `name` and any lifetime. */
+  supplied(options: WaitOptions, name?: string): Promise<void> {
+    return this.#parts.waits.supplied(options, name);
   }
 
   stats(): StateStats[] {

@@ -299,3 +299,27 @@ test("a command's write waits for a map that is in transfer, and takes that map'
   await settle(sim, client.setMapEntry({ map: "blocked", key: "mallory", value, seenByAll: true }));
   expect(blocked.has("mallory")).toBe(true);
 });
+
+test.each([
+  ["older", ["flags", "products"]],
+  ["newer", ["products", "flags"]],
+])(
+  "a command about a small map does not wait for a large one, if the small map is %s",
+  async (_, names) => {
+    const { sim, start, replicas } = besideClusters([[]]);
+    const sizes = { flags: 1, products: 2_000 };
+    for (const name of names) {
+      const map = replicas[0].map(name);
+      for (let key = 0; key < sizes[name]; key += 1) map.set(`key-${key}`, new Uint8Array(1_000));
+    }
+    sim.narrow(sim.peer(0), 100);
+    const script = start(4, [0]);
+    await settle(sim, meetCluster(script.runtime));
+    const client = createClient(AdminService, inProcessTransport(script));
+    await settle(sim, client.getMapEntry({ map: "flags", key: "key-0" }));
+    const value = { kind: { case: "data" as const, value: Uint8Array.of(1) } };
+    await settle(sim, client.setMapEntry({ map: "new", key: "key-0", value }));
+    await settle(sim, client.watchMap({ map: "flags" })[Symbol.asyncIterator]().next());
+    expect(script.map("products").size).toBe(0);
+  },
+);

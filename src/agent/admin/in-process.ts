@@ -34,13 +34,29 @@ export function inProcessTransport(peer: Peer): Transport {
 }
 
 /**
- * Delays the calls about maps until the peer, which has only just joined, has received the maps. A write must wait too:
+ * Delays a call about a map until the peer, which has only just joined, has received that map. A write must wait too:
  * it takes the lifetime of the existing map, and a delete needs the key that it removes.
  */
 function awaitMaps(peer: Peer): Interceptor {
   return (next) => async (request) => {
     const { method, signal } = request;
-    if (MAP_METHOD.test(method.name)) await peer.runtime.features.maps.supplied({ signal });
+    if (!MAP_METHOD.test(method.name)) return await next(request);
+    // `ListState` names no map, and waits for all.
+    const awaitMap = (message: object): Promise<void> =>
+      peer.runtime.features.maps.supplied({ signal }, Reflect.get(message, "map"));
+    if (request.stream)
+      return await next({ ...request, message: delayed(request.message, awaitMap) });
+    await awaitMap(request.message);
     return await next(request);
   };
+}
+
+async function* delayed<Item>(
+  items: AsyncIterable<Item>,
+  wait: (item: Item) => Promise<void>,
+): AsyncGenerator<Item> {
+  for await (const item of items) {
+    await wait(item);
+    yield item;
+  }
 }

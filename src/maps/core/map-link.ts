@@ -100,6 +100,8 @@ export class MapLink extends ReplicaLink<Fetch> {
    * fetched.
    */
   #awaitedOffers: Set<Offer> | undefined;
+  /** Whether any answer to a fetch has begun to arrive. The remote peer has then announced all its maps. */
+  #hasAnswered = false;
   #lastFetch: Fetch | undefined;
   #askedBytes = 0;
   #unansweredBytes = 0;
@@ -118,14 +120,17 @@ export class MapLink extends ReplicaLink<Fetch> {
 
   /**
    * Whether this peer has received all maps that the remote peer had when this method was first called. Also returns
-   * true while fetching is paused because the size limit for maps was exceeded.
+   * true while fetching is paused because the size limit for maps was exceeded. With a `name`, it is enough that
+   * no map of that name remains to be fetched.
    */
-  hasSupplied(now: number): boolean {
+  hasSupplied(now: number, name?: string): boolean {
     if (this.#awaitedOffers === undefined) {
       this.#awaitedOffers = new Set([this.#marker]);
       this.#unchecked.add(this.#marker);
     }
-    return this.#awaitedOffers.size === 0 || now < this.pausedUntilMs;
+    if (this.#awaitedOffers.size === 0 || now < this.pausedUntilMs) return true;
+    if (name === undefined || !this.#hasAnswered) return false;
+    return ![...this.#unchecked, ...this.fetches.values()].some(({ id }) => id.name === name);
   }
 
   /**
@@ -209,6 +214,7 @@ export class MapLink extends ReplicaLink<Fetch> {
     const fetch = this.fetches.get(mapIdKey(id));
     if (fetch === undefined) return undefined;
     this.onAnswered(now);
+    this.#hasAnswered = true;
     for (const earlier of this.fetches.values()) {
       if (earlier === fetch) break;
       earlier.offer.wasDropped = true;

@@ -146,16 +146,16 @@ export class Maps implements Service<MapFrame> {
   }
 
   /**
-   * Whether this peer has received all maps of its neighbours, ignoring neighbours whose application thread is blocked.
-   * This may queue fetches, so the caller must call {@link update} afterwards.
+   * Whether this peer has received all maps of its neighbours, or those with this `name`. It ignores neighbours whose
+   * application thread is blocked. This may queue fetches, so the caller must call {@link update} afterwards.
    */
-  isSupplied(now: number): boolean {
+  isSupplied(now: number, name?: string): boolean {
     this.#isAwaited = true;
     this.#followMembers(now);
     const { neighbours } = this.#members;
     const links = [...this.#links.used.values()].filter(({ address }) => neighbours.has(address));
     if (links.length === 0) return this.#members.generations.size === 0;
-    const lacking = links.filter((link) => !link.hasSupplied(now));
+    const lacking = links.filter((link) => !link.hasSupplied(now, name));
     return lacking.every(({ address }) => this.#context.blocked.has(address));
   }
 
@@ -339,7 +339,9 @@ export class Maps implements Service<MapFrame> {
   }
 
   #announceAll(link: MapLink, now: number): void {
-    for (const table of this.store.tables.values()) link.announceLater(table, table.heads(now));
+    // The neighbour fetches the maps in this order, and a small map should not wait behind a large one.
+    const tables = [...this.store.tables.values()].sort((a, b) => a.byteLength - b.byteLength);
+    for (const table of tables) link.announceLater(table, table.heads(now));
     this.#announceAtMs = now;
   }
 
