@@ -3,7 +3,13 @@
 import { type MemberFilter, withWhere } from "../membership/member-filter.js";
 import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";
-import { claimAsOwner, claimAsStandIn, WITNESSES } from "./cron/claims.js";
+import {
+  claimAsOwner,
+  claimAsStandIn,
+  PROBED_WITHIN_MS,
+  staysOpen,
+  WITNESSES,
+} from "./cron/claims.js";
 import { OwnerChecks } from "./cron/owner-checks.js";
 import { jobOf, Witness } from "./cron/witness.js";
 
@@ -62,11 +68,15 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
       const run = Buffer.from(key);
       const witnesses = line.slice(0, WITNESSES);
       if (isOwner) {
-        const hasRunEarly = witness?.takeEarlyRun?.(job) === true;
         // Stand-ins rely on the owner's own record, so it must not depend on a request, which fails under overload.
-        if (witness?.grant(run, owner) === false) return false;
-        // Claim even a run that is skipped, so that the stand-ins learn that this owner has the job.
-        return claimAsOwner(peer, run, witnesses).then((isGranted) => isGranted && !hasRunEarly);
+        const claim = (): boolean | Promise<boolean> =>
+          witness?.grant(run, owner) !== false && claimAsOwner(peer, run, witnesses);
+        if (witness?.takeEarlyRun?.(job) !== true) return claim();
+        // Stand-ins with this due time take the run during the wait. Otherwise they have made it already, and the claim
+        // only tells them that this owner has the job.
+        return staysOpen(peer, PROBED_WITHIN_MS)
+          .then((isOpen) => isOpen && claim())
+          .then(() => false);
       }
       const isNeeded = (): boolean => witness?.needsStandIn(run, owner) === true;
       const mayStandIn = witnesses.includes(peer.address) && isNeeded();

@@ -202,3 +202,17 @@ test("an owner with a later due time than both stand-ins does not repeat their r
   expect(await due(FIRST.replace("-01T", "-02T"), [1, 2])).toEqual([false, false]);
   expect(await due(SECOND.replace("-01T", "-02T"), [0])).toEqual([true]);
 });
+
+test("a run is not skipped if the owner gets the job after the stand-ins have run it, at the same due time", async () => {
+  const { due } = await startSettled();
+  expect(await due(FIRST, [1, 2])).toEqual([false, true]);
+  expect(await due(SECOND, [0, 1, 2])).toEqual([false, false, true]);
+  expect(await due(THIRD, [0, 1, 2])).toEqual([true, false, false]);
+});
+
+test("an owner that gets a job a day after the stand-ins have run it skips no run", async () => {
+  const { sim, line, due } = await startSettled();
+  expect(await due(FIRST, [1, 2])).toEqual([false, true]);
+  for (const member of line) sim.jumpClock(member, 86_400_000);
+  expect(await due(FIRST.replace("-01T", "-02T"), [0])).toEqual([true]);
+});

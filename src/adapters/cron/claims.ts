@@ -19,7 +19,7 @@ const TURN_MS = 250;
  * A stand-in gives up unless all witnesses have answered a probe this long after the due time. node-cron counts the wait
  * as running, and a job may be due every second.
  */
-const PROBED_WITHIN_MS = 950;
+export const PROBED_WITHIN_MS = 950;
 /** No run has an empty key, so a claim with this key reserves nothing. */
 const PROBE = new Uint8Array(0);
 

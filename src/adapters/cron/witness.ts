@@ -12,6 +12,8 @@ export const LATEST_RUNNER = "latest-runner";
 export const STARTING = "starting";
 /** A member counts as starting for this long after its first call of `runCoordinator`. */
 const STARTING_MS = 5_000;
+/** A stand-in's run replaces the owner's next run only within this time, so that it never replaces another day's run. */
+const EARLY_RUN_MS = 12 * 3_600_000;
 /** Matches the due time that node-cron appends to the job's name in a key. */
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 /** A witness remembers this many runs, and as many jobs. */
@@ -56,8 +58,8 @@ export class Witness {
   readonly #latestRunners = new Map<string, string>();
   /** The awaited run of each job. It is kept when the owner changes, so that frequent deploys cannot starve a job. */
   readonly #awaited = new Map<string, AwaitedRun>();
-  /** The jobs that a stand-in has run in this owner's place, only because both stand-ins had the same due time. */
-  readonly #earlyRuns = new Map<string, true>();
+  /** When a stand-in ran each job in this owner's place, only because both stand-ins had the same due time. */
+  readonly #earlyRuns = new Map<string, number>();
   readonly #createdAtMs: number;
 
   /** Returns the peer's only witness. Returns undefined if a bundle with an earlier release handles the peer's claims. */
@@ -86,7 +88,7 @@ export class Witness {
       if (!isStandIn) this.#awaited.delete(job);
       const firstDueAt = this.#runners.get(runOf(dueKeyOf(key))) ?? address;
       if (firstDueAt !== address && address !== this.#peer.address)
-        setLatest(this.#earlyRuns, job, true, MAX_CLAIMS);
+        setLatest(this.#earlyRuns, job, this.#peer.environment.wallClockMs(), MAX_CLAIMS);
     }
     return this.#runners.get(run) === address;
   }
@@ -128,9 +130,11 @@ export class Witness {
     return this.#awaited.has(jobOf(runOf(key)));
   }
 
-  /** Whether this owner must skip its first run, because a stand-in has already run the job at an earlier due time. */
+  /** Whether this owner must leave its first run to the stand-ins, because they may have made it at an earlier due time. */
   takeEarlyRun(job: string): boolean {
-    return this.#earlyRuns.delete(job);
+    const ranAtMs = this.#earlyRuns.get(job) ?? Number.NEGATIVE_INFINITY;
+    this.#earlyRuns.delete(job);
+    return this.#peer.environment.wallClockMs() - ranAtMs < EARLY_RUN_MS;
   }
 
   #answer(key: Uint8Array, from: string): boolean | string {
