@@ -26,6 +26,26 @@ test("--join reads the address, the cluster's name and the keys from the file in
   expect(stdout).toContain(address);
 });
 
+test("--join reaches the application in GOSSIP_LISTEN, although GOSSIP_CONFIG describes another cluster", async () => {
+  const [application, agent] = [await startPeer(), await startPeer({ cluster: "infrastructure" })];
+  const config = join(testFolder(), "gossip.json");
+  writeFileSync(config, JSON.stringify({ cluster: "infrastructure", seeds: [agent.address] }));
+  const env = { GOSSIP_LISTEN: application.address, GOSSIP_CONFIG: config };
+  const { stdout } = await gossip(["members", "--join"], { env });
+  expect(stdout).toContain(application.address);
+});
+
+test("--join reaches an agent that has its address in GOSSIP_LISTEN, and its cluster's name in GOSSIP_CONFIG", {
+  tags: "slow",
+}, async () => {
+  const { address } = await startPeer({ cluster: "shop" });
+  const config = join(testFolder(), "gossip.json");
+  writeFileSync(config, JSON.stringify({ cluster: "shop" }));
+  const env = { GOSSIP_LISTEN: address, GOSSIP_CONFIG: config };
+  const { stdout } = await gossip(["members", "--join"], { env });
+  expect(stdout).toContain(address);
+});
+
 test("--join warns of a GOSSIP_CONFIG that it cannot read, and uses the variables", async () => {
   const { address } = await startPeer();
   const env = { GOSSIP_LISTEN: address, GOSSIP_CONFIG: join(testFolder(), "missing.yaml") };

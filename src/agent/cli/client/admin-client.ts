@@ -23,6 +23,7 @@ import { readText } from "../common/file-text.js";
 import { addJoinFlag, type JoinFlags } from "../common/join-flag.js";
 import { usage } from "../common/usage.js";
 import { type OutputFlags, withOutputFlags } from "../output/answer-output.js";
+import { takesLonger } from "./takes-longer.js";
 
 /**
  * Added to the deadline of a call that passes the command's timeout on to the agent, so that the agent has time to
@@ -171,14 +172,6 @@ export async function* download<T>(
   } finally {
     quit.abort();
   }
-}
-
-/** Resolves with whether `work` is still pending after `durationMs`. Rejects if `work` fails before then. */
-export function takesLonger(work: Promise<unknown>, durationMs: number): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(resolve, durationMs, true);
-    work.finally(() => clearTimeout(timer)).then(() => resolve(false), reject);
-  });
 }
 
 /**

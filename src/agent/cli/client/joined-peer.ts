@@ -10,6 +10,7 @@ import {
   printable,
   thrownCode,
   thrownText,
+  type Variables,
 } from "gossip/internal/peer.js";
 import { inProcessTransport } from "../../admin/in-process.js";
 import { peerOptionsOf } from "../agent/agent-settings.js";
@@ -17,11 +18,14 @@ import { gatherSettings } from "../agent/settings-precedence.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { EXIT_NO_AGENT } from "../common/exit-codes.js";
 import { setCleanUp } from "../common/interrupt.js";
+import { takesLonger } from "./takes-longer.js";
 
 /** How long to wait for the members' registry entries, which list the stores, shards and handlers. */
 const REGISTRY_TIMEOUT_MS = 2_000;
 /** How often that wait is repeated while entries are still being transferred. */
 const MAX_REGISTRY_WAITS = 30;
+/** How long the variables alone are tried, before the agent's config file is tried as well. */
+const HEAD_START_MS = 2_000;
 
 interface TlsFlags {
   readonly tlsCa?: string;
@@ -64,31 +68,53 @@ export async function awaitRegistry(peer: Peer): Promise<void> {
   }
 }
 
-/** Reads the options as a replica does, or as an agent does if `GOSSIP_CONFIG` names its config file. */
-async function oneOffOptions({ tlsCa, tlsCert, tlsKey }: TlsFlags): Promise<PeerOptions> {
-  const variables = {
-    ...process.env,
-    GOSSIP_ONE_OFF: "true",
-    GOSSIP_TLS_CA: tlsCa,
-    GOSSIP_TLS_CERT: tlsCert,
-    GOSSIP_TLS_KEY: tlsKey,
-  };
-  const config = process.env["GOSSIP_CONFIG"];
-  if (!config || isDev(variables)) return optionsFromEnv(variables);
+/** Reads the options as an agent does, if `GOSSIP_CONFIG` names a usable config file. */
+async function agentOptions(variables: Variables): Promise<PeerOptions | undefined> {
+  const config = variables["GOSSIP_CONFIG"];
+  if (!config || isDev(variables)) return undefined;
   try {
     const { settings } = await gatherSettings(new Map(), variables, config);
     return peerOptionsOf(settings);
   } catch (error) {
     // The variables may be enough, for example if only the agent's user can read the file.
     console.error(`gossip: GOSSIP_CONFIG is ignored (${printable(thrownText(error))})`);
-    return optionsFromEnv(variables);
+    return undefined;
   }
 }
 
-async function startPeer(flags: TlsFlags): Promise<Peer> {
-  const options = await oneOffOptions(flags);
+/**
+ * `GOSSIP_LISTEN` may belong to an application, while the config file belongs to an unrelated agent on the same host. Or
+ * both belong to one agent. Only an attempt shows which is true, and the application comes first.
+ */
+async function startAsReplicaOrAgent(variables: Variables, asAgent: PeerOptions): Promise<Peer> {
+  const over = new AbortController();
+  const { signal } = over;
+  const replica = (async () => await Peer.start({ ...optionsFromEnv(variables), signal }))();
+  if (!(await takesLonger(replica, HEAD_START_MS).catch(() => true))) return await replica;
+  const agent = Peer.start({ ...asAgent, signal });
+  const peer = await Promise.any([replica, agent]).catch(() => agent);
+  over.abort();
+  const leaveIfUnused = async (start: Promise<Peer>): Promise<void> => {
+    const started = await start;
+    if (started !== peer) await started.leave();
+  };
+  void Promise.allSettled([replica, agent].map(leaveIfUnused));
+  return peer;
+}
+
+async function startPeer({ tlsCa, tlsCert, tlsKey }: TlsFlags): Promise<Peer> {
+  const variables: Variables = {
+    ...process.env,
+    GOSSIP_ONE_OFF: "true",
+    GOSSIP_TLS_CA: tlsCa,
+    GOSSIP_TLS_CERT: tlsCert,
+    GOSSIP_TLS_KEY: tlsKey,
+  };
+  const asAgent = await agentOptions(variables);
   try {
-    return await Peer.start(options);
+    if (asAgent !== undefined && variables["GOSSIP_LISTEN"])
+      return await startAsReplicaOrAgent(variables, asAgent);
+    return await Peer.start(asAgent ?? optionsFromEnv(variables));
   } catch (cause) {
     if (thrownCode(cause) !== "SEED_UNREACHABLE") throw cause;
     throw new CommandFailed(printable(thrownText(cause)), { exitCode: EXIT_NO_AGENT, cause });

@@ -2,7 +2,8 @@
 
 import type { Command } from "commander";
 import type { LeaveResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags, clientCommand, takesLonger } from "../client/admin-client.js";
+import { ask, type ClientFlags, clientCommand } from "../client/admin-client.js";
+import { takesLonger } from "../client/takes-longer.js";
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
