@@ -96,8 +96,10 @@ export class Shutdown {
     this.takesCalls = false;
     const calls = this.#calls;
     const stated = this.#statedDeadlines();
-    const noticeMs = Math.max(...calls.map(({ noticeMs }) => noticeMs));
-    const mayDrain = this.#awaitNotice(noticeMs, stated).then(() => this.#awaitSuccessor(stated));
+    const notices = calls.map(({ noticeMs }) => noticeMs);
+    if (stated === undefined) await pause(Math.min(...notices));
+    const noticed = this.#awaitNotice(Math.max(...notices), stated);
+    const mayDrain = noticed.then(() => this.#awaitSuccessor(stated));
     const draining = calls.map((call) => this.#drain(call, mayDrain, stated));
     const prepared = draining.map(async (each) => await this.#prepareLeave(await each, draining));
     await Promise.all(
@@ -164,7 +166,7 @@ export class Shutdown {
     mayDrain: Promise<void>,
     stated: Deadlines | undefined,
   ): Promise<DrainingCall> {
-    if (stated === undefined) await pause(call.noticeMs);
+    await this.#awaitNotice(call.noticeMs, stated);
     await this.#awaitAllCalls(mayDrain);
     const deadlines = stated ?? new Deadlines(monotonicMs());
     const others = this.#calls.filter((other) => other !== call);
