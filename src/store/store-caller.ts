@@ -15,9 +15,10 @@ import type { Answer } from "./core/model/store-frames.js";
 import { clockAt } from "./core/model/store-frames.js";
 import { sizeOf } from "./core/model/store-record.js";
 import type { WaitReason } from "./core/model/wait-reason.js";
+import type { Change, Draft } from "./store-drafts.js";
 import type { StoreState } from "./store-state.js";
 import { timeoutError, timeoutReason } from "./store-timeouts.js";
-import { type Change, StoreUpdates } from "./store-updates.js";
+import { StoreUpdates } from "./store-updates.js";
 import type { MemberContext } from "./stores-context.js";
 
 /**
@@ -59,6 +60,8 @@ export class StoreCaller {
       environment,
       rules: store.rules,
       send: (operation) => this.#start(operation, (answer) => answer),
+      readCached: (operation) =>
+        store.core.calls.readAtOnce({ ...operation, name: "get" }, environment.now()),
       timedOut: (operation, conflicts) => {
         const progress = store.core.calls.progressAt(operation);
         return this.#timedOut(operation, progress, environment.now(), conflicts);
@@ -85,10 +88,10 @@ export class StoreCaller {
    * Like `call`, but for a read-modify-write update of a key. `make` builds the `set` operation that will write the
    * result, with its value left empty.
    */
-  update<Result>(
+  update<Shared extends Draft, Outcome, Result>(
     make: () => Operation,
-    change: Change,
-    read: (text: string | undefined) => Result,
+    change: Change<Shared, Outcome>,
+    read: (outcome: Outcome) => Result,
   ): Promise<Result> {
     const start = (operation: Operation): Promise<Result> => this.#enqueue(operation, change, read);
     return this.#begin(make, start, "update");
@@ -143,10 +146,10 @@ export class StoreCaller {
     return this.#enqueue(operation, undefined, () => this.#start(operation, read));
   }
 
-  #enqueue<Result>(
+  #enqueue<Outcome, Result>(
     operation: Operation,
-    change: Change | undefined,
-    finish: (text: string | undefined) => Result | Promise<Result>,
+    change: Change<Draft, Outcome> | undefined,
+    finish: (outcome: Outcome) => Result | Promise<Result>,
   ): Promise<Result> {
     return this.#refusalForMemory() ?? kept(this.updates.add(operation, change, finish));
   }

@@ -3,7 +3,6 @@
 
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
-import { fieldsIn, fieldsText } from "../base/core/json-fields.js";
 import { MAX_KEY_BYTES } from "../base/core/payload.js";
 import { keepContext } from "../base/empty-context.js";
 import { knownOptions, warnOfExtra } from "../base/input/call-options.js";
@@ -20,8 +19,9 @@ import type { PublishedValue, ReceivedValue } from "../base/values/value-options
 import { checkName } from "../base/values/value-options.js";
 import type { Operation } from "./core/model/operation.js";
 import type { Answer } from "./core/model/store-frames.js";
-import { hashOf, shardOf } from "./core/model/store-frames.js";
+import { EncodedStore, keyOperation } from "./encoded-store.js";
 import { IMPOSSIBLE_KEY } from "./store-caller.js";
+import { textChange } from "./store-drafts.js";
 import type { Loaded } from "./store-loads.js";
 import type { StoreMember } from "./store-member.js";
 import { invalidOption, lifetimeOf, warnOfTimestamp } from "./store-options.js";
@@ -51,6 +51,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   /** The name of the store. */
   readonly name: string;
   readonly #member: StoreMember;
+  readonly #encoded: EncodedStore;
   readonly #values: StoreValues;
   readonly #ttlMs: number;
   readonly #hasCodec: boolean;
@@ -59,9 +60,15 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   constructor(member: StoreMember, values: StoreValues, options: StoreOptions<Schema, Value>) {
     this.name = member.name;
     this.#member = member;
+    this.#encoded = new EncodedStore(member);
     this.#values = values;
     this.#ttlMs = this.#lifetimeOf(options.ttlMs ?? member.rules.ttlMs ?? Infinity);
     this.#hasCodec = options.codec !== undefined && options.codec !== json();
+  }
+
+  /** @internal The store's calls on encoded values. */
+  get encoded(): EncodedStore {
+    return this.#encoded;
   }
 
   /**
@@ -270,7 +277,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       if (value === undefined) return undefined;
       return caller.warnIfRefused(() => this.#values.encode(checkSynchronous(value)));
     });
-    return caller.update(make, changeText, (text) => this.#decode(key, text));
+    return caller.update(make, textChange(changeText), (text) => this.#decode(key, text));
   }
 
   /**
@@ -407,7 +414,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       const prefix = this.#prefixOf("clear", options);
       if (prefix === undefined) return;
       for (const shards of this.#shardGroups())
-        await Promise.all(shards.map((shard) => this.#scan("clear", shard, prefix)));
+        await Promise.all(shards.map((shard) => this.#encoded.clear(shard, prefix)));
     };
     return kept(clear(), (error) => this.#member.caller.refused(error));
   }
@@ -423,14 +430,13 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     if (prefix === undefined) return;
     for (const shards of this.#shardGroups()) {
       const firstPages = await Promise.all(
-        shards.map((shard) => this.#scan("keys", shard, prefix)),
+        shards.map((shard) => this.#encoded.page(shard, prefix)),
       );
       for (let [index, page] of firstPages.entries()) {
-        for (;;) {
-          const keys = fieldsIn(page.value ?? "").map(String);
-          yield* keys;
-          if (page.outcome !== "more-keys" || keys.length === 0) break;
-          page = await this.#scan("keys", shards[index] ?? 0, prefix, fieldsText(keys.slice(-1)));
+        yield* page.keys;
+        while (page.hasMore) {
+          page = await this.#encoded.page(shards[index] ?? 0, prefix, page.keys.at(-1));
+          yield* page.keys;
         }
       }
     }
@@ -465,40 +471,14 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     const isAbsent = !mayCreateKey && isImpossibleKey(givenKey);
     if (!isAbsent) checkKey(givenKey);
     const key = isAbsent ? IMPOSSIBLE_KEY : givenKey;
-    const hash = hashOf(key);
-    return {
-      name,
-      shard: shardOf(hash, this.#member.shardCount),
-      key,
-      hash,
-      value,
-      ttlMs: ttlMs === undefined ? this.#ttlMs : this.#lifetimeOf(ttlMs),
-      ifVersion,
-      expiryLagMs: Infinity,
-      updateAgeMs: undefined,
-    };
+    const lifetimeMs = ttlMs === undefined ? this.#ttlMs : this.#lifetimeOf(ttlMs);
+    return keyOperation(this.#member, name, key, value, lifetimeMs, ifVersion);
   }
 
   #lifetimeOf(ttlMs: number): number {
     const lifetimeMs = lifetimeOf(ttlMs);
     warnOfTimestamp(this.#member.logger, lifetimeMs);
     return lifetimeMs;
-  }
-
-  #scan(name: "keys" | "clear", shard: number, key: string, value?: string): Promise<Answer> {
-    const operation = {
-      name,
-      shard,
-      key,
-      hash: hashOf(key),
-      value,
-      ttlMs: 0,
-      ifVersion: undefined,
-    };
-    return this.#member.caller.call(
-      () => operation,
-      (answer) => answer,
-    );
   }
 
   *#shardGroups(): Generator<number[]> {
