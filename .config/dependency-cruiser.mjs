@@ -8,7 +8,7 @@ import { readdirSync } from "node:fs";
  */
 const ORDER = {
   src: `gen base transport membership legacy mesh registry requests topics maps presence routing shards store *
-    pubsub peer adapters simulator verification metrics internal . agent`,
+    pubsub peer adapters redis simulator verification metrics internal . agent`,
   "src/base": "core protobuf . input time system values",
   "src/base/core": "timing . collections members throttling",
   "src/transport": "tls . dns connections grpc services host",
@@ -120,9 +120,10 @@ export default {
     },
     {
       name: "pubsub-loads-with-its-client",
-      comment: "Only `gossip/pubsub` loads the pub/sub protocol. Other code may import its types.",
+      comment:
+        "Only `gossip/pubsub` and the Redis server load the pub/sub protocol. Other code may import its types.",
       severity: "error",
-      from: { path: "^src/(?!pubsub/|adapters/pubsub)", pathNot: tests },
+      from: { path: "^src/(?!pubsub/|adapters/pubsub|redis/)", pathNot: tests },
       to: { path: "^src/pubsub/", dependencyTypesNot: ["type-only"] },
     },
     {
@@ -148,11 +149,12 @@ export default {
     },
     {
       name: "sockets-and-timers-stay-outside",
-      comment: "Sockets, DNS and timers belong in transport/, peer/, adapters/ and the agent.",
+      comment:
+        "Sockets, DNS and timers belong in transport/, peer/, adapters/, redis/ and the agent.",
       severity: "error",
       from: {
         path: sources,
-        pathNot: [tests, "platform-timers", `${sources}(peer|transport|adapters|admin|cli)/`],
+        pathNot: [tests, "platform-timers", `${sources}(peer|transport|adapters|redis|admin|cli)/`],
       },
       to: { path: [sockets, "(^|/)node_modules/@grpc/"] },
     },

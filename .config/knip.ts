@@ -28,7 +28,7 @@ export default {
   paths: {
     "gossip/internal/*.js": ["./src/internal/*.ts"],
   },
-  ignoreDependencies: ["@bufbuild/protoc-gen-es"],
+  ignoreDependencies: ["@bufbuild/protoc-gen-es", "lua-redis-wasm"],
   ignoreBinaries: [
     "pngquant",
     "systemd-analyze",

@@ -18,7 +18,7 @@ if (!(minutes > 0) || !Number.isInteger(seed)) {
     GOSSIP_FUZZ_MINUTES: String(minutes),
     GOSSIP_FUZZ_SEED: String(seed),
   };
-  const args = ["vitest", "run", "--no-file-parallelism", "test/fuzz"];
+  const args = ["vitest", "run", "--no-file-parallelism", "test/fuzz", "request-parser"];
   const { status } = spawnSync("npx", args, { stdio: "inherit", env });
   process.exitCode = status ?? 1;
 }

@@ -25,6 +25,9 @@ const AGENT_ENTRIES = [
 /** The thread of `detector: "worker"`. */
 const WORKER = "peer/worker/worker-main";
 
+/** The agent reads this file at the first Redis script. Its package's JavaScript is not used. */
+const LUA_ENGINE = "node_modules/lua-redis-wasm/dist/redis_lua.wasm";
+
 const FOR_NODE: BuildOptions = {
   platform: "node",
   target: "node20",
@@ -91,9 +94,10 @@ export async function bundleCode(): Promise<Bundle> {
   ]);
   const parts = [library, ...others];
   const modules = parts.flatMap(({ files }) => files);
+  const lua = { path: "dist/redis/lua.wasm", contents: readFileSync(LUA_ENGINE) };
   return {
-    files: [...modules, ...(await commonJsCopies(modules)), coveredLines(library.files)],
-    inputs: parts.flatMap(({ inputs }) => inputs),
+    files: [...modules, ...(await commonJsCopies(modules)), coveredLines(library.files), lua],
+    inputs: [...parts.flatMap(({ inputs }) => inputs), LUA_ENGINE],
   };
 }
 

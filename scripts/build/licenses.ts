@@ -30,7 +30,7 @@ export function bundledPackages(): string[] {
 
 function licenseOf(folder: string, license: string, inputs: readonly string[]): string {
   const names = readdirSync(folder).filter((name) =>
-    /^(licen[sc]e|notice|copy)[^.]*(\.(?!js$)\w+)?$/i.test(name),
+    /^(licen[sc]e|(third.party.)?notice|copy)[^.]*(\.(?!js$)\w+)?$/i.test(name),
   );
   const texts = names.map((name) => readFileSync(`${folder}/${name}`, "utf8"));
   if (texts.length > 0) return texts.join("\n");

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import ts from "typescript";
 import { HISTOGRAM_DEFINITIONS, METRIC_DEFINITIONS } from "../../src/metrics/definitions.js";
 import { withDeprecatedMetrics } from "../../src/metrics/deprecated.js";
+import { REDIS_DEFINITIONS } from "../../src/metrics/redis-definitions.js";
 import { PAGES } from "../reference/pages.js";
 import { code, type Sections, table } from "./sections.js";
 
@@ -25,10 +26,16 @@ export function apiSections(): Sections {
 
 export function metricSections(): Sections {
   const histograms = HISTOGRAM_DEFINITIONS.map((each) => ({ ...each, type: "histogram" }));
-  const rows = [...withDeprecatedMetrics(METRIC_DEFINITIONS), ...histograms]
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
-    .map(({ name, type, labels, help }) => [code(name), type, labels.map(code).join(", "), help]);
-  return { metrics: table(["metric", "type", "labels", "meaning"], rows) };
+  const tableOf = (title: string, definitions) => {
+    const rows = definitions
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+      .map(({ name, type, labels, help }) => [code(name), type, labels.map(code).join(", "), help]);
+    return table([title, "type", "labels", "meaning"], rows);
+  };
+  return {
+    metrics: tableOf("metric", [...withDeprecatedMetrics(METRIC_DEFINITIONS), ...histograms]),
+    "redis metrics": tableOf("with `--redis`", REDIS_DEFINITIONS),
+  };
 }
 
 /** The strings in `const name = [...] as const`, with their doc comments. TypeDoc ignores such comments. */

@@ -2,6 +2,7 @@
 
 import type { CrashLoop } from "../membership/core/table/crash-history.js";
 import type { Peer } from "../peer/peer.js";
+import type { RedisFigures } from "../peer/redis-figures.js";
 import type { MeasuredStore } from "./holders-fullness.js";
 import { OTHER_NAMES } from "./name-labels.js";
 
@@ -21,6 +22,7 @@ export interface MeasuredPeer
   /** The total time for which the event loop has been blocked. */
   blockedMs(): number;
   eventLoopDelayMs(): number;
+  readonly redis?: RedisFigures | undefined;
 }
 
 /** A metric whose values are read from the peer at scrape time. */

@@ -11,6 +11,7 @@ import { withDeprecatedMetrics } from "./deprecated.js";
 import { HoldersFullness } from "./holders-fullness.js";
 import type { MeasuredPeer, MetricDefinition, Sample } from "./metric.js";
 import { NameLabels } from "./name-labels.js";
+import { REDIS_DEFINITIONS } from "./redis-definitions.js";
 
 const MS_PER_SECOND = 1_000;
 
@@ -30,7 +31,8 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const known = knownOptions("peerMetrics", sources, ["eventLoopDelayMs"], peer.logger);
   const holders = new HoldersFullness(peer);
   const measured = measuredOnce(peer, holders, known);
-  for (const definition of withDeprecatedMetrics(METRIC_DEFINITIONS)) {
+  const ofRedis = measured.redis === undefined ? [] : REDIS_DEFINITIONS;
+  for (const definition of [...withDeprecatedMetrics(METRIC_DEFINITIONS), ...ofRedis]) {
     register(registry, definition, measured, holders);
   }
   for (const { name, help, read } of HISTOGRAM_DEFINITIONS) {
@@ -69,11 +71,12 @@ export function registerPeerMetrics(
  * the view caches those statistics until the next microtask.
  */
 function measuredOnce(peer: Peer, holders: HoldersFullness, sources: MetricSources): MeasuredPeer {
-  const { engine, eventLoop } = peer.runtime;
+  const { engine, eventLoop, redis } = peer.runtime;
   const own = peer.detail(peer.address);
   const [topics, stores, groups] = [new NameLabels(), new NameLabels(), new NameLabels()];
   return {
     address: peer.address,
+    redis,
     // Fall back to `knownSinceMs`, because the legacy protocol has no start times.
     startedAtMs: own?.startedAtMs ?? own?.knownSinceMs ?? 0,
     crashLoops: () => engine.crashLoops(),

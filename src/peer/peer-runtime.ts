@@ -37,6 +37,7 @@ import { hasFixedPort, hasFormerMembers, type PeerSetup } from "./network/peer-s
 import { advertisedAddress } from "./options/advertised-address.js";
 import { checkInfo } from "./options/info-validation.js";
 import { Readiness } from "./readiness.js";
+import type { RedisFigures } from "./redis-figures.js";
 import { serveSelfReport } from "./self-report.js";
 import { StartWarning } from "./start-warning.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
@@ -62,6 +63,8 @@ export class PeerRuntime {
   readonly updateAcks: UpdateAcks;
   readonly watchers: ListWatchers;
   readonly checks: SetupChecks = new SetupChecks(this);
+  /** Set by an agent that serves Redis's protocol. */
+  redis: RedisFigures | undefined;
   /** Callbacks that run when a shutdown, leave or stop begins, so that adapters can flush their buffered messages. */
   readonly beforeEnd = new Set<() => void>();
   /**

@@ -22,6 +22,7 @@ import type { HealthSources } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
 import { isUnspecified } from "./options/options.js";
 import { isPrivateIp } from "./options/own-address.js";
+import type { RedisFigures } from "./redis-figures.js";
 import { seekingText } from "./start-warning.js";
 
 const WATCH_MS = 3_000;
@@ -68,6 +69,8 @@ export interface SelfReport {
   /** Why the member still waits for its seeds, if it does. */
   readonly seeking?: string | undefined;
   readonly setup?: SetupReport | undefined;
+  /** What the member's Redis port has refused in the last hour. */
+  readonly redisRefusals?: readonly string[] | undefined;
 }
 
 interface Reporter extends HealthSources {
@@ -75,6 +78,7 @@ interface Reporter extends HealthSources {
   readonly eventLoop: EventLoopWatch;
   readonly checks: SetupChecks;
   readonly features: Features;
+  readonly redis: RedisFigures | undefined;
   stats(): PeerStats;
 }
 
@@ -146,6 +150,7 @@ async function selfReport(
     losses,
     seeking: peer.join.isSeeking ? shortened(seekingText(peer)) : undefined,
     setup: peer.checks.report(),
+    redisRefusals: peer.redis?.recentRefusals(),
     recentBlocks: peer.eventLoop.recentBlocks,
     crashLoops: peer.engine.crashLoops().map(({ name: _name, ...loop }) => loop),
     keyIds,

@@ -1,8 +1,8 @@
 // An index from channels and patterns to their subscribers. The subscribers are either this peer's clients or the other
 // members.
 
+import { globTest } from "../base/core/glob.js";
 import { keyOf } from "./channel-messages.js";
-import { globTest } from "./glob.js";
 
 /** The two kinds of subscription, each with its own registry table: channels (by key) and glob patterns. */
 export const KINDS = ["channels", "globs"] as const;

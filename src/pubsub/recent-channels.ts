@@ -1,9 +1,9 @@
 // Records when this peer last published on each channel. A reported time may be later than the true time, but never
 // earlier.
 
+import { globTest } from "../base/core/glob.js";
 import type { Kind } from "./channel-index.js";
 import { keyOf } from "./channel-messages.js";
-import { globTest } from "./glob.js";
 
 const MAX_CHANNELS = 1_024;
 const MAX_NAME_BYTES = 1_024;

@@ -52,7 +52,7 @@ test("a bundler finds every file that `require` loads from the package, even if 
   expect(loaded.filter((file) => !traced.includes(file))).toEqual([]);
 });
 
-test("importing gossip loads no third-party package, and no code of the agent or the simulator", () => {
+test("importing gossip loads no third-party package, and no code of the agent, the simulator or the Redis server", () => {
   const files = new Set([join(ROOT, "dist/index.js")]);
   const sources: string[] = [];
   for (const file of files) {
@@ -64,6 +64,6 @@ test("importing gossip loads no third-party package, and no code of the agent or
   }
   expect(sources).toContain("../../src/peer/peer.ts");
   expect(
-    sources.filter((path) => /src\/(agent|simulator|verification|metrics)\//.test(path)),
+    sources.filter((path) => /src\/(agent|simulator|verification|metrics|redis)\//.test(path)),
   ).toEqual([]);
 });

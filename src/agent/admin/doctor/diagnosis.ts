@@ -71,6 +71,7 @@ const REPORT = v.object({
   warningDetails: v.optional(v.pipe(v.array(WARNING), v.maxLength(1_000))),
   seeking: v.optional(TEXT),
   setup: v.optional(SETUP),
+  redisRefusals: v.optional(TEXTS),
   losses: v.optional(v.pipe(v.array(v.object({ message: TEXT, at: NUMBER })), v.maxLength(100))),
 });
 

@@ -318,6 +318,11 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
     const remedy = "restore what the application cannot rebuild; this finding ends after an hour";
     yield ["lost-state", "warning", message, remedy, { ...HARMLESS, at: timestampOf(at) }];
   }
+  if (report.redisRefusals?.length) {
+    const problem = `its Redis port has refused ${report.redisRefusals.join(", ")}`;
+    const remedy = "see its log for each replacement; this finding ends after an hour";
+    yield ["redis-refusals", "warning", problem, remedy, HARMLESS];
+  }
 }
 
 function* warningProblems(

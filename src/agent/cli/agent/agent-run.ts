@@ -6,6 +6,7 @@ import {
   checkStart,
   collapsed,
   GossipError,
+  kept,
   monotonicMs,
   observedProject,
   Peer,
@@ -14,6 +15,7 @@ import {
   thrownText,
   tlsOf,
 } from "gossip/internal/peer.js";
+import type { RedisOptions } from "gossip/internal/redis.js";
 import type { Logger as PinoLogger } from "pino";
 import { Admin } from "../../admin/admin.js";
 import { type AdminOptions, resolveAdminOptions } from "../../admin/common/options.js";
@@ -21,6 +23,7 @@ import { readToken } from "../common/admin-token.js";
 import { EXIT_FAILURE, EXIT_OK, type ExitCode } from "../common/exit-codes.js";
 import { formatDuration } from "../output/output.js";
 import { AgentCheck } from "./agent-check.js";
+import { type AgentRedis, probeRedisPort, redisOptionsOf, startRedis } from "./agent-redis.js";
 import { AgentReload, type ConfigSource } from "./agent-reload.js";
 import { type FullSettings, peerOptionsOf, topicOf } from "./agent-settings.js";
 import { EndSignals } from "./end-signals.js";
@@ -40,8 +43,11 @@ export const STOP_GRACE_MS = 5_000;
 export const STORES_HAND_OVER_MS = 120_000;
 /** How long shutdown waits for the last change of the peer's name and metadata to be written to the data directory. */
 const SAVE_INFO_TIMEOUT_MS = 2_000;
+/** How long the leave waits for Redis clients to get their last replies. */
+const REDIS_CLOSE_MS = 2_000;
 /** How long flushing the log may take. */
 const FLUSH_MS = 1_000;
+const NEVER = new Promise<never>(() => {});
 
 /** Runs an agent until it has left the cluster, and then exits the process. Throws if the agent cannot start. */
 export async function runAgent(
@@ -59,6 +65,8 @@ export async function runAgent(
   // Validate the admin options before starting the peer, so that an invalid option fails before other members see the
   // peer.
   if (settings.admin !== "none") resolveAdminOptions(await adminOptionsOf(settings));
+  const redis = await redisOptionsOf(settings);
+  if (redis !== undefined) await probeRedisPort(redis);
   const starting = startPeer({ settings, logger }, projectDir);
   const started = await Promise.race([starting, signals.first]);
   if (typeof started === "string") {
@@ -66,7 +74,7 @@ export async function runAgent(
     logger.info({ reason: started }, `ended by ${started} before it had started`);
   } else {
     peer = started;
-    await runOrLeave({ peer, settings, logger }, { config, signals, hangups });
+    await runOrLeave({ peer, settings, logger }, { config, redis, signals, hangups });
   }
   await output.flush(FLUSH_MS);
   exit(EXIT_OK, signals);
@@ -78,6 +86,7 @@ export async function runAgent(
  */
 export async function checkAgent(settings: FullSettings): Promise<void> {
   if (settings.admin !== "none") resolveAdminOptions(await adminOptionsOf(settings));
+  await redisOptionsOf(settings);
   const options = peerOptionsOf(settings);
   await checkStart(options);
   const [handlers, listeners] = [Object.keys(settings.handlers), Object.keys(settings.listeners)];
@@ -98,7 +107,7 @@ async function startPeer(
   { settings, logger }: Omit<Started, "peer">,
   projectDir: string | undefined,
 ): Promise<Peer> {
-  const kept = await readKeptInfo(settings, (fault) => logger.warn(fault));
+  const saved = await readKeptInfo(settings, (fault) => logger.warn(fault));
   const options = { ...peerOptionsOf(settings), logger };
   if (projectDir !== undefined) {
     const access = settings.adminStores ? "with" : "without";
@@ -106,7 +115,7 @@ async function startPeer(
     logger.info({ projectDir }, message);
     return await Peer.start({ ...options, dev: true, seeds: [observedProject(projectDir)] });
   }
-  return await Peer.start(kept === undefined ? options : { ...options, info: kept.info });
+  return await Peer.start(saved === undefined ? options : { ...options, info: saved.info });
 }
 
 /** A listening peer, with its agent's settings and logger. */
@@ -116,9 +125,10 @@ interface Started {
   readonly logger: PinoLogger;
 }
 
-/** The config file and the signal listeners through which a running agent is told to reload or to shut down. */
+/** What a running agent needs beside its settings: its config file, its Redis options and its signal listeners. */
 interface AgentInputs {
   readonly config: ConfigSource | undefined;
+  readonly redis: RedisOptions | undefined;
   readonly signals: EndSignals;
   readonly hangups: Hangups;
 }
@@ -138,10 +148,13 @@ async function runOrLeave(started: Started, heard: AgentInputs): Promise<void> {
 
 async function run(
   { peer, settings, logger }: Started,
-  { config, signals, hangups }: AgentInputs,
+  { config, redis: redisOptions, signals, hangups }: AgentInputs,
 ): Promise<void> {
   peer.runtime.checks.isAgent = true;
   for (const [name, options] of Object.entries(settings.stores)) peer.store(name, options);
+  const redis = redisOptions && (await startRedis(peer, redisOptions, logger));
+  // The agent ends if its Redis port cannot listen.
+  const redisFailure = kept(redis?.listening.then(() => NEVER) ?? NEVER);
   // Collapse repeated log lines, because external programs and checks may fail in the same way many times.
   const repeating = collapsed(logger, monotonicMs);
   for (const [name, program] of Object.entries(settings.handlers)) {
@@ -164,8 +177,9 @@ async function run(
     dataDir === undefined || settings.oneOff
       ? undefined
       : keepInfo({ peer, dataDir, reload, logger });
-  const running = { peer, admin, check, keeping, listening, outOfTime, settings, logger, signals };
-  const signal = await Promise.race([signals.first, admin?.left ?? new Promise<void>(() => {})]);
+  const parts = { peer, admin, redis, check, keeping, listening };
+  const running = { ...parts, outOfTime, settings, logger, signals };
+  const signal = await Promise.race([signals.first, admin?.left ?? NEVER, redisFailure]);
   const reason = signal ?? "a request to the admin service";
   if (signal !== undefined) logLeaving(reason, running);
   await end(reason, running);
@@ -216,6 +230,7 @@ class Hangups {
 interface Running {
   readonly peer: Peer;
   readonly admin: Admin | undefined;
+  readonly redis: AgentRedis | undefined;
   readonly check: AgentCheck;
   /** Resolves once the last change of the peer's name and metadata has been written to the data directory. */
   readonly keeping: Promise<void> | undefined;
@@ -251,7 +266,8 @@ function deadlinesOf(settings: FullSettings): { listenersMs: number; boundMs: nu
   const leaveMs = leaveTimeoutMsOf(settings);
   // Allow time for running requests, which finish before the peer announces its leave.
   const drainMs = Object.keys(settings.handlers).length > 0 ? leaveMs : 0;
-  const handOverMs = Object.keys(settings.stores).length > 0 ? STORES_HAND_OVER_MS : 0;
+  const hasStores = Object.keys(settings.stores).length > 0 || settings.redis !== undefined;
+  const handOverMs = hasStores ? STORES_HAND_OVER_MS : 0;
   return { listenersMs: leaveMs, boundMs: drainMs + handOverMs + leaveMs + STOP_GRACE_MS };
 }
 
@@ -272,13 +288,23 @@ async function end(reason: string, running: Running): Promise<void> {
     exit(EXIT_FAILURE, signals);
   }, boundMs);
   const checkStopped = check.stop();
-  const left = settings.gracePeriod === undefined ? peer.leave() : shutDown(peer, { noticeMs: 0 });
+  const left = leave(running);
   await Promise.all([checkStopped, left, ...listening]);
   clearTimeout(listenersTimer);
   await admin?.close();
   await Promise.race([keeping, sleep(SAVE_INFO_TIMEOUT_MS, undefined, { ref: false })]);
   clearTimeout(timer);
   logger.info({ address, reason }, "ended");
+}
+
+/** With a grace period, a store's last holder serves its Redis clients until it has a successor. */
+async function leave({ peer, redis, settings }: Running): Promise<void> {
+  const onDrain =
+    redis &&
+    (() => Promise.race([redis.close(), sleep(REDIS_CLOSE_MS, undefined, { ref: false })]));
+  if (settings.gracePeriod !== undefined) return await shutDown(peer, { noticeMs: 0, onDrain });
+  if (onDrain !== undefined) await onDrain();
+  await peer.leave();
 }
 
 /** Starts the admin service, unless it is disabled. */

@@ -25,12 +25,20 @@ import { DEFAULT_ADMIN_ADDRESS, DEFAULT_ADMIN_PORT } from "../../admin/common/op
 import { LOG_FORMATS, LOG_LEVELS } from "./log-choices.js";
 import { STORES_SETTING } from "./store-settings.js";
 
+const DEFAULT_REDIS_PORT = 6379;
+
 const ADMIN = {
   clean: (address: string) =>
     /^(none|off|false|no)$/i.test(address) ? "none" : typedAddress(address, DEFAULT_ADMIN_PORT),
   isRight: (address: string) => address === "none" || parseListenAddress(address) !== undefined,
   message: "must be a host:port to listen on, like 127.0.0.1:7980, or none",
   hint: (address: string) => bracketsHint(address, DEFAULT_ADMIN_PORT),
+};
+const REDIS = {
+  clean: (address: string) => typedAddress(address, DEFAULT_REDIS_PORT),
+  isRight: (address: string) => parseListenAddress(address) !== undefined,
+  message: "must be a host:port to listen on, like 127.0.0.1:6379",
+  hint: (address: string) => bracketsHint(address, DEFAULT_REDIS_PORT),
 };
 const HTTP = {
   isRight: (url: string) => /^https?:\/\//.test(url) && URL.canParse(url),
@@ -50,6 +58,20 @@ const PROGRAM = v.pipe(
 const SETTINGS = {
   ...PEER_SETTINGS,
   stores: STORES_SETTING,
+  redis: text(
+    {
+      flag: "--redis <host:port>",
+      description: "where to serve Redis's protocol, with the keys in the store redis",
+    },
+    REDIS,
+  ),
+  redisPasswordFile: text(
+    {
+      flag: "--redis-password-file <file>",
+      description: "a file with the password of Redis clients; needed beyond loopback",
+    },
+    NOT_EMPTY,
+  ),
   forgetInfo: toggle({
     flag: "--forget-info",
     description: "discard the changes that gossip info set saved",

@@ -28,7 +28,7 @@ the log level change at once, and it says what else needs a restart.
 
 With GOSSIP_DEV=true it joins the processes of the project in the working directory, on loopback, and gives
 access to their stores. It ignores that variable with NODE_ENV=production, --listen, --advertise, --admin,
---admin-allow-host, --seed, --store, --data-dir or --config.
+--admin-allow-host, --seed, --store, --redis, --data-dir or --config.
 
 GOSSIP_KEYS or --keys-file encrypts the links between peers, but not the admin port; gossip keys generate
 makes a key.
@@ -60,6 +60,7 @@ export function agentCommand(): Command {
       ["gossip agent --listen 127.0.0.1:0 --seed 127.0.0.1:7946 --admin none", "a second one"],
       ["gossip agent --listen 0.0.0.0:7946 --seed 10.0.0.5", "for other machines"],
       ["gossip agent --store carts --data-dir /var/lib/gossip", "holds a store, with a journal"],
+      ["gossip agent --redis 127.0.0.1:6379", "serves Redis clients"],
       ["gossip agent --config /etc/gossip.yaml --check", "is the file right?"],
       ["gossip agent --check-http http://127.0.0.1:8080/health", "for the service beside it"],
     ],

@@ -15,6 +15,7 @@ const PLACING_KEYS: readonly SettingKey[] = [
   "adminAllowedHosts",
   "seeds",
   "stores",
+  "redis",
   "dataDir",
 ];
 

@@ -45,6 +45,7 @@ function effectiveSettings(settings: FullSettings): AgentSettings {
     peerOptionsOf(settings),
   );
   const { tlsCa, tlsCert, tlsKey, adminTokenFile, checkHttp, keys, keysFile, listen } = settings;
+  const { redisPasswordFile } = settings;
   return {
     ...settings,
     ...(keys && { keys: keys.map(() => "[hidden]") }),
@@ -53,6 +54,7 @@ function effectiveSettings(settings: FullSettings): AgentSettings {
     ...(tlsCert && { tlsCert: shownPath(tlsCert) }),
     ...(tlsKey && { tlsKey: shownPath(tlsKey) }),
     ...(adminTokenFile && { adminTokenFile: shownPath(adminTokenFile) }),
+    ...(redisPasswordFile && { redisPasswordFile: shownPath(redisPasswordFile) }),
     ...(checkHttp && { checkHttp: shownUrl(checkHttp) }),
     advertise: settings.advertise ?? (isUnspecified(listen) ? undefined : listen),
     cluster,

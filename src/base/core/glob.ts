@@ -8,7 +8,7 @@
 const TOKEN = /\\(.)|\[(\^?)((?:\\.|[^\]]-.|[^\]])*)\]?|./gs;
 const CLASS_ITEM = /\\(.)|(.)-(.)|./gs;
 
-/** Compiles a pattern into a function that tests a channel name. */
+/** Compiles a pattern into a function that tests a channel name or a key. */
 export function globTest(pattern: string): (name: string) => boolean {
   const parts: string[][] = [[]];
   for (const token of pattern.matchAll(TOKEN)) {

@@ -1,0 +1,65 @@
+// The agent's Redis port. Its code is loaded only with the setting `redis`.
+
+import { GossipError, type Peer } from "gossip/internal/peer.js";
+import type { RedisOptions } from "gossip/internal/redis.js";
+import type { Logger as PinoLogger } from "pino";
+import { readText } from "../common/file-text.js";
+import type { FullSettings } from "./agent-settings.js";
+
+/** The path is relative to this file's place in the build output; see scripts/build/code.ts. */
+const LUA_ENGINE = new URL("../redis/lua.wasm", import.meta.url);
+
+export interface AgentRedis {
+  /** Resolves with the port's address once the store is ready and the port listens. */
+  readonly listening: Promise<string>;
+  /** Closes the port and its connections, after their running commands. */
+  close(): Promise<void>;
+}
+
+/** Reads and validates the Redis settings. Returns undefined if the agent has no Redis port. */
+export async function redisOptionsOf(settings: FullSettings): Promise<RedisOptions | undefined> {
+  const { redis: address, redisPasswordFile: path } = settings;
+  if (address === undefined) return undefined;
+  const { checkRedisOptions, REDIS_STORE } = await import("gossip/internal/redis.js");
+  const text = path && (await readText(path, "name a file with the password in it"));
+  const store = settings.stores[REDIS_STORE];
+  const options = { address, password: text?.trim(), store, enginePath: LUA_ENGINE };
+  checkRedisOptions(options);
+  return options;
+}
+
+/** Fails if the port is taken. Call it before the peer starts, so that no member sees a peer that cannot serve. */
+export async function probeRedisPort({ address }: RedisOptions): Promise<void> {
+  const { checkRedisPort } = await import("gossip/internal/redis.js");
+  await checkRedisPort(address).catch(namingTheFlag);
+}
+
+/** Opens the store `redis`, and listens once it is ready. So a probe of the port also tells a deploy when to go on. */
+export async function startRedis(
+  peer: Peer,
+  options: RedisOptions,
+  logger: PinoLogger,
+): Promise<AgentRedis> {
+  const { RedisServer } = await import("gossip/internal/redis.js");
+  const server = new RedisServer(peer, options);
+  const closing = new AbortController();
+  const listen = async (): Promise<string> => {
+    await server.store.ready({ signal: closing.signal });
+    const redis = await server.listen().catch(namingTheFlag);
+    logger.info({ address: peer.address, redis }, `Redis protocol on redis://${redis}`);
+    return redis;
+  };
+  const listening = listen();
+  const close = async (): Promise<void> => {
+    closing.abort();
+    await listening.catch(() => {});
+    await server.close();
+  };
+  return { listening, close };
+}
+
+function namingTheFlag(error: unknown): never {
+  if (!(error instanceof GossipError)) throw error;
+  const message = `${error.message} for Redis's protocol, with --redis or GOSSIP_REDIS`;
+  throw new GossipError(error.code, message, { cause: error });
+}

@@ -1,0 +1,237 @@
+// Serves one socket: runs its commands concurrently where their order allows it, and sends the replies in order.
+
+import type { Socket } from "node:net";
+import { isPromise } from "node:util/types";
+import { kept } from "../base/callbacks.js";
+import { LinkedQueue } from "../base/core/collections/linked-queue.js";
+import { setImmediate } from "../base/platform-timers.js";
+import { Client, type Command, type Order, type Services, type Words } from "./client.js";
+import { LIMITS, sizeOf } from "./core/limits.js";
+import { encodeReply, isList, Refusal, type Reply } from "./core/replies.js";
+import { ProtocolError, RequestParser } from "./core/request-parser.js";
+import { dispatch } from "./dispatch.js";
+import { replyOfError } from "./keyspace.js";
+import { replyTooLarge } from "./parts.js";
+
+/** No command starts while this many bytes of replies are unsent. */
+const MAX_UNSENT_BYTES = 1_048_576;
+/** How far the input is read ahead of the commands. */
+const READ_AHEAD_BYTES = 65_536;
+
+/** The place of a reply in the output. */
+interface Slot {
+  text: string | undefined;
+}
+
+export interface ConnectionHost {
+  /** Reports a change of the memory that a connection holds. The host may then close any connection. */
+  onBuffered(change: number): void;
+  onEnded(connection: Connection): void;
+}
+
+export class Connection {
+  /** The memory that the input, the running commands, a transaction and the replies hold. */
+  bufferedBytes = 0;
+  readonly #socket: Socket;
+  readonly #host: ConnectionHost;
+  readonly #client: Client;
+  #parser = new RequestParser();
+  /** The replies that wait for an earlier reply, or for their own command. */
+  readonly #slots = new LinkedQueue<Slot>();
+  /** The bytes of the running commands and of the replies in the slots. */
+  #heldBytes = 0;
+  #output = "";
+  #runningCount = 0;
+  #runningOrder: Order = "keys";
+  /** A command that waits for running commands of another order. */
+  #next: { readonly command: Command; readonly words: Words } | undefined;
+  /** After `input-over`, the commands that have been read still run. After `closing`, none starts. */
+  #stage: "open" | "input-over" | "closing" | "ended" = "open";
+  #isScheduled = false;
+
+  constructor(socket: Socket, services: Services, id: number, host: ConnectionHost) {
+    this.#socket = socket;
+    this.#host = host;
+    this.#client = new Client(services, id, (reply) => this.#send(reply));
+    const onInputOver = (): void => {
+      if (this.#stage === "open") this.#stage = "input-over";
+      this.#schedule();
+    };
+    socket.on("data", (chunk: Buffer) => {
+      if (this.#stage !== "open") return;
+      this.#parser.push(chunk.toString("latin1"));
+      this.#advance();
+    });
+    socket.on("drain", () => this.#schedule());
+    socket.on("end", onInputOver).on("error", onInputOver).on("close", onInputOver);
+  }
+
+  /** Answers the running commands, and then closes. Later commands never run, so a client may send them again. */
+  close(): void {
+    if (this.#stage === "ended") return;
+    this.#stage = "closing";
+    this.#parser = new RequestParser();
+    this.#next = undefined;
+    this.#schedule();
+  }
+
+  /** Closes at once, and frees the buffers. */
+  destroy(): void {
+    this.close();
+    this.#socket.destroy();
+    this.#client.transaction = undefined;
+    this.#output = "";
+    this.#countBytes();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      this.#flush();
+      this.#advance();
+    });
+  }
+
+  #flush(): void {
+    if (this.#output !== "" && this.#socket.writable) this.#socket.write(this.#output, "latin1");
+    this.#output = "";
+  }
+
+  #advance(): void {
+    if (this.#stage === "ended") return;
+    const socket = this.#socket;
+    const isStarved = this.#startCommands();
+    const isOver = this.#stage === "closing" || (this.#stage === "input-over" && isStarved);
+    if (isOver && this.#runningCount === 0) return this.#end();
+    // Some clients read nothing until they have written a whole pipeline, so keep reading while replies are unsent.
+    const aheadBytes = this.#isCongested ? LIMITS.commandBytes : READ_AHEAD_BYTES;
+    if (!isStarved && this.#parser.bytes > aheadBytes) socket.pause();
+    else if (socket.isPaused()) socket.resume();
+    this.#countBytes();
+  }
+
+  get #isCongested(): boolean {
+    return !this.#socket.destroyed && this.#socket.writableLength > MAX_UNSENT_BYTES;
+  }
+
+  /** Starts as many commands as may run now. Returns true if it has used up the input. */
+  #startCommands(): boolean {
+    for (let count = 0; this.#stage !== "closing" && !this.#isCongested; count += 1) {
+      const isBusy = this.#runningCount > 0;
+      if (this.#slots.size >= LIMITS.runningCommands) return false;
+      if (isBusy && this.#runningOrder === "alone") return false;
+      // A long pipeline goes on after the next flush, so that other connections get their turns.
+      if (this.#output.length > MAX_UNSENT_BYTES || count > 16 * LIMITS.runningCommands)
+        return false;
+      this.#next ??= this.#read();
+      if (this.#next === undefined) return true;
+      const { command, words } = this.#next;
+      const order = command.order(this.#client, words);
+      if (isBusy && order !== this.#runningOrder) return false;
+      this.#next = undefined;
+      this.#runningOrder = order;
+      this.#start(command, words);
+      if (this.#client.hasQuit) this.close();
+    }
+    return false;
+  }
+
+  #read(): { readonly command: Command; readonly words: Words } | undefined {
+    const client = this.#client;
+    try {
+      const request = this.#parser.next(client.isAuthenticated);
+      if (request === undefined) return undefined;
+      return {
+        command: dispatch(client, request),
+        words: request instanceof Refusal ? [] : request,
+      };
+    } catch (error) {
+      const reply = replyOfError(error);
+      const problem = error instanceof ProtocolError ? reply.message.slice(4) : "an internal error";
+      client.services.figures.warnOnce(`closed a connection: ${problem}`);
+      this.#fill(this.#newSlot(), reply);
+      this.close();
+      return undefined;
+    }
+  }
+
+  #start(command: Command, words: Words): void {
+    let result: Reply | Promise<Reply>;
+    try {
+      result = command.run(this.#client, words);
+    } catch (error) {
+      result = replyOfError(error);
+    }
+    const slot = this.#newSlot();
+    if (!isPromise(result)) return this.#fill(slot, result);
+    const bytes = sizeOf(words);
+    this.#runningCount += 1;
+    this.#heldBytes += bytes;
+    const finish = (reply: Reply): void => {
+      this.#runningCount -= 1;
+      this.#heldBytes -= bytes;
+      this.#fill(slot, reply);
+    };
+    result.then(finish, (error) => finish(replyOfError(error)));
+  }
+
+  /** Sends a message, or the confirmation of a subscription. Neither waits for the reply to a running command. */
+  #send(reply: Reply): void {
+    this.#output += encodeReply(reply, this.#client.protocol);
+    this.#schedule();
+  }
+
+  #newSlot(): Slot {
+    return this.#slots.push({ text: undefined }).value;
+  }
+
+  #fill(slot: Slot, reply: Reply): void {
+    slot.text = this.#encode(reply);
+    this.#heldBytes += slot.text.length;
+    for (let text = this.#slots.first?.text; text !== undefined; text = this.#slots.first?.text) {
+      this.#slots.shift();
+      this.#heldBytes -= text.length;
+      this.#output += text;
+    }
+    this.#schedule();
+  }
+
+  #encode(reply: Reply): string {
+    const { protocol, services } = this.#client;
+    for (const each of isList(reply) ? reply : [reply])
+      if (each instanceof Refusal) services.figures.onRefusal(each);
+    try {
+      const text = encodeReply(reply, protocol);
+      if (text.length <= 2 * LIMITS.replyBytes) return text;
+    } catch {
+      // The reply is longer than the longest string.
+    }
+    return this.#encode(replyTooLarge());
+  }
+
+  #countBytes(): void {
+    const socket = this.#socket;
+    const unsentBytes = this.#output.length + (socket.destroyed ? 0 : socket.writableLength);
+    const inputBytes = this.#parser.bytes + (this.#client.transaction?.bytes ?? 0);
+    const bytes = this.#stage === "ended" ? 0 : inputBytes + this.#heldBytes + unsentBytes;
+    const change = bytes - this.bufferedBytes;
+    this.bufferedBytes = bytes;
+    if (change !== 0) this.#host.onBuffered(change);
+  }
+
+  /** Ends the socket once the client has read the replies. Until then the connection counts against the limits. */
+  #end(): void {
+    const socket = this.#socket;
+    this.#flush();
+    void kept(this.#client.reset());
+    // Keep reading, because closing a socket with unread input would reset it, and lose the last replies.
+    if (socket.writable)
+      socket.end(() => socket.setTimeout(1_000, () => socket.destroy())).resume();
+    if (!socket.destroyed) return this.#countBytes();
+    this.#stage = "ended";
+    this.#countBytes();
+    this.#host.onEnded(this);
+  }
+}

@@ -1,0 +1,134 @@
+// Reads and prints numbers as Redis does: integers of 64 bits, the scores of sorted sets, and the sums of INCRBYFLOAT.
+
+import { fail, type Reply } from "./replies.js";
+
+export const MAX_INTEGER = 2n ** 63n - 1n;
+const DATABASE_COUNT = 16;
+const INTEGER = /^(0|-?[1-9]\d{0,18})$/;
+const INFINITY = /^[+-]?inf(inity)?$/i;
+const DECIMAL = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
+const HEXADECIMAL = /^([+-]?)0x(?=\.?[\da-f])([\da-f]*)(?:\.([\da-f]*))?(?:p([+-]?\d+))?$/i;
+/** INCRBYFLOAT computes with C's `long double`, which has this precision and range on x86. */
+const EXTENDED = { bits: 64, maxExponent: 16_384, minExponent: -16_445, maxLength: 5_119 };
+
+/** The number `mantissa` × 2 ^ `exponent`. */
+type Extended = readonly [mantissa: bigint, exponent: number];
+
+export function integerOf(
+  text: string,
+  problem = "value is not an integer or out of range",
+): bigint {
+  const value = INTEGER.test(text) ? BigInt(text) : fail(problem);
+  return isInteger(value) ? value : fail(problem);
+}
+
+export function isInteger(value: bigint): boolean {
+  return BigInt.asIntN(64, value) === value;
+}
+
+/** Reads an index or a count. Rounding is harmless beyond 2^53, because no collection is that long. */
+export function indexOf(text: string): number {
+  return Number(integerOf(text));
+}
+
+export function countOf(text: string): number {
+  const count = indexOf(text);
+  return count >= 0 ? count : fail("value is out of range, must be positive");
+}
+
+export function databaseOf(text: string): number {
+  const index = indexOf(text);
+  return index >= 0 && index < DATABASE_COUNT ? index : fail("DB index is out of range");
+}
+
+export function integerSum(a: bigint, b: bigint): bigint {
+  return isInteger(a + b) ? a + b : fail("increment or decrement would overflow");
+}
+
+/** Reads a number as C's `strtod` does. Returns NaN for anything else. */
+export function doubleOf(text: string): number {
+  if (DECIMAL.test(text)) return Number(text);
+  if (INFINITY.test(text)) return text[0] === "-" ? -Infinity : Infinity;
+  const [, sign, whole, fraction = "", power = "0"] = HEXADECIMAL.exec(text) ?? [];
+  const size = Number(`0x${whole}${fraction}`) * 2 ** (Number(power) - 4 * fraction.length);
+  return sign === "-" ? -size : size;
+}
+
+export function scoreOf(text: string): number {
+  const score = doubleOf(text);
+  const hasOverflowed = !Number.isFinite(score) && !INFINITY.test(text);
+  const hasUnderflowed = score === 0 && /^[^ep]*[1-9]/i.test(text);
+  return hasOverflowed || hasUnderflowed ? fail("value is not a valid float") : score;
+}
+
+export function doubleReply(value: number): Reply {
+  return { type: "double", text: doubleText(value) };
+}
+
+/** Prints a number as C's format `%.17g` does. */
+export function doubleText(value: number): string {
+  if (Number.isSafeInteger(value)) return Object.is(value, -0) ? "-0" : String(value);
+  if (!Number.isFinite(value)) return String(value).replace("Infinity", "inf").toLowerCase();
+  const [digits = "", power = ""] = value.toExponential(16).split("e");
+  const exponent = Number(power);
+  if (exponent >= -4 && exponent < 17) return withoutZeros(value.toFixed(16 - exponent));
+  return `${withoutZeros(digits)}e${power[0]}${power.slice(1).padStart(2, "0")}`;
+}
+
+function withoutZeros(digits: string): string {
+  return digits.includes(".") ? digits.replace(/\.?0*$/, "") : digits;
+}
+
+/** Adds two numbers with Redis's precision, and prints up to 17 decimals. So 0.1 + 0.2 is 0.3. */
+export function floatSum(a: string, b: string): string {
+  const overflow = "increment would produce NaN or Infinity";
+  if (INFINITY.test(a) || INFINITY.test(b)) fail(overflow);
+  const [[aMantissa, aExponent], [bMantissa, bExponent]] = [extendedOf(a), extendedOf(b)];
+  const low = Math.min(aExponent, bExponent);
+  const sum = (aMantissa << BigInt(aExponent - low)) + (bMantissa << BigInt(bExponent - low));
+  const [mantissa, exponent] = rounded(sum, 1n, low) ?? fail(overflow);
+  const scaled = quotient(absolute(mantissa) * 10n ** 17n, 1n, exponent);
+  const digits = String(scaled).padStart(18, "0");
+  const sign = mantissa < 0n && scaled > 0n ? "-" : "";
+  return `${sign}${digits.slice(0, -17)}${withoutZeros(`.${digits.slice(-17)}`)}`;
+}
+
+function extendedOf(text: string): Extended {
+  const problem = "value is not a valid float";
+  if (text.length > EXTENDED.maxLength) fail(problem);
+  const decimal = DECIMAL.exec(text);
+  const [, sign, whole, fraction = "", power = "0"] =
+    decimal ?? HEXADECIMAL.exec(text) ?? fail(problem);
+  const size = BigInt(`${decimal ? "" : "0x"}${whole}${fraction}`);
+  if (size === 0n) return [0n, 0];
+  const digits = sign === "-" ? -size : size;
+  if (Math.abs(Number(power)) > 2 * EXTENDED.maxExponent) fail(problem);
+  if (!decimal) return rounded(digits, 1n, Number(power) - 4 * fraction.length) ?? fail(problem);
+  const tens = Number(power) - fraction.length;
+  const scale = 10n ** BigInt(Math.abs(tens));
+  return (tens < 0 ? rounded(digits, scale, 0) : rounded(digits * scale, 1n, 0)) ?? fail(problem);
+}
+
+/** Rounds `numerator` / `denominator` × 2 ^ `exponent` to a `long double`. Returns undefined if it is out of range. */
+function rounded(numerator: bigint, denominator: bigint, exponent: number): Extended | undefined {
+  const size = absolute(numerator);
+  if (size === 0n) return [0n, 0];
+  let shift = EXTENDED.bits - size.toString(2).length + denominator.toString(2).length;
+  if (quotient(size, denominator, shift) >> BigInt(EXTENDED.bits) > 0n) shift -= 1;
+  const top = exponent - shift + EXTENDED.bits;
+  if (top > EXTENDED.maxExponent || top < EXTENDED.minExponent) return undefined;
+  const mantissa = quotient(size, denominator, shift);
+  return [numerator < 0n ? -mantissa : mantissa, exponent - shift];
+}
+
+/** Rounds `numerator` / `denominator` × 2 ^ `shift` to the nearest integer, and a tie to the even one. */
+function quotient(numerator: bigint, denominator: bigint, shift: number): bigint {
+  const top = numerator << BigInt(Math.max(0, shift));
+  const bottom = denominator << BigInt(Math.max(0, -shift));
+  const [whole, twiceRest] = [top / bottom, 2n * (top % bottom)];
+  return twiceRest > bottom || (twiceRest === bottom && whole % 2n === 1n) ? whole + 1n : whole;
+}
+
+function absolute(value: bigint): bigint {
+  return value < 0n ? -value : value;
+}

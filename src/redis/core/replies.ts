@@ -1,0 +1,133 @@
+// The replies to commands, and their encoding in RESP2 and RESP3. In all of `src/redis`, a string holds one byte in
+// each character.
+
+/** An error reply. Its message begins with Redis's error code, such as ERR or WRONGTYPE. */
+export class ErrorReply extends Error {}
+
+/** An error for work that Redis would do. It changes nothing, and the log names each `kind` once. */
+export class Refusal extends ErrorReply {
+  readonly kind: string;
+  readonly advice: string;
+
+  constructor(kind: string, advice: string, opening = "ERR") {
+    super(`${opening} gossip refuses ${kind}: ${advice}`);
+    this.kind = kind;
+    this.advice = advice;
+  }
+}
+
+export type Protocol = 2 | 3;
+
+/** A plain string is a bulk string, and a number is an integer. A `map` alternates names and values. */
+export type Reply =
+  | string
+  | number
+  | bigint
+  | null
+  | ErrorReply
+  | readonly Reply[]
+  | { readonly type: "status"; readonly text: string }
+  | { readonly type: "double" | "verbatim"; readonly text: string }
+  | { readonly type: "map" | "set" | "pairs" | "push"; readonly items: readonly Reply[] }
+  | { readonly type: "null-array" }
+  | { readonly type: "nothing" };
+
+export const OK: Reply = { type: "status", text: "OK" };
+export const NULL_ARRAY: Reply = { type: "null-array" };
+/** The result of a command that has sent its own replies. */
+export const NOTHING: Reply = { type: "nothing" };
+
+export function fail(message: string): never {
+  throw new ErrorReply(`ERR ${message}`);
+}
+
+export function failSyntax(): never {
+  fail("syntax error");
+}
+
+export function failArity(name: string): never {
+  fail(`wrong number of arguments for '${name}' command`);
+}
+
+export function pongOf(words: readonly string[]): Reply {
+  if (words.length > 2) failArity("ping");
+  return words[1] ?? { type: "status", text: "PONG" };
+}
+
+export function timeReply(nowMs: number): Reply {
+  return [String(Math.floor(nowMs / 1_000)), String(Math.floor((nowMs % 1_000) * 1_000))];
+}
+
+/** Returns the result of `run`, or the error reply that it throws. */
+export function caught<Result>(run: () => Result): Result | ErrorReply {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof ErrorReply) return error;
+    throw error;
+  }
+}
+
+export function isList(reply: Reply): reply is readonly Reply[] {
+  return Array.isArray(reply);
+}
+
+export function encodeReply(reply: Reply, protocol: Protocol): string {
+  if (typeof reply === "string") return `$${reply.length}\r\n${reply}\r\n`;
+  if (typeof reply !== "object") return `:${reply}\r\n`;
+  if (reply === null) return protocol === 2 ? "$-1\r\n" : "_\r\n";
+  if (isList(reply)) return encodeItems("*", reply, protocol);
+  if (reply instanceof ErrorReply) return encodeLine("-", reply.message);
+  if (protocol === 2 && "items" in reply) return encodeItems("*", reply.items, 2);
+  switch (reply.type) {
+    case "status":
+      return encodeLine("+", reply.text);
+    case "double":
+      return protocol === 2 ? encodeReply(reply.text, 2) : encodeLine(",", reply.text);
+    case "verbatim":
+      if (protocol === 2) return encodeReply(reply.text, 2);
+      return `=${reply.text.length + 4}\r\ntxt:${reply.text}\r\n`;
+    case "map":
+      return encodeItems("%", reply.items, 3, reply.items.length / 2);
+    case "pairs":
+      return encodeItems("*", pairsOf(reply.items), 3);
+    case "set":
+      return encodeItems("~", reply.items, 3);
+    case "push":
+      return encodeItems(">", reply.items, 3);
+    case "null-array":
+      return protocol === 2 ? "*-1\r\n" : "_\r\n";
+    case "nothing":
+      return "";
+  }
+}
+
+/** Groups a list that alternates names and values. */
+export function pairsOf<Item>(items: readonly Item[]): [Item, Item][] {
+  const pairs: [Item, Item][] = [];
+  for (let at = 0; at + 1 < items.length; at += 2)
+    pairs.push([items[at] as Item, items[at + 1] as Item]);
+  return pairs;
+}
+
+/** The inverse of {@link pairsOf}. It is many times faster than `Array.prototype.flat`. */
+export function flatten<Name, Value>(pairs: Iterable<readonly [Name, Value]>): (Name | Value)[] {
+  const items: (Name | Value)[] = [];
+  for (const pair of pairs) items.push(pair[0], pair[1]);
+  return items;
+}
+
+function encodeLine(mark: string, text: string): string {
+  return `${mark}${text.replace(/[\r\n]/g, " ")}\r\n`;
+}
+
+function encodeItems(
+  mark: string,
+  items: readonly Reply[],
+  protocol: Protocol,
+  count = items.length,
+): string {
+  let text = `${mark}${count}\r\n`;
+  for (const item of items) text += encodeReply(item, protocol);
+  return text;
+}

@@ -1,0 +1,158 @@
+// Splits a connection's input into commands, which are arrays of bulk strings or inline lines.
+
+import { LIMITS, WORD_BYTES } from "./limits.js";
+import { ErrorReply, Refusal } from "./replies.js";
+
+const MAX_LINE_BYTES = 65_536;
+/** Redis takes a longer declared length for a damaged frame. */
+const MAX_DECLARED = { words: 2 ** 31 - 1, bytes: 512 * 1_048_576 };
+const MAX_BEFORE_PASSWORD = { words: 10, bytes: 16_384 };
+const HTTP_REQUEST = /^([A-Z]+ \S+ HTTP\/\d|post |host:)/i;
+const TLS_HANDSHAKE = "\x16\x03";
+/** One word of an inline command: plain characters, and then optionally a quoted part. */
+const INLINE_WORD =
+  /([^ \t\r\n"']*)(?:"((?:\\.|[^"\\])*)"|'((?:\\'|\\(?!')|[^'\\])*)')?(?:\s+|$)/sy;
+const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", b: "\b", a: "\x07" };
+
+/** Input that is not in Redis's protocol. The connection cannot go on after it. */
+export class ProtocolError extends ErrorReply {
+  constructor(problem: string) {
+    super(`ERR Protocol error: ${problem}`);
+  }
+}
+
+export class RequestParser {
+  #text = "";
+  #at = 0;
+  /** Input that has not been appended to `#text`. It is joined only when needed, so a long value is copied once. */
+  #chunks: string[] = [];
+  #chunkBytes = 0;
+  #words: string[] = [];
+  #wordsLeft = 0;
+  /** The length of the bulk string whose header has been read, with its line ending. Otherwise 0. */
+  #bulkBytes = 0;
+  #commandBytes = 0;
+
+  /** The memory that the unread input and the incomplete command take. */
+  get bytes(): number {
+    const commandBytes = this.#isTooLarge ? 0 : this.#commandBytes - this.#bulkBytes;
+    return this.#unreadBytes + commandBytes;
+  }
+
+  push(chunk: string): void {
+    this.#chunks.push(chunk);
+    this.#chunkBytes += chunk.length;
+  }
+
+  /**
+   * Returns the next command, or undefined if it is incomplete. A command beyond the size limit is skipped without
+   * being kept, and a refusal stands for it.
+   *
+   * @throws ProtocolError
+   */
+  next(isAuthenticated: boolean): string[] | Refusal | undefined {
+    const max = isAuthenticated ? MAX_DECLARED : MAX_BEFORE_PASSWORD;
+    while (this.#wordsLeft === 0) {
+      const line = this.#line();
+      if (line === undefined) return undefined;
+      if (line[0] === "*") this.#wordsLeft = Math.max(0, lengthIn(line, max.words, "multibulk"));
+      else if (/\S/.test(line)) return inlineWords(line);
+    }
+    for (; this.#wordsLeft > 0; this.#wordsLeft -= 1)
+      if (!this.#readWord(max.bytes)) return undefined;
+    const command = this.#isTooLarge
+      ? new Refusal("a command of over 32 MiB", "send less at once")
+      : this.#words;
+    this.#words = [];
+    this.#commandBytes = 0;
+    return command;
+  }
+
+  get #isTooLarge(): boolean {
+    return this.#commandBytes > LIMITS.commandBytes;
+  }
+
+  get #unreadBytes(): number {
+    return this.#text.length - this.#at + this.#chunkBytes;
+  }
+
+  #readWord(maxBytes: number): boolean {
+    if (this.#bulkBytes === 0) {
+      const line = this.#line();
+      if (line === undefined) return false;
+      if (line[0] !== "$") throw new ProtocolError("expected '$'");
+      const length = lengthIn(line, maxBytes, "bulk");
+      if (length < 0) throw new ProtocolError("invalid bulk length");
+      this.#bulkBytes = length + 2;
+      this.#commandBytes += WORD_BYTES + this.#bulkBytes;
+    }
+    if (this.#isTooLarge) return this.#skipWord();
+    if (this.#unreadBytes < this.#bulkBytes) return false;
+    if (this.#text.length - this.#at < this.#bulkBytes) this.#join();
+    const end = this.#at + this.#bulkBytes - 2;
+    // Redis does not look at these two bytes. Checking them keeps a wrong length from storing a cut value.
+    if (!this.#text.startsWith("\r\n", end)) throw new ProtocolError("invalid bulk length");
+    this.#words.push(this.#text.slice(this.#at, end));
+    this.#at = end + 2;
+    this.#bulkBytes = 0;
+    return true;
+  }
+
+  #skipWord(): boolean {
+    this.#words.length = 0;
+    if (this.#chunkBytes > 0) this.#join();
+    const skipped = Math.min(this.#bulkBytes, this.#unreadBytes);
+    this.#at += skipped;
+    this.#bulkBytes -= skipped;
+    return this.#bulkBytes === 0;
+  }
+
+  /** Returns the next line without its ending. */
+  #line(): string | undefined {
+    let end = this.#text.indexOf("\n", this.#at);
+    if (end < 0 && this.#chunkBytes > 0) {
+      this.#join();
+      end = this.#text.indexOf("\n");
+    }
+    const text = this.#text;
+    const start = this.#at;
+    if (text.startsWith(TLS_HANDSHAKE, start)) throw new ProtocolError("this port has no TLS");
+    if ((end < 0 ? text.length : end) - start > MAX_LINE_BYTES)
+      throw new ProtocolError("too big inline request");
+    if (end < 0) return undefined;
+    this.#at = end + 1;
+    return text.slice(start, text[end - 1] === "\r" ? end - 1 : end);
+  }
+
+  #join(): void {
+    this.#text = this.#text.slice(this.#at) + this.#chunks.join("");
+    this.#at = 0;
+    this.#chunks = [];
+    this.#chunkBytes = 0;
+  }
+}
+
+function lengthIn(line: string, max: number, kind: string): number {
+  const digits = line.slice(1);
+  const length = Number(digits);
+  if (Number.isInteger(length) && length <= max && String(length) === digits) return length;
+  throw new ProtocolError(`invalid ${kind} length`);
+}
+
+function inlineWords(line: string): string[] {
+  // Otherwise a web page could send commands in the body of a request.
+  if (HTTP_REQUEST.test(line)) throw new ProtocolError("this port does not speak HTTP");
+  const words: string[] = [];
+  for (INLINE_WORD.lastIndex = line.search(/\S/); INLINE_WORD.lastIndex < line.length; ) {
+    const [match, plain, double = "", single = ""] = INLINE_WORD.exec(line) ?? [];
+    if (match === undefined) throw new ProtocolError("unbalanced quotes in request");
+    words.push(plain + unescaped(double) + single.replaceAll("\\'", "'"));
+  }
+  return words;
+}
+
+function unescaped(text: string): string {
+  return text.replace(/\\(?:x([\da-fA-F]{2})|(.))/gs, (_, hex: string | undefined, byte: string) =>
+    hex === undefined ? (ESCAPES[byte] ?? byte) : String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+}

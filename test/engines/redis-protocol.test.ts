@@ -1,0 +1,198 @@
+// Compares the Redis port with a real redis-server 7.0: both get the same commands, and must give the same replies.
+// REDIS_COMMANDS sets the number of random commands for each protocol version, and REDIS_SEED their seed.
+
+import { expect, onTestFinished, test } from "vitest";
+import { startBroker } from "../../bench/messages/brokers.js";
+import { COMMANDS } from "../../src/redis/command-table.js";
+import { connectTo, startRedisServers } from "../support/redis/servers.js";
+import { seededRandom } from "../support/seeded-random.js";
+import { CommandMaker } from "./support/redis-commands.js";
+
+const COUNT = Number(process.env["REDIS_COMMANDS"] ?? 15_000);
+const SEED = Number(process.env["REDIS_SEED"] ?? 1);
+/** The later tests of this file compare these, or their replies describe the server. */
+const NOT_RANDOM = /subscribe|info|^(auth|command.*|client.id|quit|reset)$/;
+
+async function startBoth(protocol) {
+  const { server, address } = await startBroker("redis");
+  onTestFinished(() => server[Symbol.asyncDispose]());
+  const ours = await startRedisServers(2);
+  const connect = async () => {
+    const pair = [await ours.connect(), await connectTo(address)];
+    for (const client of pair) await client.call("HELLO", protocol);
+    return pair;
+  };
+  return { connect, figures: ours.peers[0].runtime.redis };
+}
+
+function mapLeaves(reply, change) {
+  if (!Array.isArray(reply)) return change(reply);
+  return [reply[0], ...reply.slice(1).map((item) => mapLeaves(item, change))];
+}
+
+function sorted(reply, width = 1) {
+  if (!Array.isArray(reply)) return reply;
+  const groups = [];
+  for (let at = 1; at < reply.length; at += width) groups.push(reply.slice(at, at + width).join());
+  return [reply[0], ...groups.sort()];
+}
+
+/** Removes from a reply what may differ: an error's wording, an unspecified order, and a random choice. */
+function comparable([given], reply) {
+  const name = given.toLowerCase();
+  const plain = mapLeaves(reply, (leaf) => (leaf[0] === "-" ? leaf.split(" ")[0] : leaf));
+  if (/rand|^spop|^time$/.test(name)) return mapLeaves(plain, (leaf) => leaf[0]);
+  if (/^(keys|smembers|hkeys|hvals)$/.test(name)) return sorted(plain);
+  if (name === "hgetall") return sorted(plain, 2);
+  if (!name.endsWith("scan") || !Array.isArray(plain)) return plain;
+  return [plain[1], sorted(plain[2], /^[hz]/.test(name) ? 2 : 1)];
+}
+
+/** Pairs each reply of a pipeline with its command, also those within the reply to EXEC. */
+function* answered(commands, replies) {
+  let queued = [];
+  for (const [index, words] of commands.entries()) {
+    const reply = replies[index];
+    if (words[0] === "MULTI" && reply === "+OK") queued = [];
+    if (reply === "+QUEUED") queued.push(words);
+    if (words[0] !== "EXEC" || !Array.isArray(reply)) yield [words, comparable(words, reply)];
+    else yield* reply.slice(1).map((each, at) => [queued[at], comparable(queued[at], each)]);
+  }
+}
+
+async function expectSame(pair, commands, context = "") {
+  const replies = await Promise.all(pair.map((client) => client.pipeline(commands)));
+  const [ours, theirs] = replies.map((each) => [...answered(commands, each)]);
+  // The servers run a command at slightly different times, so their times of expiry differ by that much.
+  for (const [index, [[name], reply]] of theirs.entries()) {
+    if (!/ttl$|expiretime$/i.test(name) || !/^:\d/.test(reply)) continue;
+    const shift = Math.abs(Number(ours[index]?.[1].slice(1)) - Number(reply.slice(1)));
+    if (shift <= (/^p/i.test(name) ? 5_000 : 5)) ours[index][1] = reply;
+  }
+  const differences = theirs
+    .map(([words, reply], index) =>
+      [words, ours[index]?.[1], reply].map((each) => JSON.stringify(each)),
+    )
+    .filter(([, own, other]) => own !== other)
+    .map(([words, own, other]) => `${words} gives ${own}, and in Redis ${other}`);
+  if (differences.length > 0) expect.fail([context, ...differences].join("\n"));
+}
+
+test.each([2, 3])(
+  "random commands, transactions and scripts get the replies of Redis in RESP%i",
+  async (protocol) => {
+    const { connect, figures } = await startBoth(protocol);
+    const pair = await connect();
+    const maker = new CommandMaker(seededRandom(10 * SEED + protocol));
+    for (let count = 0; count < COUNT; ) {
+      const commands = maker.step();
+      await expectSame(pair, commands, `seed ${SEED}, after ${count} commands`);
+      count += commands.length;
+    }
+    expect([...figures.refusals.keys()]).toEqual([]);
+    const unused = [...COMMANDS.keys()].filter((name) => !figures.commands.has(name));
+    expect(unused.filter((name) => !NOT_RANDOM.test(name))).toEqual([]);
+  },
+  180_000 + 2 * COUNT,
+);
+
+const LUA = String.raw`
+  return {1, 2, nil, 3}
+  return {true, false, 1.9, -1.9, 2^53, 1e30, 'a', {{}}}
+  return {{double = 1.5}, {map = {a = 1}}, {set = {a = true}}, {ok = 'FINE'}, {err = 'MY error'}}
+  return false
+  return true
+  return {err = 'MY two\r\nlines'}
+  return {redis.error_reply('MY error'), redis.status_reply('FINE'), redis.sha1hex('')}
+  error({err = 'MY error'})
+  error('plain')
+  global = 1
+  return missing
+  return (
+  end, function()
+  return select('#', ...)
+  redis.call = nil
+  string.format = nil
+  return redis.call()
+  return redis.pcall('ECHO', {})
+  return redis.call('GET')
+  return {redis.call('PING'), redis.call('ECHO', 0.1), redis.call('ECHO', 2^53), redis.pcall('ECHO', 1799072692123456)}
+  return {redis.call('GET', 'absent') == false, #redis.call('TIME'), redis.replicate_commands(), redis.REPL_ALL}
+  redis.call('SELECT', 1) redis.call('SET', 'k', 'in 1') return redis.call('GET', 'k')
+  return redis.call('GET', 'k')
+  redis.log(redis.LOG_DEBUG, 'text') redis.setresp(2) return 1 -- a comment
+  return string.format('%d %i %5d %-16d| %016d %+d %s %% %5.1f %x %q', 2^40, -2^40, 7.9, 2^33 + 0.5, 2^40, 2^52, 2^53, 1.25, 255, 'a"')
+  return {('%d'):format(1799072692123), ('%d'):format('-1799072692123'), ('a'):rep(3), ('a,b'):match('(.-),')}
+  return {tostring(2^53), tostring(0.1), tostring(1e15), tonumber('0x1ffffffff'), 2^40 % 7, math.floor(2^40 + 0.5)}
+  return {bit.tohex(-1), bit.band(2^40 + 5, 7), bit.lshift(1, 31), bit.tobit(2^32 + 1)}
+  return {cjson.encode({1, 'a', {b = 1799072692123}, {}}), cjson.decode('[1799072692123456, "\\u00fc"]'), cjson.decode('null') == cjson.null}
+  return {cmsgpack.pack(2^40, -2^40, 2^31, 1.5, {1, 'a'}), cmsgpack.unpack(cmsgpack.pack(1799072692123, -2^40, 2^31))}
+  return {struct.pack('>I4i2d', 2^31, -2, 1.5), struct.unpack('>I4', '\255\0\0\1')}
+  local sum = 0 for index = 1, 100000 do sum = sum + index end return sum
+  local function depth(level) return level == 0 and {} or {depth(level - 1)} end return depth(40)
+  local function forever() return 1 + forever() end return forever()
+  local list = {} for index = 1, 5000 do list[index] = index end return redis.call('RPUSH', 'l', unpack(list))
+  local list = {3, 1, 2} table.sort(list) return {table.concat(list, ','), coroutine.wrap(function() coroutine.yield(5) end)()}`;
+
+test.each([2, 3])(
+  "Lua's values, errors and libraries are those of Redis in RESP%i",
+  async (protocol) => {
+    const pair = await (await startBoth(protocol)).connect();
+    const sources = LUA.trim().split(/\n */);
+    await expectSame(
+      pair,
+      sources.map((source) => ["EVAL", source, "0"]),
+    );
+  },
+);
+
+test.each([2, 3])(
+  "subscriptions and their messages are those of Redis in RESP%i",
+  async (protocol) => {
+    const { connect } = await startBoth(protocol);
+    const [listeners, publishers] = [await connect(), await connect()];
+    const expectNext = async (count) => {
+      for (let left = count; left > 0; left -= 1)
+        expect(await listeners[0].next()).toEqual(await listeners[1].next());
+    };
+    const long = "c".repeat(300);
+    await expectSame(listeners, [
+      ["UNSUBSCRIBE"],
+      ["PSUBSCRIBE", "\xff*"],
+      ["SUBSCRIBE", long, "\xff1", long],
+    ]);
+    await expectNext(2);
+    await expectSame(listeners, [["PING"], ["PING", "a"], ["GET", "k"], ["SUBSCRIBE"]]);
+    await expectSame(publishers, [
+      ["PUBLISH", "\xff1", "\0\xfe"],
+      ["PUBLISH", long, ""],
+      ["PUBSUB", "NUMSUB", long],
+    ]);
+    await expectNext(3);
+    await expectSame(listeners, [
+      ["UNSUBSCRIBE", "other"],
+      ["UNSUBSCRIBE", long],
+      ["PUNSUBSCRIBE"],
+      ["RESET"],
+      ["GET", "k"],
+    ]);
+    await expectSame(publishers, [["PUBLISH", "\xff1", "late"], ["QUIT"]]);
+  },
+);
+
+test("inline commands are split as in Redis", async () => {
+  const pair = await (await startBoth(2)).connect();
+  const lines = [
+    "PING",
+    "\r\n  ECHO \t a ",
+    'ECHO "a b\\x41\\n\\"\\q"',
+    "ECHO 'a\\'b\\n'",
+    'ECHO a"b c"',
+    'ECHO ""',
+    'ECHO "a"b',
+  ];
+  for (const line of lines) {
+    for (const client of pair) client.write(`${line}\n`);
+    expect(await pair[0].next(), line).toEqual(await pair[1].next());
+  }
+});

@@ -1,0 +1,196 @@
+// Generates random Redis commands, transactions and scripts with awkward arguments.
+//
+// A template is a command whose lower-case words are placeholders. `[…]` is optional, `{…}` repeats up to three times,
+// and `a|b` is a choice.
+
+const utf8 = (text) => Buffer.from(text).toString("latin1");
+const INTEGERS = ["0", "1", "-1", "2", "-2", "3", "5", "-7", "100", "1000", "1001"];
+const WIDE_INTEGERS = [
+  "99999999999999",
+  "9007199254740993",
+  "9223372036854775807",
+  "-9223372036854775807",
+  "-9223372036854775808",
+];
+const NOT_NUMBERS = ["", "abc", " 1", "1 ", "+1", "01", "-0", "1.5", "9223372036854775808"];
+const FLOATS =
+  `0.1 0.2 -0.3 1.5 .5 5. 1e3 1E-7 3.0e10 1000.1 1e17 123456789.123456789 1e300 1e308 1e-320 1e400 1e-400
+  1e5000 inf -inf +Infinity nan 0x10 0x1.8p1 1e . 1799072692123456 0.000123`.split(/\s+/);
+const TEXTS = ["a", "b", "c", "ab", "", "\0", "\xff\xfe", utf8("grüß 🙂"), '"\\\r\n', "{}", "null"];
+const ODD_KEYS = [
+  "",
+  "\xff",
+  "a*",
+  "a\0b",
+  utf8("ü␛#1:"),
+  utf8("␛"),
+  utf8("ключ"),
+  "x".repeat(1_500),
+];
+const TYPES = { string: "s", hash: "h", set: "t", list: "l", zset: "z" };
+
+const KEY_TEMPLATES = {
+  string: `GET key; GETDEL key; GETSET key value; STRLEN key; APPEND key value; SETNX key value
+    SET key value; SET key value {NX|XX|GET|KEEPTTL}; SET key value [NX|XX] EX|PX duration [GET|KEEPTTL]
+    SET key value EXAT seconds [NX|XX|GET]; SET key value PXAT milliseconds [EX duration]
+    SETEX key duration value; PSETEX key duration value; GETEX key [PERSIST]; GETEX key EX|PX duration [PERSIST]
+    GETEX key EXAT seconds; GETEX key PXAT milliseconds; GETRANGE|SUBSTR key integer integer; SETRANGE key small value
+    INCR|DECR key; INCR key; INCRBY|DECRBY key integer; INCRBYFLOAT key float`,
+  hash: `HSET|HMSET key text value {text value}; HSETNX key text value; HGET|HEXISTS|HSTRLEN key text
+    HMGET|HDEL key text {text}; HLEN|HGETALL|HKEYS|HVALS key; HINCRBY key text integer; HINCRBYFLOAT key text float
+    HSCAN key cursor [MATCH pattern] COUNT count; HRANDFIELD key [small [WITHVALUES]]`,
+  set: `SADD key text {text}; SADD key value {value}; SREM|SMISMEMBER key text {text}; SISMEMBER key text
+    SCARD|SMEMBERS key; SSCAN key cursor [MATCH pattern] COUNT count; SRANDMEMBER|SPOP key [small]`,
+  list: `LPUSH|RPUSH key text {text}; LPUSHX|RPUSHX key text {text}; LPOP|RPOP key [integer]; LLEN key
+    LINDEX key integer; LRANGE|LTRIM key integer integer; LRANGE key 0 -1; LSET key integer text
+    LINSERT key BEFORE|AFTER text text; LREM key small text; LPOS key text [RANK small] [COUNT integer] [MAXLEN integer]`,
+  zset: `ZADD key float text {float text}; ZADD key {NX|XX|GT|LT|CH|INCR} float text [float text]
+    ZINCRBY key float text; ZSCORE|ZRANK|ZREVRANK key text; ZMSCORE|ZREM key text {text}; ZCARD key
+    ZCOUNT|ZREMRANGEBYSCORE key bound bound; ZREMRANGEBYRANK key integer integer; ZPOPMIN|ZPOPMAX key [integer]
+    ZRANGE|ZREVRANGE key integer integer [REV] [LIMIT small small] [WITHSCORES]; ZRANGE key 0 -1 WITHSCORES
+    ZRANGE key bound bound BYSCORE [REV] [LIMIT integer integer] [WITHSCORES]
+    ZRANGEBYSCORE|ZREVRANGEBYSCORE key bound bound [WITHSCORES] [LIMIT integer integer]
+    ZSCAN key cursor [MATCH pattern] COUNT count; ZRANDMEMBER key [small [WITHSCORES]]`,
+};
+const ANY_TYPE = `TYPE|TTL|PTTL|EXPIRETIME|PEXPIRETIME|PERSIST key; DEL|UNLINK|EXISTS|TOUCH|MGET key [key]
+  EXPIRE|PEXPIRE key duration {NX|XX|GT|LT}; EXPIREAT key seconds [NX|XX|GT|LT]; PEXPIREAT key milliseconds [NX|XX|GT|LT]`;
+const WITHOUT_KEY = `PING [text]; ECHO text; TIME; PUBLISH text value; PUBSUB NUMSUB {text}; UNWATCH
+  CLIENT SETNAME text; CLIENT GETNAME; CLIENT SETINFO lib-name a; SCRIPT EXISTS text {text}; SCRIPT LOAD text`;
+const SEVERAL_KEYS = `DEL|UNLINK|EXISTS|TOUCH|MGET anykey {anykey}; MSET anykey value {anykey value}
+  KEYS pattern; DBSIZE; SCAN 0 COUNT 1000000 [MATCH pattern] [TYPE type]; SCAN abc; SCAN 0 COUNT 0|x
+  SELECT 0|0|0|0|0|1|15|16|-1|x`;
+const RARE = "FLUSHDB|FLUSHALL [SYNC|ASYNC|x]; SCRIPT FLUSH [ASYNC|x]; EXEC|DISCARD; HELLO 4|x";
+
+/** A script cannot compare these, because their replies are random or unordered, or depend on the time. */
+const UNSTABLE = /^([hsz]rand|spop|[hsz]scan|smembers|hkeys|hvals|hgetall|p?ttl|p?expiretime)/i;
+/** A wrong argument in these commands could make a short lifetime, an endless reply or a refused value. */
+const NEVER_DAMAGED = /^(p?set(ex|range)?$|getex|p?expire|[hsz]rand|[hsz]scan)/i;
+
+const CALL = "redis.call(ARGV[1], KEYS[1], unpack(ARGV, 2))";
+const SCRIPTS = [
+  `return ${CALL}`,
+  `return ${CALL.replace("call", "pcall")}`,
+  `return {type(${CALL.replace("call", "pcall")}), redis.call('TYPE', KEYS[1])}`,
+  `local isDone, reply = pcall(function() return ${CALL} end) return {isDone, isDone and reply or type(reply)}`,
+  `${CALL} error('after a write')`,
+  `${CALL} return cjson.decode(cjson.encode({redis.call('EXISTS', KEYS[1]), ARGV[1]}))`,
+  `for index = 2, #ARGV do ARGV[index] = tonumber(ARGV[index]) or ARGV[index] end return ${CALL}`,
+];
+
+export class CommandMaker {
+  readonly #random;
+
+  constructor(random) {
+    this.#random = random;
+  }
+
+  /** Returns commands to send in one pipeline. The connection is in no transaction after them. */
+  step() {
+    const { key, type } = this.#place();
+    const one = () => this.#forKey(key, type);
+    const dice = this.#random();
+    if (dice < 0.55) return this.#repeat(8, one);
+    if (dice < 0.7) return this.#script(key, type);
+    if (dice < 0.82) return this.#transaction(() => this.#pick([one, () => this.#any()])());
+    if (dice < 0.9) return [["WATCH", key], ...this.#repeat(2, one), ...this.#transaction(one)];
+    if (dice < 0.995) return this.#any();
+    return [this.#fill(RARE)];
+  }
+
+  #place() {
+    const type = this.#pick(Object.keys(TYPES));
+    const dice = this.#random();
+    const letter = dice < 0.9 ? TYPES[type] : this.#pick(Object.values(TYPES));
+    return { type, key: dice < 0.1 ? this.#pick(ODD_KEYS) : letter + this.#pick(["1", "2"]) };
+  }
+
+  #any() {
+    const { key, type } = this.#place();
+    const make = this.#pick([
+      () => this.#forKey(key, type),
+      () => this.#script(key, type),
+      () => [this.#fill(WITHOUT_KEY)],
+      () => [this.#fill(SEVERAL_KEYS)],
+    ]);
+    return make();
+  }
+
+  #forKey(key, type) {
+    const words = this.#fill(this.#random() < 0.2 ? ANY_TYPE : KEY_TEMPLATES[type], key);
+    const isMultiKey = /^(del|unlink|exists|touch|mget)$/i.test(words[0]);
+    if (!NEVER_DAMAGED.test(words[0]) && !isMultiKey && this.#random() < 0.05) this.#damage(words);
+    // Redis counts a key that SET has given a past time until a command touches it.
+    if (/^set$/i.test(words[0])) return [words, ["EXISTS", key]];
+    // The servers pop different members, so what remains cannot be compared.
+    return /^spop$/i.test(words[0]) ? [words, ["SCARD", key], ["DEL", key]] : [words];
+  }
+
+  #damage(words) {
+    const at = 2 + Math.floor(this.#random() * (words.length - 1));
+    const added = this.#random() < 0.6 ? [this.#pick([...NOT_NUMBERS, "NX", "WITHSCORES"])] : [];
+    words.splice(at, this.#pick([0, 1]), ...added);
+  }
+
+  #script(key, type) {
+    const [[name, , ...args], ...later] = this.#forKey(key, type);
+    if (UNSTABLE.test(name)) return [["EVALSHA", "f".repeat(40), this.#pick(["0", "1", "-1"])]];
+    const source = this.#pick(SCRIPTS);
+    // Numbers would turn into other keys, or into short lifetimes.
+    const isRisky = source.includes("tonumber") && (args.includes(key) || NEVER_DAMAGED.test(name));
+    return [["EVAL", isRisky ? SCRIPTS[0] : source, "1", key, name, ...args], ...later];
+  }
+
+  #transaction(make) {
+    const end = this.#random() < 0.9 ? "EXEC" : "DISCARD";
+    const nested = this.#random() < 0.03 ? [this.#pick([["MULTI"], ["WATCH", "s1"], ["GET"]])] : [];
+    return [["MULTI"], ...this.#repeat(5, make), ...nested, [end]];
+  }
+
+  #fill(templates, key?) {
+    let text = this.#pick(templates.split(/\s*[;\n]\s*/));
+    const expand = (_, optional, repeated) =>
+      optional === undefined
+        ? `${repeated} `.repeat(this.#pick([0, 0, 1, 2, 3]))
+        : this.#pick(["", optional]);
+    while (/[[{]/.test(text)) text = text.replace(/\[([^[\]]*)\]|\{([^{}]*)\}/, expand);
+    const words = text.trim().split(/ +/);
+    return words.map((word) => this.#word(this.#pick(word.split("|")), key));
+  }
+
+  #word(word, key) {
+    const choose = (usual, ...rare) =>
+      this.#pick(this.#random() < 0.8 ? usual : this.#pick([usual, ...rare]));
+    const between = (low, high) => String(Math.floor(low + this.#random() * (high - low)));
+    const badTimes = ["0", "-1", "abc", "9223372036854775807", "-9223372036854775808"];
+    const makers = {
+      key: () => key,
+      anykey: () => this.#place().key,
+      type: () => this.#pick([...Object.keys(TYPES), "other"]),
+      text: () => choose(TEXTS.slice(0, 4), TEXTS, TEXTS),
+      value: () => this.#pick(this.#pick([TEXTS, INTEGERS, WIDE_INTEGERS, NOT_NUMBERS, FLOATS])),
+      small: () => choose(INTEGERS.slice(0, 8), NOT_NUMBERS),
+      integer: () => choose(INTEGERS, WIDE_INTEGERS, NOT_NUMBERS),
+      float: () => choose(this.#pick([INTEGERS, FLOATS]), WIDE_INTEGERS, NOT_NUMBERS),
+      bound: () =>
+        this.#pick(["", "", "("]) + choose(["-inf", "+inf", ...INTEGERS], FLOATS, NOT_NUMBERS),
+      cursor: () => choose(["0"], ["abc", " 1"]),
+      count: () => choose(["1000"], ["0", "x"]),
+      pattern: () =>
+        this.#pick(["*", "a*", "?", "[a-h]?", "[^s]*", "x*x", "a\\*", "", "*\xff*", "s1"]),
+      // Lifetimes are long and differ widely, so that the time between two servers' commands changes no comparison.
+      duration: () => choose([between(1e7, 4e9)], badTimes),
+      seconds: () => choose([between(4e9, 9e9)], ["1", "4000000000"], badTimes),
+      milliseconds: () => choose([between(4e12, 9e15)], ["1", "4000000000000"], badTimes),
+    };
+    if (Object.hasOwn(makers, word)) return makers[word]();
+    return this.#random() < 0.2 ? word.toLowerCase() : word;
+  }
+
+  #repeat(most, make) {
+    return Array.from({ length: Math.floor(this.#random() * (most + 1)) }, make).flat();
+  }
+
+  #pick(items) {
+    return items[Math.floor(this.#random() * items.length)];
+  }
+}

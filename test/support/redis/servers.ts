@@ -1,0 +1,29 @@
+// Starts peers with a Redis port in the test's own process.
+
+import { onTestFinished } from "vitest";
+import { RedisServer } from "../../../src/redis/server.js";
+import { startCluster } from "../peers.js";
+import { RecordingLogger } from "../recording-logger.js";
+import { RespClient } from "./resp-client.js";
+
+export const ENGINE_PATH = "node_modules/lua-redis-wasm/dist/redis_lua.wasm";
+
+export async function connectTo(address) {
+  const client = await RespClient.connect(address);
+  onTestFinished(() => void client.socket.destroy());
+  return client;
+}
+
+export async function startRedisServers(count, options = {}) {
+  const logger = new RecordingLogger();
+  const peers = await startCluster(count, { logger });
+  const servers = peers.map(
+    (peer) =>
+      new RedisServer(peer, { address: "127.0.0.1:0", enginePath: ENGINE_PATH, ...options }),
+  );
+  await Promise.all(servers.map(({ store }) => store.ready()));
+  const addresses = await Promise.all(servers.map((server) => server.listen()));
+  onTestFinished(() => void Promise.all(servers.map((server) => server.close())));
+  const connect = async (index = 0) => await connectTo(addresses[index]);
+  return { peers, servers, addresses, logger, connect, client: await connect() };
+}
