@@ -26,7 +26,7 @@ const ORDER = {
   "src/verification": "checkers faults workloads experiments .",
   "src/agent": "gen admin dashboard cli",
   "src/agent/admin": "common http cluster messaging stores doctor protocols .",
-  "src/agent/cli": "output common agent client certs commands demo simulate .",
+  "src/agent/cli": "output common agent run client certs commands demo simulate .",
   "src/agent/dashboard": "public styles model parts views .",
   "src/agent/dashboard/model": "common connection members member-table graph figures .",
   "src/agent/dashboard/parts": "hooks . members actions layout",

@@ -47,6 +47,7 @@ export {
 } from "../base/platform-timers.js";
 export { printable } from "../base/printable-text.js";
 export { collapsed, REPEATS_WRITTEN } from "../base/repeated-log-lines.js";
+export { readKernelFile } from "../base/system/kernel-file.js";
 export { readRegularFile, replaceRegularFile } from "../base/system/regular-file.js";
 export type { StandardSchema } from "../base/values/standard-schema.js";
 export { checkKey } from "../base/values/state-values.js";
@@ -59,6 +60,7 @@ export { MANY_KEYS } from "../membership/core/table/member-record.js";
 export { isOneOff } from "../membership/core/table/one-off.js";
 export { type AskedMember, predicateOf } from "../membership/member-filter.js";
 export { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
+export { enableChecks } from "../peer/checks/check-settings.js";
 export { NO_GRACE_PERIOD, ONE_MACHINE, SHARED_MACHINE } from "../peer/checks/check-table.js";
 export type { SetupReport } from "../peer/checks/setup-checks.js";
 export type { ExplainedStep } from "../peer/engine/explained-step.js";

@@ -3,13 +3,14 @@
 // The entry point of the `gossip` command line. It runs one command, and reports a failure as one line and an exit
 // code.
 
-import { CommanderError } from "commander";
+import { type Command, CommanderError } from "commander";
 import { GossipError } from "gossip/internal/peer.js";
 import { agentCommand } from "./agent/agent.js";
 import { CommandFailed } from "./common/command-failed.js";
 import { EXIT_FAILURE, EXIT_OK, EXIT_USAGE, type ExitCode } from "./common/exit-codes.js";
 import { cleanUp, exitAfterCleanUp } from "./common/interrupt.js";
 import { rootCommand } from "./common/root-command.js";
+import { runCommand } from "./run/run.js";
 
 // Remove `__proto__`, like Node's flag --disable-proto=delete. Metadata and filter keys are user input and may be
 // `__proto__`, and the message decoder puts them in plain objects.
@@ -18,13 +19,12 @@ Reflect.deleteProperty(Object.prototype, "__proto__");
 /** Runs the command and returns the exit code. An expected failure is printed as one line, without a stack trace. */
 async function run(argv: readonly string[]): Promise<ExitCode> {
   try {
-    // For `gossip agent`, load only that command. An agent is long-lived, and should not keep the code of the other
-    // commands in memory.
-    const root =
-      argv[2] === "agent"
-        ? rootCommand([agentCommand()])
-        : (await import("./program.js")).program();
-    await root.parseAsync(argv).finally(cleanUp);
+    const root = await rootFor(argv[2]);
+    try {
+      await root.parseAsync(argv);
+    } finally {
+      await cleanUp();
+    }
     return EXIT_OK;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT_OK : EXIT_USAGE;
@@ -34,6 +34,17 @@ async function run(argv: readonly string[]): Promise<ExitCode> {
     if (error instanceof CommandFailed) return error.exitCode;
     return isUsageError(error) ? EXIT_USAGE : EXIT_FAILURE;
   }
+}
+
+/** Loads a long-lived command by itself, so that it does not keep the code of the other commands in memory. */
+async function rootFor(name: string | undefined): Promise<Command> {
+  if (name === "agent") return rootCommand([agentCommand()]);
+  if (name !== "run") return (await import("./program.js")).program();
+  const command = runCommand();
+  const root = rootCommand([command]).enablePositionalOptions();
+  // The flags after the program's name are the program's, even if a launcher has removed the "--".
+  command.passThroughOptions();
+  return root;
 }
 
 function isUsageError(error: GossipError): boolean {

@@ -31,6 +31,7 @@ import { versionCommand } from "./commands/version.js";
 import { addHelp } from "./common/help.js";
 import { rootCommand } from "./common/root-command.js";
 import { demoCommand } from "./demo/demo.js";
+import { runCommand } from "./run/run.js";
 import { simulateCommand } from "./simulate/simulate.js";
 
 /** The last group in the help. It also contains `completion` and `help`, which libraries add. */
@@ -40,6 +41,7 @@ const LAST_GROUP = "Other commands:";
 export function program(): Command {
   const groups: Record<string, readonly Command[]> = {
     "Agent commands:": [
+      runCommand(),
       agentCommand(),
       infoCommand(),
       joinCommand(),

@@ -6,8 +6,10 @@ import { CHECK_NAMES } from "./check-table.js";
 type Variables = Readonly<Record<string, string | undefined>>;
 
 export interface CheckSettings {
-  /** Whether the peer's options come from `optionsFromEnv` in production. */
+  /** Whether the peer's options come from `optionsFromEnv` in production, or from `gossip run`. */
   readonly isEnabled: boolean;
+  /** Whether the peer only reports its failed checks when it is asked, and does not warn of them. */
+  readonly isQuiet?: boolean;
   readonly ignored: readonly string[];
 }
 
@@ -18,9 +20,13 @@ export interface CheckSettings {
 const settingsByAddress = new Map<string, CheckSettings>();
 
 /** Enables the checks for the peers that will listen on `address`. */
-export function enableChecks(address: string, variables: Variables): void {
+export function enableChecks(
+  address: string,
+  variables: Variables,
+  { isQuiet = false } = {},
+): void {
   const ignored = ignoredIn(variables);
-  settingsByAddress.set(address, { isEnabled: true, ignored });
+  settingsByAddress.set(address, { isEnabled: true, isQuiet, ignored });
   for (const name of ignored.filter((each) => !CHECK_NAMES.includes(each))) {
     const message = `GOSSIP_IGNORE_CHECKS: "${name}" is none of ${CHECK_NAMES.join(", ")}`;
     process.emitWarning(message, "GossipWarning");

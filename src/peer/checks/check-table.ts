@@ -20,6 +20,8 @@ export interface SetupFacts {
   readonly isSigtermUnhandled: boolean;
   /** The name of process 1, if it is a package manager or a shell that has started this process. */
   readonly launcher: string | undefined;
+  /** The name of the program of `gossip run`, if it is a package manager or a shell. */
+  readonly programLauncher?: string | undefined;
   readonly stores: readonly HeldStore[];
 }
 
@@ -91,7 +93,17 @@ const CHECKS: Record<string, (facts: SetupFacts) => Iterable<Mistake>> = {
     };
   },
 
-  *"lost-signal"({ launcher }) {
+  *"lost-signal"({ launcher, programLauncher }) {
+    if (programLauncher !== undefined) {
+      yield {
+        subject: "program",
+        // A start script may prepare something before it replaces itself with exec.
+        toleratedMs: 10_000,
+        problem: `the program of gossip run is ${programLauncher}, which may not pass SIGTERM on, so a deploy can cut the application's running requests`,
+        remedy:
+          "name the application itself, as in gossip run -- node server.js, or start it with exec in a shell script",
+      };
+    }
     if (launcher === undefined) return;
     yield {
       problem: `process 1 is ${launcher}, which may not pass SIGTERM on, so a deploy can kill this peer without a hand-over and lose keys`,

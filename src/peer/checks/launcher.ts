@@ -1,4 +1,4 @@
-// Finds out whether process 1, to which a container's platform sends the stop signal, may fail to pass it on.
+// Finds out whether a process that gets the stop signal, such as a container's process 1, may fail to pass it on.
 
 import { readKernelFile } from "../../base/system/kernel-file.js";
 
@@ -15,17 +15,23 @@ const MAX_ANCESTORS = 16;
 export function findLauncher(read: (path: string) => string = readKernelFile): string | undefined {
   let status = read("/proc/self/status");
   for (let depth = 0; depth < MAX_ANCESTORS && status !== "" && !isFirst(status); depth += 1) {
-    const folder = `/proc/${fieldOf(status, "PPid")}`;
-    status = read(`${folder}/status`);
-    if (isFirst(status)) return launcherOf(read(`${folder}/cmdline`).replaceAll("\0", " "), status);
+    const parent = Number(fieldOf(status, "PPid"));
+    status = read(`/proc/${parent}/status`);
+    if (isFirst(status)) return launcherAt(parent, read);
   }
   return undefined;
 }
 
-function launcherOf(command: string, status: string): string | undefined {
+/** Returns the name of a process if it is a package manager or a shell. */
+export function launcherAt(
+  pid: number,
+  read: (path: string) => string = readKernelFile,
+): string | undefined {
+  const command = read(`/proc/${pid}/cmdline`).replaceAll("\0", " ");
   const shell = SHELL.exec(command)?.[1];
   if (shell === undefined) return PACKAGE_MANAGER.exec(command)?.[1];
   // A script that traps SIGTERM does so to forward it.
+  const status = read(`/proc/${pid}/status`);
   const caught = Number.parseInt(fieldOf(status, "SigCgt")?.slice(-4) ?? "0", 16);
   return caught & SIGTERM_BIT ? undefined : shell;
 }

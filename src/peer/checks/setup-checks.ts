@@ -18,7 +18,7 @@ import {
   type SetupFacts,
   SHARED_MACHINE,
 } from "./check-table.js";
-import { findLauncher } from "./launcher.js";
+import { findLauncher, launcherAt } from "./launcher.js";
 import { machineId } from "./machine-id.js";
 
 /** The checks run once in each period, and the duration of a mistake is counted in periods. */
@@ -65,6 +65,8 @@ export class SetupChecks {
   readonly backedStores = new Set<string>();
   /** An agent runs no checks, and the doctor expects none of it. */
   isAgent = false;
+  /** The process that `gossip run` has started. */
+  programPid: number | undefined;
   readonly #peer: Checked;
   readonly #warned = new Set<string>();
   /** How long each current mistake has lasted. */
@@ -84,6 +86,7 @@ export class SetupChecks {
   begin(): void {
     if (!this.#isEnabled) return;
     this.#launcher = findLauncher();
+    if (this.#peer.setup.checks?.isQuiet) return;
     this.#cancel = waitInSteps(this.#peer.setup.environment, PERIOD_MS, () => {
       this.#check();
       return true;
@@ -181,6 +184,7 @@ export class SetupChecks {
       // A worker thread cannot see the listeners of the main thread, which receives the signals.
       isSigtermUnhandled: isMainThread && process.listenerCount("SIGTERM") === 0,
       launcher: this.#launcher,
+      programLauncher: this.programPid === undefined ? undefined : launcherAt(this.programPid),
       stores: this.#heldStores(),
     };
   }

@@ -1,37 +1,34 @@
-// Runs an agent: its peer, its admin service, the health check of the accompanying service, and the signal handling for
-// reload and shutdown.
+// Runs `gossip agent` from its start to its exit, and handles the signals for reload and shutdown.
 
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   checkStart,
-  collapsed,
-  GossipError,
-  kept,
-  monotonicMs,
   observedProject,
   Peer,
   resolveOptions,
   shutDown,
   thrownText,
-  tlsOf,
 } from "gossip/internal/peer.js";
 import type { RedisOptions } from "gossip/internal/redis.js";
 import type { Logger as PinoLogger } from "pino";
-import { Admin } from "../../admin/admin.js";
-import { type AdminOptions, resolveAdminOptions } from "../../admin/common/options.js";
-import { readToken } from "../common/admin-token.js";
+import { resolveAdminOptions } from "../../admin/common/options.js";
 import { EXIT_FAILURE, EXIT_OK, type ExitCode } from "../common/exit-codes.js";
 import { formatDuration } from "../output/output.js";
-import { AgentCheck } from "./agent-check.js";
-import { type AgentRedis, probeRedisPort, redisOptionsOf, startRedis } from "./agent-redis.js";
-import { AgentReload, type ConfigSource } from "./agent-reload.js";
+import {
+  type AgentParts,
+  adminOptionsOf,
+  closeRedis,
+  prepareParts,
+  type Started,
+  startParts,
+  stopParts,
+} from "./agent-parts.js";
+import { redisOptionsOf } from "./agent-redis.js";
+import type { ConfigSource } from "./agent-reload.js";
 import { type FullSettings, peerOptionsOf, topicOf } from "./agent-settings.js";
 import { EndSignals } from "./end-signals.js";
-import { keepInfo, readKeptInfo } from "./kept-info.js";
-import { lazyServers } from "./lazy-admin.js";
+import { readKeptInfo } from "./kept-info.js";
 import { createLogger } from "./log.js";
 import { LogOutput } from "./log-output.js";
-import { PROGRAM_CONCURRENCY, programHandler, runForEach } from "./program-handler.js";
 import type { GivenSettings } from "./settings-precedence.js";
 
 /** How long shutdown may take after the leave has finished or timed out. */
@@ -41,12 +38,8 @@ export const STOP_GRACE_MS = 5_000;
  * shards.
  */
 export const STORES_HAND_OVER_MS = 120_000;
-/** How long shutdown waits for the last change of the peer's name and metadata to be written to the data directory. */
-const SAVE_INFO_TIMEOUT_MS = 2_000;
-/** How long the leave waits for Redis clients to get their last replies. */
-const REDIS_CLOSE_MS = 2_000;
 /** How long flushing the log may take. */
-const FLUSH_MS = 1_000;
+export const FLUSH_MS = 1_000;
 const NEVER = new Promise<never>(() => {});
 
 /** Runs an agent until it has left the cluster, and then exits the process. Throws if the agent cannot start. */
@@ -62,11 +55,7 @@ export async function runAgent(
     if (!peer?.runtime.features.stores.endSuccessorWait()) exit(EXIT_OK, signals);
   });
   const hangups = new Hangups(logger);
-  // Validate the admin options before starting the peer, so that an invalid option fails before other members see the
-  // peer.
-  if (settings.admin !== "none") resolveAdminOptions(await adminOptionsOf(settings));
-  const redis = await redisOptionsOf(settings);
-  if (redis !== undefined) await probeRedisPort(redis);
+  const redis = await prepareParts(settings);
   const starting = startPeer({ settings, logger }, projectDir);
   const started = await Promise.race([starting, signals.first]);
   if (typeof started === "string") {
@@ -118,13 +107,6 @@ async function startPeer(
   return await Peer.start(saved === undefined ? options : { ...options, info: saved.info });
 }
 
-/** A listening peer, with its agent's settings and logger. */
-interface Started {
-  readonly peer: Peer;
-  readonly settings: FullSettings;
-  readonly logger: PinoLogger;
-}
-
 /** What a running agent needs beside its settings: its config file, its Redis options and its signal listeners. */
 interface AgentInputs {
   readonly config: ConfigSource | undefined;
@@ -147,43 +129,18 @@ async function runOrLeave(started: Started, heard: AgentInputs): Promise<void> {
 }
 
 async function run(
-  { peer, settings, logger }: Started,
-  { config, redis: redisOptions, signals, hangups }: AgentInputs,
+  started: Started,
+  { config, redis, signals, hangups }: AgentInputs,
 ): Promise<void> {
-  peer.runtime.checks.isAgent = true;
-  for (const [name, options] of Object.entries(settings.stores)) peer.store(name, options);
-  const redis = redisOptions && (await startRedis(peer, redisOptions, logger));
+  started.peer.runtime.checks.isAgent = true;
+  const parts = await startParts(started, redis, config);
+  hangups.handle(() => void parts.reload.reload());
   // The agent ends if its Redis port cannot listen.
-  const redisFailure = kept(redis?.listening.then(() => NEVER) ?? NEVER);
-  // Collapse repeated log lines, because external programs and checks may fail in the same way many times.
-  const repeating = collapsed(logger, monotonicMs);
-  for (const [name, program] of Object.entries(settings.handlers)) {
-    const handler = programHandler(name, program, settings.handleTimeout);
-    peer.handle(name, { concurrency: PROGRAM_CONCURRENCY }, handler);
-  }
-  const outOfTime = new AbortController();
-  const listening = Object.entries(settings.listeners).map(([key, command]) => {
-    const topic = topicOf(key) ?? key;
-    const timeoutMs = settings.handleTimeout;
-    const parts = { topic, command, timeoutMs, logger: repeating, signal: outOfTime.signal };
-    return runForEach(peer.topic(topic).subscribe(), parts);
-  });
-  const admin = await adminOf({ peer, settings, logger });
-  const check = new AgentCheck(peer, settings, repeating);
-  const reload = new AgentReload({ peer, admin, check, logger, settings, config });
-  hangups.handle(() => void reload.reload());
-  const { dataDir } = settings;
-  const keeping =
-    dataDir === undefined || settings.oneOff
-      ? undefined
-      : keepInfo({ peer, dataDir, reload, logger });
-  const parts = { peer, admin, redis, check, keeping, listening };
-  const running = { ...parts, outOfTime, settings, logger, signals };
-  const signal = await Promise.race([signals.first, admin?.left ?? NEVER, redisFailure]);
+  const redisFailure = parts.redis?.listening.then(() => NEVER) ?? NEVER;
+  const signal = await Promise.race([signals.first, parts.admin?.left ?? NEVER, redisFailure]);
   const reason = signal ?? "a request to the admin service";
-  if (signal !== undefined) logLeaving(reason, running);
-  await end(reason, running);
-  repeating.flushRepeats?.();
+  if (signal !== undefined) logLeaving(reason, parts);
+  await end(reason, parts, signals);
 }
 
 /** Exits the process, even if work is still running. A signal during the exit takes effect immediately. */
@@ -226,27 +183,7 @@ class Hangups {
   }
 }
 
-/** The parts of a running agent that its shutdown has to stop. */
-interface Running {
-  readonly peer: Peer;
-  readonly admin: Admin | undefined;
-  readonly redis: AgentRedis | undefined;
-  readonly check: AgentCheck;
-  /** Resolves once the last change of the peer's name and metadata has been written to the data directory. */
-  readonly keeping: Promise<void> | undefined;
-  /**
-   * One promise for each program given with `--on`. The agent runs such a program for each message of a topic. The
-   * promise resolves when the program has handled the last message.
-   */
-  readonly listening: readonly Promise<void>[];
-  /** Aborted when the shutdown runs out of time, which kills the `--on` programs. */
-  readonly outOfTime: AbortController;
-  readonly settings: FullSettings;
-  readonly logger: PinoLogger;
-  readonly signals: EndSignals;
-}
-
-function logLeaving(reason: string, { peer, settings, logger }: Running): void {
+function logLeaving(reason: string, { peer, settings, logger }: Started): void {
   const within = formatDuration(settings.gracePeriod ?? leaveTimeoutMsOf(settings));
   const message = `leaving because of ${reason}: the others are told, within ${within}`;
   logger.info({ address: peer.address, reason }, message);
@@ -275,8 +212,8 @@ function deadlinesOf(settings: FullSettings): { listenersMs: number; boundMs: nu
  * Leaves the cluster, unless the peer has already left, and stops all parts of the agent. Exits the process if that
  * takes too long.
  */
-async function end(reason: string, running: Running): Promise<void> {
-  const { peer, admin, check, keeping, listening, outOfTime, settings, logger, signals } = running;
+async function end(reason: string, parts: AgentParts, signals: EndSignals): Promise<void> {
+  const { peer, outOfTime, settings, logger } = parts;
   const { address } = peer;
   const { listenersMs, boundMs } = deadlinesOf(settings);
   const listenersTimer = setTimeout(() => outOfTime.abort(), listenersMs);
@@ -287,49 +224,16 @@ async function end(reason: string, running: Running): Promise<void> {
     );
     exit(EXIT_FAILURE, signals);
   }, boundMs);
-  const checkStopped = check.stop();
-  const left = leave(running);
-  await Promise.all([checkStopped, left, ...listening]);
+  await stopParts(parts, () => leave(parts));
   clearTimeout(listenersTimer);
-  await admin?.close();
-  await Promise.race([keeping, sleep(SAVE_INFO_TIMEOUT_MS, undefined, { ref: false })]);
   clearTimeout(timer);
   logger.info({ address, reason }, "ended");
 }
 
 /** With a grace period, a store's last holder serves its Redis clients until it has a successor. */
-async function leave({ peer, redis, settings }: Running): Promise<void> {
-  const onDrain =
-    redis &&
-    (() => Promise.race([redis.close(), sleep(REDIS_CLOSE_MS, undefined, { ref: false })]));
+async function leave({ peer, redis, settings }: AgentParts): Promise<void> {
+  const onDrain = redis && (() => closeRedis(redis));
   if (settings.gracePeriod !== undefined) return await shutDown(peer, { noticeMs: 0, onDrain });
   if (onDrain !== undefined) await onDrain();
   await peer.leave();
-}
-
-/** Starts the admin service, unless it is disabled. */
-async function adminOf({ peer, settings, logger }: Started): Promise<Admin | undefined> {
-  if (settings.admin === "none") return undefined;
-  try {
-    const options = resolveAdminOptions({ ...(await adminOptionsOf(settings)), logger });
-    return await Admin.start(peer, options, await lazyServers());
-  } catch (error) {
-    if (!(error instanceof GossipError) || error.code !== "ADDRESS_IN_USE") throw error;
-    const message = `${error.message} for the admin service, with --admin`;
-    const problem = new GossipError(error.code, message, { cause: error });
-    throw problem;
-  }
-}
-
-async function adminOptionsOf(settings: FullSettings): Promise<AdminOptions> {
-  const { admin, adminAllowedHosts, readOnly, adminTokenFile } = settings;
-  return {
-    address: admin,
-    allowedHosts: adminAllowedHosts,
-    isReadOnly: readOnly,
-    hasStoreAccess: settings.adminStores,
-    hasStoreBrowsing: settings.browseStores,
-    tls: tlsOf(settings),
-    token: adminTokenFile === undefined ? undefined : await readToken(adminTokenFile),
-  };
 }

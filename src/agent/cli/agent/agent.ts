@@ -1,22 +1,10 @@
 // `gossip agent`: runs one peer until it is stopped.
 
 import { Command } from "commander";
-import { metadataHints } from "gossip/internal/peer.js";
 import { addHelp } from "../common/help.js";
+import { type AgentFlags, addAgentFlags, readSettings, showAndCheck } from "./agent-flags.js";
 import { withDevDefaults } from "./dev-agent.js";
-import type { FlagTexts, GivenSettings } from "./settings-precedence.js";
-import {
-  addSettingFlags,
-  flagTextsOf,
-  gatherSettings,
-  mistypedVariables,
-} from "./settings-precedence.js";
-
-interface AgentFlags {
-  readonly config?: string;
-  readonly check?: true;
-  readonly json?: true;
-}
+import { type FlagTexts, flagTextsOf } from "./settings-precedence.js";
 
 const TEXT = `
 Settings are taken from the flags, then from the variables, then from the config file (YAML or JSON,
@@ -44,16 +32,9 @@ With --check-command, --check-http or --check-grpc the metadata key health tells
 the service behind the agent is passing or failing, and health-reason why it fails.`;
 
 export function agentCommand(): Command {
-  const command = addSettingFlags(
+  const command = addAgentFlags(
     new Command("agent").description("run one peer until SIGINT or SIGTERM, and log its steps"),
-  )
-    .option("--config <file>", "a file of settings, YAML or JSON (env: GOSSIP_CONFIG)")
-    .option(
-      "--check",
-      "print each setting with its source, check the files that they name, and exit",
-    )
-    .option("--json", "print JSON with --check; otherwise log it")
-    .action((flags: AgentFlags, self: Command) => agent(flags, flagTextsOf(self)));
+  ).action((flags: AgentFlags, self: Command) => agent(flags, flagTextsOf(self)));
   return addHelp(command, {
     examples: [
       ["gossip agent --name a", "the first peer, on this machine only"],
@@ -70,22 +51,10 @@ export function agentCommand(): Command {
 }
 
 async function agent(flags: AgentFlags, texts: FlagTexts): Promise<void> {
-  const config = flags.config ?? process.env["GOSSIP_CONFIG"];
-  const allTexts: FlagTexts =
-    flags.json === true ? new Map([...texts, ["logFormat", ["json"]]]) : texts;
-  const gather = (): Promise<GivenSettings> => gatherSettings(allTexts, process.env, config);
-  const gathered = await gather();
+  const { config, gathered } = await readSettings(flags, texts);
   const given = config === undefined ? withDevDefaults(gathered, process.env) : gathered;
-  const hints = [...mistypedVariables(process.env), ...metadataHints(given.settings.metadata)];
-  for (const hint of hints) console.error(`gossip: ${hint}`);
-  if (flags.check === true) {
-    const { withKeptInfo } = await import("./kept-info.js");
-    const { settingsJson, settingsTable } = await import("./settings-table.js");
-    const shown = await withKeptInfo(given);
-    console.log(flags.json === true ? settingsJson(shown) : settingsTable(shown));
-  }
+  if (flags.check === true) return await showAndCheck(given, flags);
   // Loaded lazily, so that client commands start without loading the peer.
-  const { checkAgent, runAgent } = await import("./agent-run.js");
-  if (flags.check === true) return await checkAgent(given.settings);
-  await runAgent(given, config === undefined ? undefined : { path: config, gather });
+  const { runAgent } = await import("./agent-run.js");
+  await runAgent(given, config);
 }

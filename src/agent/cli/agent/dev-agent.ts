@@ -2,7 +2,7 @@
 
 import { isDev, projectDataDir, type Variables } from "gossip/internal/peer.js";
 import type { AgentSettings, SettingKey } from "./agent-settings.js";
-import type { GivenSettings } from "./settings-precedence.js";
+import { type GivenSettings, withDefaults } from "./settings-precedence.js";
 
 /**
  * If any of these settings is given, `GOSSIP_DEV` does not apply its defaults. The agent is then configured explicitly,
@@ -33,12 +33,6 @@ const DEV_DEFAULTS: AgentSettings = {
 export function withDevDefaults(given: GivenSettings, variables: Variables): GivenSettings {
   const isPlaced = PLACING_KEYS.some((key) => given.origins.has(key));
   if (isPlaced || variables["NODE_ENV"] === "production" || !isDev(variables)) return given;
-  const settings = { ...given.settings };
-  const origins = new Map(given.origins);
-  for (const [key, value] of Object.entries(DEV_DEFAULTS) as [SettingKey, unknown][]) {
-    if (origins.has(key)) continue;
-    Object.assign(settings, { [key]: value });
-    origins.set(key, "GOSSIP_DEV");
-  }
-  return { settings, origins, projectDir: projectDataDir(process.cwd()) };
+  const projectDir = projectDataDir(process.cwd());
+  return { ...withDefaults(given, DEV_DEFAULTS, "GOSSIP_DEV"), projectDir };
 }

@@ -17,6 +17,7 @@ import {
 import { collect } from "../common/arguments.js";
 import { usage } from "../common/usage.js";
 import {
+  type AgentSettings,
   DEFAULT_SETTINGS,
   type FullSettings,
   peerOptionsOf,
@@ -47,16 +48,16 @@ const PREFIX = "GOSSIP_";
 const EMPTY_FILE: ConfigFile = { settings: {}, lines: new Map() };
 
 /** Adds the flags of all settings to the command. */
-export function addSettingFlags(command: Command): Command {
-  for (const key of SETTING_KEYS) command.addOption(flagOf(key));
+export function addSettingFlags(command: Command, defaults?: AgentSettings): Command {
+  for (const key of SETTING_KEYS) command.addOption(flagOf(key, defaults));
   return command;
 }
 
-function flagOf(key: SettingKey): Option {
+function flagOf(key: SettingKey, defaults?: AgentSettings): Option {
   const { flag, description, isRepeatable, choices, isSecret } = settingOf(key);
   const notes = [
     isRepeatable ? "can be repeated" : "",
-    defaultText(key),
+    defaultText(key, { ...DEFAULT_SETTINGS, ...defaults }),
     `env: ${variableOf(key)}`,
   ];
   const note = notes.filter((part) => part !== "").join("; ");
@@ -69,9 +70,9 @@ function flagOf(key: SettingKey): Option {
   return option.hideHelp(isSecret === true);
 }
 
-function defaultText(key: SettingKey): string {
+function defaultText(key: SettingKey, defaults: AgentSettings): string {
   if (key === "logFormat") return "default: pretty on a terminal, else json";
-  const value = Object.entries(DEFAULT_SETTINGS).find(([name]) => name === key)?.[1];
+  const value = defaults[key];
   const text = value === undefined ? "" : settingOf(key).show(value);
   return text === "" || text === "false" ? "" : `default: ${text}`;
 }
@@ -139,6 +140,22 @@ export async function gatherSettings(
   // The cast is safe: each value has passed its setting's schema or parser.
   const settings = given as FullSettings;
   checkTogether(settings, origins);
+  return { settings, origins };
+}
+
+/** Applies `defaults` to the settings that were not given. `origin` is shown as their source, in place of "default". */
+export function withDefaults(
+  given: GivenSettings,
+  defaults: AgentSettings,
+  origin?: string,
+): GivenSettings {
+  const settings = { ...given.settings };
+  const origins = new Map(given.origins);
+  for (const [key, value] of Object.entries(defaults) as [SettingKey, unknown][]) {
+    if (origins.has(key)) continue;
+    Object.assign(settings, { [key]: value });
+    if (origin !== undefined) origins.set(key, origin);
+  }
   return { settings, origins };
 }
 

@@ -18,6 +18,8 @@ export interface CommandHelp {
   readonly text?: string;
   /** A more specific meaning of exit code 1. */
   readonly failure?: string;
+  /** Further lines for the list of exit codes. */
+  readonly otherCodes?: readonly string[];
 }
 
 /** Appends the examples, text and exit codes to the command's help. */
@@ -43,6 +45,7 @@ export function addHelp(command: Command, lesson: CommandHelp): Command {
     `  ${EXIT_OK}  ${EXIT_MEANINGS[EXIT_OK]}`,
     `  ${EXIT_FAILURE}  ${failure}`,
     ...codes,
+    ...(lesson.otherCodes ?? []).map((line) => `  ${line}`),
   ];
   return command.addHelpText("after", lines.join("\n"));
 }
