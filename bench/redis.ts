@@ -1,0 +1,82 @@
+// Commands a second through ioredis: three agents with --redis beside one Redis. Needs redis-server.
+//   --rounds 5   turns of each system, after two to warm up
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { Redis } from "ioredis";
+import { median } from "../src/verification/experiments/statistics.js";
+import { startBroker } from "./messages/brokers.js";
+import { startAgent } from "./support/agent.js";
+import { residentMbOf } from "./support/process-figures.js";
+import { printTable } from "./support/report.js";
+import { inTurns, pairedRatio } from "./support/turns.js";
+
+const { values: flags } = parseArgs({ options: { rounds: { type: "string", default: "5" } } });
+const TURN_MS = 1_000;
+const IDLE_MS = 20_000;
+const KEYS = 10_000;
+const VALUE = "v".repeat(200);
+const LIMITER = `local hits = redis.call("INCR", KEYS[1])
+if hits == 1 then redis.call("PEXPIRE", KEYS[1], 60000) end
+return { hits, redis.call("PTTL", KEYS[1]) }`;
+
+const any = (count = KEYS) => Math.floor(Math.random() * count);
+const range = (length) => Array.from({ length }, (_, index) => index);
+
+/** For each row: the commands in flight, and one command. */
+const WORKLOADS = {
+  "SET with a lifetime": [48, (redis) => redis.set(`text:${any()}`, VALUE, "EX", 600)],
+  GET: [48, (redis) => redis.get(`text:${any()}`)],
+  "GET, one at a time": [1, (redis) => redis.get(`text:${any()}`)],
+  "HSET among 10 fields": [48, (redis) => redis.hset(`hash:${any()}`, any(10), any())],
+  "A limiter's script": [48, (redis) => redis.limit(`hits:${any()}`)],
+  "The same for one key": [48, (redis) => redis.limit("hits")],
+  "ZINCRBY among 10,000": [48, (redis) => redis.zincrby("scores", 1, any())],
+};
+
+async function startAgents() {
+  const agents = [];
+  for (const _ of range(3)) {
+    const seeds = agents.map(({ address }) => `--seed=${address}`);
+    const agent = await startAgent(".", "127.0.0.1:0", "--redis=127.0.0.1:0", ...seeds);
+    const { redis } = JSON.parse(await agent.lines.next((text) => text.includes("Redis protocol")));
+    agents.push(Object.assign(agent, { redis }));
+  }
+  return agents;
+}
+
+async function connect(addresses) {
+  const scripts = { limit: { numberOfKeys: 1, lua: LIMITER } };
+  const clients = addresses.map((address) => new Redis(`redis://${address}`, { scripts }));
+  await Promise.all(range(KEYS).map((index) => clients[0].set(`text:${index}`, VALUE)));
+  await clients[0].zadd("scores", ...range(KEYS).flatMap((index) => [index, index]));
+  return clients;
+}
+
+async function rateOf(clients, [inFlight, command]) {
+  const startMs = performance.now();
+  let count = 0;
+  const lane = async (index) => {
+    for (; performance.now() < startMs + TURN_MS; count += 1)
+      await command(clients[index % clients.length]);
+  };
+  await Promise.all(range(inFlight).map(lane));
+  return (1_000 * count) / (performance.now() - startMs);
+}
+
+const [broker, agents] = [await startBroker("redis"), await startAgents()];
+await sleep(IDLE_MS);
+const idleMb = median(agents.map(({ process }) => residentMbOf([process.pid])));
+const teams = [await connect(agents.map(({ redis }) => redis)), await connect([broker.address])];
+const rows = [];
+for (const [name, workload] of Object.entries(WORKLOADS)) {
+  const turns = (rounds) => inTurns(teams, rounds, (team) => rateOf(team, workload));
+  await turns(2);
+  const [ours, theirs] = await turns(Number(flags.rounds));
+  const text = (rates) => median(rates).toLocaleString("en", { maximumSignificantDigits: 3 });
+  rows.push([name, text(ours), text(theirs), pairedRatio(ours, theirs).toFixed(2)]);
+}
+printTable(["commands a second", "three agents", "Redis", "ratio"], rows);
+console.log(`An idle agent takes ${Math.round(idleMb)} MB.`);
+for (const client of teams.flat()) client.disconnect();
+await Promise.all([broker.server, ...agents].map((child) => child.stop()));
