@@ -35,6 +35,9 @@ export interface Command {
   /** The number of words, with the name. If negative, the least number. */
   readonly arity: number;
   readonly order: (client: Client, words: Words) => Order;
+  /** An upper bound on the number of keys. Default 1. */
+  readonly keyCount?: (client: Client, words: Words) => number;
+  readonly isScript?: boolean;
   readonly run: (client: Client, words: Words) => Reply | Promise<Reply>;
   /** Set for a command that names keys, so that a transaction can join its parts with those of others. */
   readonly plan?: (client: Client, words: Words) => Plan;

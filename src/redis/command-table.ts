@@ -4,7 +4,6 @@ import { encodeMessage, keyOf } from "../pubsub/channel-messages.js";
 import { type Client, type Command, type Commands, command, type Words } from "./client.js";
 import { CONNECTION_COMMANDS } from "./connection-commands.js";
 import { KEY_COMMAND_GROUPS, type Plan, type PlannedCommand } from "./core/key-commands.js";
-import { LIMITS } from "./core/limits.js";
 import { failSyntax, flatten, OK, type Reply } from "./core/replies.js";
 import { runParts } from "./parts.js";
 import { TRANSACTION_COMMANDS } from "./transactions.js";
@@ -24,10 +23,8 @@ function planned(arity: number, plan: (client: Client, words: Words) => Plan): C
 function forKeys(group: Readonly<Record<string, PlannedCommand>>): Commands {
   const entries = Object.entries(group).map(([name, { arity, plan, takesSeveralKeys }]) => {
     const single = planned(arity, (client, words) => plan(client.database, words));
-    // The later keys of a long command start after its first, so later commands must wait for all of them.
-    const order: Command["order"] = (_, words) =>
-      words.length > LIMITS.runningCommands ? "alone" : "keys";
-    return [name, takesSeveralKeys ? { ...single, order } : single];
+    const keyCount: Command["keyCount"] = (_, words) => words.length - 1;
+    return [name, takesSeveralKeys ? { ...single, keyCount } : single];
   });
   return Object.fromEntries(entries);
 }
@@ -56,13 +53,15 @@ const LISTING_COMMANDS: Commands = {
   flushall: flush(() => undefined),
 };
 
+function script(isSha: boolean): Command {
+  const plan = ({ services, database }: Client, words: Words): Plan =>
+    services.scripts.plan(database, words, isSha);
+  return { ...planned(-3, plan), isScript: true };
+}
+
 const SCRIPT_COMMANDS: Commands = {
-  eval: planned(-3, ({ services, database }, words) =>
-    services.scripts.plan(database, words, false),
-  ),
-  evalsha: planned(-3, ({ services, database }, words) =>
-    services.scripts.plan(database, words, true),
-  ),
+  eval: script(false),
+  evalsha: script(true),
   "script|load": command(3, "keys", ({ services }, [, , source = ""]) =>
     services.scripts.load(source),
   ),

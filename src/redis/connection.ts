@@ -17,9 +17,17 @@ import { replyTooLarge } from "./parts.js";
 const MAX_UNSENT_BYTES = 1_048_576;
 /** How far the input is read ahead of the commands. */
 const READ_AHEAD_BYTES = 65_536;
+/**
+ * The size of a reply is known only when it arrives. So a connection begins with few keys at once, takes one more with
+ * each reply, and takes fewer if replies like the latest would add up to more than `bytes`.
+ */
+const WINDOW = { firstKeys: 8, bytes: 4 * 1_048_576 };
+/** A long pipeline goes on after the next flush, so that other connections get their turns. */
+const COMMANDS_IN_ONE_TURN = 1_024;
 
 /** The place of a reply in the output. */
 interface Slot {
+  readonly keyCount: number;
   text: string | undefined;
 }
 
@@ -40,6 +48,9 @@ export class Connection {
   readonly #slots = new LinkedQueue<Slot>();
   /** The bytes of the running commands and of the replies in the slots. */
   #heldBytes = 0;
+  /** The keys of the commands in the slots, and how many there may be. */
+  #keyCount = 0;
+  #window = WINDOW.firstKeys;
   #output = "";
   #runningCount = 0;
   #runningOrder: Order = "keys";
@@ -118,21 +129,21 @@ export class Connection {
 
   /** Starts as many commands as may run now. Returns true if it has used up the input. */
   #startCommands(): boolean {
-    for (let count = 0; this.#stage !== "closing" && !this.#isCongested; count += 1) {
+    for (let count = 0; count < COMMANDS_IN_ONE_TURN; count += 1) {
       const isBusy = this.#runningCount > 0;
-      if (this.#slots.size >= LIMITS.runningCommands) return false;
-      if (isBusy && this.#runningOrder === "alone") return false;
-      // A long pipeline goes on after the next flush, so that other connections get their turns.
-      if (this.#output.length > MAX_UNSENT_BYTES || count > 16 * LIMITS.runningCommands)
-        return false;
+      if (this.#stage === "closing" || (isBusy && this.#runningOrder === "alone")) return false;
+      if (this.#isCongested || this.#output.length > MAX_UNSENT_BYTES) return false;
       this.#next ??= this.#read();
       if (this.#next === undefined) return true;
       const { command, words } = this.#next;
       const order = command.order(this.#client, words);
-      if (isBusy && order !== this.#runningOrder) return false;
+      const keyCount = Math.max(1, command.keyCount?.(this.#client, words) ?? 1);
+      // A command with more keys than the window runs alone. That keeps its order, although its keys start in turns.
+      if (isBusy && (order !== this.#runningOrder || this.#keyCount + keyCount > this.#window))
+        return false;
       this.#next = undefined;
       this.#runningOrder = order;
-      this.#start(command, words);
+      this.#start(command, words, keyCount);
       if (this.#client.hasQuit) this.close();
     }
     return false;
@@ -151,20 +162,20 @@ export class Connection {
       const reply = replyOfError(error);
       const problem = error instanceof ProtocolError ? reply.message.slice(4) : "an internal error";
       client.services.figures.warnOnce(`closed a connection: ${problem}`);
-      this.#fill(this.#newSlot(), reply);
+      this.#fill(this.#newSlot(1), reply);
       this.close();
       return undefined;
     }
   }
 
-  #start(command: Command, words: Words): void {
+  #start(command: Command, words: Words, keyCount: number): void {
     let result: Reply | Promise<Reply>;
     try {
       result = command.run(this.#client, words);
     } catch (error) {
       result = replyOfError(error);
     }
-    const slot = this.#newSlot();
+    const slot = this.#newSlot(keyCount);
     if (!isPromise(result)) return this.#fill(slot, result);
     const bytes = sizeOf(words);
     this.#runningCount += 1;
@@ -179,22 +190,31 @@ export class Connection {
 
   /** Sends a message, or the confirmation of a subscription. Neither waits for the reply to a running command. */
   #send(reply: Reply): void {
+    if (this.#socket.destroyed) return;
     this.#output += encodeReply(reply, this.#client.protocol);
+    if (this.#output.length > MAX_UNSENT_BYTES) this.#countBytes();
     this.#schedule();
   }
 
-  #newSlot(): Slot {
-    return this.#slots.push({ text: undefined }).value;
+  #newSlot(keyCount: number): Slot {
+    this.#keyCount += keyCount;
+    return this.#slots.push({ keyCount, text: undefined }).value;
   }
 
   #fill(slot: Slot, reply: Reply): void {
     slot.text = this.#encode(reply);
-    this.#heldBytes += slot.text.length;
-    for (let text = this.#slots.first?.text; text !== undefined; text = this.#slots.first?.text) {
+    const { length } = slot.text;
+    const fittingKeys = Math.ceil((WINDOW.bytes * slot.keyCount) / (length + 1));
+    this.#window = Math.min(this.#window + 1, fittingKeys, LIMITS.runningKeys);
+    this.#heldBytes += length;
+    for (let first = this.#slots.first; first?.text !== undefined; first = this.#slots.first) {
       this.#slots.shift();
-      this.#heldBytes -= text.length;
-      this.#output += text;
+      this.#keyCount -= first.keyCount;
+      this.#heldBytes -= first.text.length;
+      if (!this.#socket.destroyed) this.#output += first.text;
     }
+    // Many large replies can arrive before the next turn, so each counts at once.
+    if (length > READ_AHEAD_BYTES) this.#countBytes();
     this.#schedule();
   }
 
@@ -204,7 +224,7 @@ export class Connection {
       if (each instanceof Refusal) services.figures.onRefusal(each);
     try {
       const text = encodeReply(reply, protocol);
-      if (text.length <= 2 * LIMITS.replyBytes) return text;
+      if (text.length <= LIMITS.replyBytes) return text;
     } catch {
       // The reply is longer than the longest string.
     }

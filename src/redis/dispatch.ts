@@ -2,7 +2,7 @@
 
 import { type Client, type Command, command, type Words } from "./client.js";
 import { COMMANDS, CONTAINERS } from "./command-table.js";
-import { checkArity, KEY_COMMANDS } from "./core/key-commands.js";
+import { checkArity } from "./core/key-commands.js";
 import { refusalOf } from "./core/refused-commands.js";
 import { caught, ErrorReply, fail, failArity, Refusal } from "./core/replies.js";
 import { checkValueSize } from "./core/value-size.js";
@@ -24,7 +24,11 @@ const PROBES = new Set(["client|setinfo", "client|maint_notifications"]);
 export function dispatch(client: Client, request: Words | Refusal): Command {
   const found = request instanceof Refusal ? request : caught(() => accept(client, request));
   if (!(found instanceof ErrorReply)) return found;
-  if (client.transaction !== undefined) client.transaction.isAborted = true;
+  if (client.transaction === undefined) return command(0, "keys", () => found);
+  client.transaction.isAborted = true;
+  // As in Redis, even a faulty EXEC ends its transaction.
+  if (!(request instanceof Refusal) && nameOf(request) === "exec")
+    return dispatch(client, ["exec"]);
   return command(0, "keys", () => found);
 }
 
@@ -46,8 +50,7 @@ function accept(client: Client, words: Words): Command {
   if (transaction === undefined || NEVER_QUEUED.has(name)) return found;
   if (NOT_IN_TRANSACTION.has(name))
     throw new Refusal(`${name.toUpperCase()} in a transaction`, "send it before MULTI");
-  const keyCount = KEY_COMMANDS.get(name)?.takesSeveralKeys ? words.length : 1;
-  const reply = enqueue(transaction, found, words, keyCount);
+  const reply = enqueue(client, transaction, found, words);
   return command(0, "keys", () => reply);
 }
 

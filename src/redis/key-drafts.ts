@@ -11,11 +11,15 @@ import { LIMITS } from "./core/limits.js";
 import type { Figures } from "./figures.js";
 import { type Content, decodeContent, encodeContent } from "./stored-format.js";
 
-/** Large collections stay decoded, up to a total length of their texts. Comparing a text is far cheaper than parsing it. */
+/**
+ * Large collections stay decoded, up to a total length of their texts. Comparing a text is far cheaper than parsing it.
+ * Commands change such a collection in place, so a changed draft must forget it before the next draft is opened.
+ */
 const DECODED = { leastBytes: 8_192, totalBytes: 2 * MAX_VALUE_BYTES };
 /**
- * A rewrite keeps the key's expiry if it would move by less than both of these. A busy key often gets the same lifetime
- * again, and only writes that keep the expiry take turns at the holder, so a distant agent could otherwise starve.
+ * A rewrite keeps the key's expiry if it would move by less than both of these. The holder lets the oldest of
+ * competing updates win, but only among writes that keep the expiry. Without this tolerance, an agent that renews a busy
+ * key's lifetime with every write could starve the other agents.
  */
 const SAME_EXPIRY = { withinMs: 25, shareOfLifetime: 0.01 };
 
@@ -68,6 +72,11 @@ export class KeyDrafts {
     return text;
   }
 
+  forget(stored: string): void {
+    this.#decodedBytes -= this.#decoded.get(stored)?.text.length ?? 0;
+    this.#decoded.delete(stored);
+  }
+
   #decode(stored: string, text: string): Content {
     const known = text.length < DECODED.leastBytes ? undefined : this.#decoded.get(stored);
     if (known?.text === text) return known.content;
@@ -78,13 +87,12 @@ export class KeyDrafts {
 
   #remember(stored: string, text: string, content: Content): void {
     if (text.length < DECODED.leastBytes || typeof content.value === "string") return;
-    this.#decodedBytes += text.length - (this.#decoded.get(stored)?.text.length ?? 0);
-    this.#decoded.delete(stored);
+    this.forget(stored);
+    this.#decodedBytes += text.length;
     this.#decoded.set(stored, { text, content });
-    for (const [key, oldest] of this.#decoded) {
+    for (const oldest of this.#decoded.keys()) {
       if (this.#decodedBytes <= DECODED.totalBytes) break;
-      this.#decoded.delete(key);
-      this.#decodedBytes -= oldest.text.length;
+      this.forget(oldest);
     }
   }
 }
@@ -113,6 +121,7 @@ class OpenDraft implements KeyDraft {
 
   toRewrite(): Rewrite {
     const { value, expiry, nowMs } = this.cell;
+    this.#drafts.forget(this.#stored);
     if (value === undefined) return { value, ttlMs: undefined };
     const leftMs = expiry === undefined ? 0 : Number(expiry.atMs - nowMs);
     const isNamed = expiry !== undefined && (expiry.isAbsolute || leftMs > MAX_TTL_MS);

@@ -10,7 +10,7 @@ import type { EncodedStore } from "../store/encoded-store.js";
 import type { Environment } from "../transport/host/environment.js";
 import type { Part } from "./core/key-commands.js";
 import { DELETE } from "./core/lifetimes.js";
-import { caught, ErrorReply, type Reply } from "./core/replies.js";
+import { caught, ErrorReply, Failure, type Reply } from "./core/replies.js";
 import { tooLarge } from "./core/value-size.js";
 import type { Figures } from "./figures.js";
 import { ABSENT, type Found, type KeyDraft, KeyDrafts } from "./key-drafts.js";
@@ -126,6 +126,6 @@ export function replyOfError(error: unknown): ErrorReply {
   const text = bytesOf(thrownText(error));
   if (code === "INVALID_VALUE") return tooLarge();
   if (code === "STORE_FULL")
-    return new ErrorReply(`OOM command not allowed when used memory > 'maxmemory': ${text}`);
-  return new ErrorReply(`ERR the command failed, and may have taken effect: ${text}`);
+    return new Failure(`OOM command not allowed when used memory > 'maxmemory': ${text}`);
+  return new Failure(`ERR the command failed, and may have taken effect: ${text}`);
 }

@@ -2,10 +2,10 @@
 //
 // This file calls the module's binary interface itself. The package's JavaScript can only start an engine
 // asynchronously, but a stopped script's successors in the same batch need a new engine at once. It also gives the C
-// code a stack of 64 KiB, which overflows into the engine's data without an error.
+// code a small stack, which overflows into the engine's data without an error.
 
 import { createHash } from "node:crypto";
-import { doubleReply, MAX_INTEGER } from "./core/numbers.js";
+import { doubleReply } from "./core/numbers.js";
 import { ErrorReply, isList, Refusal, type Reply } from "./core/replies.js";
 
 const STACK_BYTES = 8 * 1_048_576;
@@ -192,11 +192,8 @@ export class LuaEngine {
         return null;
       case TAG.boolean:
         return memory[start] === 0 ? null : 1;
-      case TAG.integer: {
-        // A number beyond 64 bits arrives as the largest integer, and is the smallest in Redis.
-        const integer = memory.readBigInt64LE(start);
-        return integer === MAX_INTEGER ? -MAX_INTEGER - 1n : integer;
-      }
+      case TAG.integer:
+        return memory.readBigInt64LE(start);
       case TAG.double:
         return doubleReply(memory.readDoubleLE(start));
       case TAG.bulk:
@@ -208,7 +205,7 @@ export class LuaEngine {
       case TAG.scriptError:
         return new ErrorReply(`ERR ${memory.toString("latin1", start + 4, this.#at)}`);
       default:
-        throw new Refusal("a script that returns a big number or verbatim text", "return a string");
+        throw new Error(`the reply has the unknown tag ${tag}`);
     }
   }
 

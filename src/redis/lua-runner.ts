@@ -9,10 +9,16 @@ import { Refusal, type Reply } from "./core/replies.js";
 import { compileEngine, LuaEngine } from "./lua-engine.js";
 import { CHANGED_TABLES, CHECK_SCRIPT, PRELUDE, RUN_SCRIPT } from "./lua-prelude.js";
 
-/** A script without these words ends by itself, and soon. It runs without the time limit, which costs a thread. */
-const MAY_RUN_LONG = /\b(while|for|repeat|function|load\w*|g?find|g?match|gsub)\b/;
-/** A script that was stopped is refused for this long, so that repeating it cannot block the agent. */
-const BAN_MS = 5_000;
+/**
+ * The time limit costs a thread for each run, so it applies only to a script with one of these words. Any other script
+ * has no loop, and calls no library function that loops for longer than its data take.
+ */
+const MAY_RUN_LONG = /\b(while|for|repeat|function|load\w*|g?find|g?match|gsub|rep)\b/;
+/**
+ * A script that was stopped is refused for this long, so that repeating it cannot block the agent. Meanwhile a script
+ * that has never finished gets only a share of the time, because it may be the same loop with other values in its text.
+ */
+const BAN = { ms: 5_000, shareForNewScripts: 0.1 };
 const CALL_TASK = new VmScript("task()");
 
 export class Script {
@@ -20,6 +26,9 @@ export class Script {
   readonly mayRunLong: boolean;
   /** Whether the script may change its database, so that a declared key does not tell which key it touches. */
   readonly maySelect: boolean;
+  /** Whether a trial run has shown that the script touches the one key that it declares. */
+  usesFirstKey = false;
+  hasFinished = false;
   bannedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(source: string) {
@@ -40,6 +49,7 @@ export interface Attempt {
 export class LuaRunner {
   readonly #enginePath: URL | string;
   readonly #environment: Environment;
+  #bannedUntilMs = Number.NEGATIVE_INFINITY;
   #module: object | undefined;
   #engine: LuaEngine | undefined;
   #sandbox: { task?: () => Reply } | undefined;
@@ -60,26 +70,36 @@ export class LuaRunner {
     const task = (engine: LuaEngine): Reply =>
       engine.run(RUN_SCRIPT, keyCount, all, attempt.onCall);
     if (!script.mayRunLong) return this.#withEngine(task);
-    while (this.#environment.now() >= script.bannedUntilMs) {
+    for (
+      let now = this.#environment.now();
+      now >= script.bannedUntilMs;
+      now = this.#environment.now()
+    ) {
+      const isSuspect = !script.hasFinished && now < this.#bannedUntilMs;
+      const limitMs = LIMITS.scriptMs * (isSuspect ? BAN.shareForNewScripts : 1);
       const start = process.cpuUsage();
-      const reply = this.#withEngine((engine) => this.#withinTime(() => task(engine)));
-      if (reply !== undefined) return reply;
+      const reply = this.#withEngine((engine) => this.#within(limitMs, () => task(engine)));
+      if (reply !== undefined) {
+        script.hasFinished = true;
+        return reply;
+      }
       attempt.reset();
       // If the process got little CPU time, it was paused or starved, and the script is not to blame.
       const { user, system } = process.cpuUsage(start);
-      const wasBusy = (user + system) / 1_000 > LIMITS.scriptMs / 5;
-      if (wasBusy) script.bannedUntilMs = this.#environment.now() + BAN_MS;
+      if ((user + system) / 1_000 < limitMs / 5) continue;
+      script.bannedUntilMs = this.#environment.now() + BAN.ms;
+      this.#bannedUntilMs = script.bannedUntilMs;
     }
     const kind = `a script that runs for over ${LIMITS.scriptMs} ms`;
     throw new Refusal(kind, "look for an endless loop, or let it do less");
   }
 
   /** Returns undefined if the time ran out. */
-  #withinTime(task: () => Reply): Reply | undefined {
+  #within(limitMs: number, task: () => Reply): Reply | undefined {
     this.#sandbox ??= createContext();
     this.#sandbox.task = task;
     try {
-      return CALL_TASK.runInContext(this.#sandbox, { timeout: LIMITS.scriptMs });
+      return CALL_TASK.runInContext(this.#sandbox, { timeout: limitMs });
     } catch (error) {
       if (thrownCode(error) !== "ERR_SCRIPT_EXECUTION_TIMEOUT") throw error;
       this.#engine = undefined;

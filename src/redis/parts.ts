@@ -35,7 +35,7 @@ export function joined(
 ): Part {
   const command = write(2, (cell) => {
     const undo = cell.checkpoint();
-    const limit = group.length > LIMITS.runningCommands ? replyLimit() : undefined;
+    const limit = group.length > LIMITS.runningKeys ? replyLimit() : undefined;
     const replies: Reply[] = [];
     for (const { command, args } of group) {
       const reply = caught(() => command.run(cell, args));
@@ -54,7 +54,7 @@ export function joined(
 /** Runs parts key by key, and returns their replies in order. It starts the first keys at once, and never rejects. */
 export async function runParts(keyspace: Keyspace, parts: readonly Part[]): Promise<Reply[]> {
   const groups = groupsOf(parts);
-  const limit = groups.length > LIMITS.runningCommands ? replyLimit() : undefined;
+  const limit = groups.length > LIMITS.runningKeys ? replyLimit() : undefined;
   const replies = new Map<Part, Reply>();
   const runGroup = async (group: Part[]): Promise<void> => {
     const first = group[0] as Part;
@@ -64,8 +64,7 @@ export async function runParts(keyspace: Keyspace, parts: readonly Part[]): Prom
     for (const [index, part] of group.entries())
       replies.set(part, isJoined ? (reply[index] ?? null) : reply);
   };
-  while (groups.length > 0)
-    await Promise.all(groups.splice(0, LIMITS.runningCommands).map(runGroup));
+  while (groups.length > 0) await Promise.all(groups.splice(0, LIMITS.runningKeys).map(runGroup));
   return parts.map((part) => replies.get(part) ?? null);
 }
 

@@ -33,8 +33,8 @@ type Place = Pick<Part, "database" | "key">;
 const SCRIPT_BYTES = 300;
 /** The prelude calls these names to have a script refused. */
 const PRELUDE_REFUSALS = new Map<string, [kind: string, advice: string]>([
-  ["setresp", ["a script that calls redis.setresp(3)", "use the replies of RESP2"]],
-  ["format", ["a script that formats an integer of over 32 bits", "use %d or %.0f"]],
+  ["resp3", ["a script that uses the types of RESP3", "use the replies of RESP2"]],
+  ["width", ["a script that packs or formats an integer of over 32 bits", "use a double, or %d"]],
   ["depth", ["a script's reply with over 50 levels", "return it with cjson.encode"]],
 ]);
 
@@ -98,7 +98,7 @@ export class Scripts {
       return refusal ?? reply;
     };
     let place: Place | undefined = { database, key: words[0] ?? "" };
-    if (keyCount !== 1 || script.maySelect) {
+    if (keyCount !== 1 || !script.usesFirstKey) {
       // Which key the script touches first cannot depend on a value, so a trial run up to that point finds the key.
       const { random } = this.#environment;
       const cell = new Cell(
@@ -109,6 +109,8 @@ export class Scripts {
       );
       const trial = new ScriptRun(database, cell, undefined);
       const reply = evaluate(trial);
+      const isFirstKey = keyCount === 1 && trial.firstPlace?.key === place.key;
+      script.usesFirstKey = isFirstKey && !script.maySelect;
       place = trial.firstPlace;
       if (place === undefined) return { parts: [], combine: () => reply };
     }

@@ -1,6 +1,7 @@
 // These texts are format 1, which every later release must read. Never change them.
 
 import { expect, test } from "vitest";
+import { SortedSet } from "./core/sorted-set.js";
 import { bytesOf, decodeContent, encodeContent, keyIn, storedKey } from "./stored-format.js";
 
 test.each([
@@ -44,12 +45,18 @@ test.each([
     '\x02{"redis":1,"type":"list","items":["a","a"]}',
   ],
   [
-    { value: { type: "zset", items: new Map(Object.entries({ a: 0.5, b: -Infinity })) } },
+    {
+      value: {
+        type: "zset",
+        items: new SortedSet(new Map(Object.entries({ a: 0.5, b: -Infinity }))),
+      },
+    },
     '\x02{"redis":1,"type":"zset","items":["a",0.5,"b","-Infinity"]}',
   ],
 ])("the content %j is stored as %j", (content, text) => {
   expect(encodeContent(content)).toBe(text);
   expect(decodeContent(text)).toEqual(content);
+  expect(encodeContent(decodeContent(text))).toBe(text);
 });
 
 test("another program's JSON reads as its text, and a later format is refused", () => {

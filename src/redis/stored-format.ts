@@ -17,6 +17,7 @@ import { MAX_VALUE_BYTES } from "../store/core/model/store-frames.js";
 import { BYTES_MARK } from "../store/store-values.js";
 import type { Value } from "./core/cell.js";
 import { flatten, Refusal } from "./core/replies.js";
+import { SortedSet } from "./core/sorted-set.js";
 
 const FORMAT = 1;
 const ESCAPE = "␛";
@@ -104,9 +105,10 @@ function itemsOf(value: Value): Envelope["items"] {
   if (typeof value === "string") return [value];
   if (value.type === "list" || value.type === "set") return [...value.items];
   if (value.type === "hash") return flatten(value.items);
-  return flatten(value.items).map((item) =>
-    item === Infinity || item === -Infinity ? String(item) : item,
-  );
+  const items: Envelope["items"] = [];
+  for (const [member, score] of value.items.entries)
+    items.push(member, Number.isFinite(score) ? score : String(score));
+  return items;
 }
 
 function valueIn({ redis, type, items }: Envelope): Value {
@@ -115,7 +117,7 @@ function valueIn({ redis, type, items }: Envelope): Value {
     if (type === "list") return { type, items: items as string[] };
     if (type === "set") return { type, items: new Set(items as string[]) };
     if (type === "hash") return { type, items: mapOf(items, String) };
-    if (type === "zset") return { type, items: mapOf(items, Number) };
+    if (type === "zset") return { type, items: new SortedSet(mapOf(items, Number)) };
   }
   throw new Refusal("a value in an unknown format", "upgrade this agent, or delete the key");
 }

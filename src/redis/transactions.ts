@@ -2,12 +2,13 @@
 
 import type { Client, Command, Commands, Order, Transaction, Words } from "./client.js";
 import { command } from "./client.js";
-import { type Plan, partOf } from "./core/key-commands.js";
+import { type Part, type Plan, partOf } from "./core/key-commands.js";
 import { EXISTS } from "./core/lifetimes.js";
 import { LIMITS, sizeOf } from "./core/limits.js";
 import {
   caught,
   ErrorReply,
+  Failure,
   fail,
   isList,
   NULL_ARRAY,
@@ -26,27 +27,25 @@ const KEY_BY_KEY =
 type Queued = Transaction["queued"];
 
 export function enqueue(
+  client: Client,
   transaction: Transaction,
   command: Command,
   words: Words,
-  keyCount: number,
 ): Reply {
   if (transaction.isAborted) return QUEUED;
   transaction.bytes += sizeOf(words);
   if (transaction.bytes > LIMITS.commandBytes)
     throw new Refusal("a transaction of over 32 MiB", "send less at once");
   transaction.queued.push({ command, words });
-  transaction.keyCount += keyCount;
+  transaction.keyCount += command.keyCount?.(client, words) ?? 1;
   return QUEUED;
 }
 
-function orderOfExec(client: Client): Order {
-  const { transaction, watched } = client;
-  if (transaction === undefined) return "keys";
-  const isPlain = transaction.queued.every(
-    ({ command, words }) => command.order(client, words) === "keys",
-  );
-  return isPlain && !watched && transaction.keyCount <= LIMITS.runningCommands ? "keys" : "alone";
+/** Only a transaction of plain commands for keys starts all its work at once, so that later commands need not wait. */
+function orderOfExec({ transaction, watched }: Client): Order {
+  const isPlain =
+    transaction?.queued.every(({ command }) => command.plan && !command.isScript) ?? true;
+  return isPlain && !watched ? "keys" : "alone";
 }
 
 async function exec(client: Client): Promise<Reply> {
@@ -98,36 +97,66 @@ async function runAlone(client: Client, { command, words }: Queued[number]): Pro
   }
 }
 
-/** Runs the commands for keys, and then publishes the messages, so that a subscriber finds all writes. */
+/** Runs the commands for keys. Then it publishes the messages unless a key has failed, so a subscriber finds all writes. */
 async function runAtOnce(
   client: Client,
   queued: Queued,
   watched: Client["watched"],
 ): Promise<Reply> {
-  const { keyspace, figures } = client.services;
-  const { database } = client;
+  const { database, name } = client;
   const plans = queued.map((each) => planInTransaction(client, each));
   const parts = plans.flatMap((plan) => plan?.parts ?? []);
-  const keyCount = groupsOf(watched ? [watched.place, ...parts] : parts).length;
-  const place = watched?.place ?? parts[0];
-  let result: Reply = [];
-  if (watched && (watched.hasSecondKey || keyCount > 1)) result = secondKeyRefusal();
-  else if (keyCount > 1) {
-    figures.warnOnce(KEY_BY_KEY);
-    result = await runParts(keyspace, parts);
-  } else if (place !== undefined) result = await keyspace.run(joined(place, parts), watched?.watch);
+  const scripts = plans.flatMap(
+    (plan, index) => (queued[index]?.command.isScript && plan?.parts) || [],
+  );
+  const refused = plans.find(
+    (plan) => plan?.parts.length === 0 && plan.combine([]) instanceof Refusal,
+  );
+  const result = refused?.combine([]) ?? (await runKeys(client, parts, scripts, watched));
   if (!isList(result)) {
-    if (watched) client.database = database;
+    // A plain transaction has changed neither, and later commands may have.
+    if (queued.some(({ command }) => !command.plan)) Object.assign(client, { database, name });
     return result ?? NULL_ARRAY;
   }
+  const failure = result.find((reply) => reply instanceof Failure);
   const replies: Reply[] = [];
   let start = 0;
   for (const [index, plan] of plans.entries()) {
-    if (plan === undefined) replies.push(await runAlone(client, queued[index] as Queued[number]));
-    else replies.push(plan.combine(result.slice(start, start + plan.parts.length)));
+    if (plan !== undefined)
+      replies.push(plan.combine(result.slice(start, start + plan.parts.length)));
+    else replies.push(failure ?? (await runAlone(client, queued[index] as Queued[number])));
     start += plan?.parts.length ?? 0;
   }
   return replies;
+}
+
+/** Returns the parts' replies. If none has run, it returns an error, or null for a watched key that has changed. */
+async function runKeys(
+  { services: { keyspace, figures } }: Client,
+  parts: readonly Part[],
+  scripts: readonly Part[],
+  watched: Client["watched"],
+): Promise<Reply> {
+  const groups = groupsOf(watched ? [watched.place, ...parts] : parts);
+  const place = groups[0]?.[0];
+  if (watched && (watched.hasSecondKey || groups.length > 1)) return secondKeyRefusal();
+  if (place === undefined) return [];
+  if (groups.length === 1) return await keyspace.run(joined(place, parts), watched?.watch);
+  figures.warnOnce(KEY_BY_KEY);
+  if (scripts.length === 0) return await runParts(keyspace, parts);
+  // Only running a script shows whether it is refused. So its key goes first, while the other keys are still unchanged.
+  const risky = new Set(scripts);
+  const first = groups.filter((group) => group.some((part) => risky.has(part))).flat();
+  const firstReplies = await runParts(keyspace, first);
+  if (firstReplies.every((reply) => reply instanceof Refusal)) return firstReplies[0] ?? null;
+  const replies = new Map(first.map((part, index) => [part, firstReplies[index] ?? null]));
+  const rest = (
+    await runParts(
+      keyspace,
+      parts.filter((part) => !replies.has(part)),
+    )
+  ).values();
+  return parts.map((part) => (replies.has(part) ? replies.get(part) : rest.next().value) ?? null);
 }
 
 /** A command without keys, such as SELECT, runs here, because later commands depend on it. A message has no plan. */
@@ -172,7 +201,12 @@ export const TRANSACTION_COMMANDS: Commands = {
     client.transaction = { queued: [], bytes: 0, keyCount: 0, isAborted: false };
     return OK;
   }),
-  exec: { arity: 1, order: orderOfExec, run: exec },
+  exec: {
+    arity: 1,
+    order: orderOfExec,
+    keyCount: ({ transaction }) => transaction?.keyCount ?? 1,
+    run: exec,
+  },
   discard: command(1, "keys", (client) => {
     if (client.transaction === undefined) fail("DISCARD without MULTI");
     client.transaction = undefined;

@@ -101,6 +101,10 @@ const LUA = String.raw`
   return {true, false, 1.9, -1.9, 2^53, 1e30, 'a', {{}}}
   return {{double = 1.5}, {map = {a = 1}}, {set = {a = true}}, {ok = 'FINE'}, {err = 'MY error'}}
   return false
+  return {{err = 5}, {0/0}, cjson.decode('[1, null, 2]'), type}
+  local wide = {} for _ = 1, 40 do wide = {a = wide, b = wide} end return wide
+  return {tonumber('ffffffffff', 16), tonumber(' 0xFFFFFFFF1', 16), tonumber('zzzzzzzz', 36), tonumber('12', 2), 1}
+  return tonumber()
   return true
   return {err = 'MY two\r\nlines'}
   return {redis.error_reply('MY error'), redis.status_reply('FINE'), redis.sha1hex('')}

@@ -2,12 +2,13 @@
 
 import type { Random } from "../../base/core/random.js";
 import { ErrorReply, type Reply } from "./replies.js";
+import { SortedSet } from "./sorted-set.js";
 
 export interface Collections {
   hash: Map<string, string>;
   set: Set<string>;
   list: string[];
-  zset: Map<string, number>;
+  zset: SortedSet;
 }
 
 type Kind = keyof Collections;
@@ -24,7 +25,7 @@ const COPIES: { [Type in Kind]: (items?: Collections[Type]) => Collections[Type]
   hash: (items) => new Map(items),
   set: (items) => new Set(items),
   list: (items = []) => items.slice(),
-  zset: (items) => new Map(items),
+  zset: (items) => items?.copy() ?? new SortedSet(),
 };
 
 export class Cell {
@@ -35,8 +36,8 @@ export class Cell {
   changes = 0;
   #value: Value | undefined;
   #expiry: Expiry | undefined;
-  /** Whether a cache or a checkpoint also has the collection, which must then be copied before it is changed. */
-  #isShared = true;
+  /** Whether a checkpoint also has the collection, which must then be copied before it is changed. */
+  #isShared = false;
 
   constructor(value: Value | undefined, expiry: Expiry | undefined, nowMs: number, random: Random) {
     this.#value = value;

@@ -10,8 +10,8 @@ export const LIMITS = {
   replyBytes: 32 * MIB,
   /** Beyond this total of all connections' buffers, the connection with the most bytes is closed. */
   bufferedBytes: 128 * MIB,
-  /** How many commands of one connection, or keys of one command, wait for the store at once. */
-  runningCommands: 64,
+  /** How many keys the running commands of one connection may name. A longer command takes its keys in turns. */
+  runningKeys: 64,
   /** The most random items that one command returns. */
   randomItems: 1_000_000,
   /** A script blocks the agent, so its time must stay well below the time after which a member is suspected. */
@@ -23,7 +23,7 @@ export const LIMITS = {
 } as const;
 
 /** The memory that one argument takes in addition to its bytes. */
-export const WORD_BYTES = 32;
+export const WORD_BYTES = 64;
 
 export function sizeOf(words: readonly string[]): number {
   let bytes = 0;

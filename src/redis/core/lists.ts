@@ -5,16 +5,20 @@ import { signedCountOf, sliceOf } from "./collections.js";
 import { countOf, indexOf } from "./numbers.js";
 import { fail, failArity, failSyntax, NULL_ARRAY, OK, pairsOf, type Reply } from "./replies.js";
 
+const ITEMS_AT_ONCE = 4_096;
+
 type End = "head" | "tail";
 
 function push(end: End, needsList: boolean): KeyCommand {
   return write(-3, (cell, items) => {
     if (cell.read("list").length === 0 && needsList) return 0;
     return cell.edit("list", (list) => {
-      // Spreading the items into one call would overflow the stack for a long command.
-      const rest = end === "head" ? list.splice(0) : [];
-      for (const item of end === "head" ? items.toReversed() : items) list.push(item);
-      for (const item of rest) list.push(item);
+      // Spreading all items into one call would overflow the stack for a long command.
+      for (let at = 0; at < items.length; at += ITEMS_AT_ONCE) {
+        const some = items.slice(at, at + ITEMS_AT_ONCE);
+        if (end === "head") list.unshift(...some.reverse());
+        else list.push(...some);
+      }
       return list.length;
     });
   });

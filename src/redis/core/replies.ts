@@ -4,8 +4,11 @@
 /** An error reply. Its message begins with Redis's error code, such as ERR or WRONGTYPE. */
 export class ErrorReply extends Error {}
 
+/** An error that has kept a command from running as it would in Redis, such as a full store or a timeout. */
+export class Failure extends ErrorReply {}
+
 /** An error for work that Redis would do. It changes nothing, and the log names each `kind` once. */
-export class Refusal extends ErrorReply {
+export class Refusal extends Failure {
   readonly kind: string;
   readonly advice: string;
 

@@ -1,32 +1,47 @@
-// The commands for sorted sets. A sorted set is a map from members to scores, which is sorted only when it is ranked.
+// The commands for sorted sets.
 
 import { type Args, type Cell, type KeyCommand, type KeyCommands, read, write } from "./cell.js";
 import { randomPairs, removeNames, scanItems, sliceOf } from "./collections.js";
 import { countOf, doubleOf, doubleReply, doubleText, indexOf, scoreOf } from "./numbers.js";
 import { fail, failSyntax, flatten, pairsOf, Refusal, type Reply } from "./replies.js";
+import type { Entry, SortedSet } from "./sorted-set.js";
 
-type Entry = readonly [member: string, score: number];
-/** Selects entries of a sorted set, and returns them in order. */
-type Range = (cell: Cell) => Entry[];
 type Order = "rising" | "falling";
+/** Finds a range in a sorted set: the rising ranks of its first entry and of the entry after its last. */
+type Range = (zset: SortedSet) => readonly [from: number, to: number];
 
-function ranking(cell: Cell, order: Order = "rising"): Entry[] {
-  const entries = [...cell.read("zset")].sort((a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : 1));
-  return order === "rising" ? entries : entries.reverse();
-}
-
-function byRank(first: string, last: string, order?: Order): Range {
+function byRank(first: string, last: string, order: Order = "rising"): Range {
   const [start, end] = [indexOf(first), indexOf(last)];
-  return (cell) => ranking(cell, order).slice(...sliceOf(start, end, cell.read("zset").size));
+  return ({ size }) => {
+    const [from = 0, to = 0] = sliceOf(start, end, size).map((rank) => Math.min(rank, size));
+    return order === "rising" ? [from, to] : [size - to, size - from];
+  };
 }
 
-function byScore(first: string, last: string, order?: Order): Range {
+function byScore(first: string, last: string, order: Order = "rising"): Range {
   const [min, max] = order === "falling" ? [last, first] : [first, last];
   const [low, high] = [boundOf(min), boundOf(max)];
-  const isInside = ([, score]: Entry): boolean =>
-    (min[0] === "(" ? score > low : score >= low) &&
-    (max[0] === "(" ? score < high : score <= high);
-  return (cell) => ranking(cell, order).filter(isInside);
+  return (zset) => {
+    const from = zset.countBelow(([, score]) => (min[0] === "(" ? score <= low : score < low));
+    const to = zset.countBelow(([, score]) => (max[0] === "(" ? score < high : score <= high));
+    return [from, Math.max(from, to)];
+  };
+}
+
+/** Returns up to `count` entries of a range in the given order, after skipping `offset` of them. */
+function entriesOf(
+  cell: Cell,
+  range: Range,
+  order: Order = "rising",
+  offset = 0,
+  count = Infinity,
+): Entry[] {
+  const zset = cell.read("zset");
+  const [from, to] = range(zset);
+  const length = Math.min(count, to - from - offset);
+  if (length <= 0 || offset < 0) return [];
+  if (order === "rising") return zset.ranking.slice(from + offset, from + offset + length);
+  return zset.ranking.slice(to - offset - length, to - offset).reverse();
 }
 
 function boundOf(text: string): number {
@@ -78,23 +93,31 @@ function range(fixed: RangeOptions): KeyCommand {
     const { by = byRank, order, hasScores, limit = [] } = rangeOptionsOf(words, fixed);
     const [offset = 0, count = -1] = limit;
     if (by === byRank && count !== -1) failSyntax();
-    let entries = by(first, last, order)(cell);
-    if (by === byScore) entries = offset < 0 ? [] : entries.slice(offset);
-    if (count >= 0) entries = entries.slice(0, count);
+    const skipped = by === byScore ? offset : 0;
+    const entries = entriesOf(
+      cell,
+      by(first, last, order),
+      order,
+      skipped,
+      count < 0 ? Infinity : count,
+    );
     if (hasScores) return { type: "pairs", items: flatten(withScores(entries)) };
     return entries.map(([member]) => member);
   });
 }
 
 function remove(cell: Cell, entries: readonly Entry[]): number {
-  const members = entries.map(([member]) => member);
+  // Removing the last entry first moves the fewest others.
+  const members = entries.map(([member]) => member).reverse();
   return removeNames(cell, "zset", members);
 }
 
 function rank(order: Order): KeyCommand {
   return read(3, (cell, [wanted]) => {
-    const index = ranking(cell, order).findIndex(([member]) => member === wanted);
-    return index < 0 ? null : index;
+    const zset = cell.read("zset");
+    const rank = zset.rankOf(wanted);
+    if (rank === undefined) return null;
+    return order === "rising" ? rank : zset.size - 1 - rank;
   });
 }
 
@@ -102,7 +125,7 @@ function pop(order: Order): KeyCommand {
   return write(-2, (cell, [given, ...extra]: readonly string[]) => {
     if (extra.length > 0) failSyntax();
     const count = countOf(given ?? "1");
-    const entries = ranking(cell, order).slice(0, count);
+    const entries = entriesOf(cell, ({ size }) => [0, size], order, 0, count);
     remove(cell, entries);
     const items = flatten(withScores(entries));
     return given === undefined ? items : { type: "pairs", items };
@@ -148,7 +171,10 @@ export const SORTED_SET_COMMANDS: KeyCommands = {
   zcard: read(2, (cell) => cell.read("zset").size),
   zscore: read(3, (cell, [member]) => scoreReply(cell, member)),
   zmscore: read(-3, (cell, members) => members.map((member) => scoreReply(cell, member))),
-  zcount: read(4, (cell, [min, max]) => byScore(min, max)(cell).length),
+  zcount: read(4, (cell, [min, max]) => {
+    const [from, to] = byScore(min, max)(cell.read("zset"));
+    return to - from;
+  }),
   zrank: rank("rising"),
   zrevrank: rank("falling"),
   zrange: range({}),
@@ -156,16 +182,22 @@ export const SORTED_SET_COMMANDS: KeyCommands = {
   zrangebyscore: range({ by: byScore, order: "rising" }),
   zrevrangebyscore: range({ by: byScore, order: "falling" }),
   zscan: read(-3, (cell, args) =>
-    scanItems(args, () => ranking(cell).map(([member, score]) => [member, scannedScore(score)])),
+    scanItems(args, () =>
+      cell.read("zset").ranking.map(([member, score]) => [member, scannedScore(score)]),
+    ),
   ),
   zrandmember: read(-2, (cell, args) =>
-    randomPairs(cell, args, "withscores", () => withScores(cell.read("zset"))),
+    randomPairs(cell, args, "withscores", () => withScores(cell.read("zset").entries)),
   ),
   zadd: write(-4, add),
   zincrby: write(4, (cell, args: Args) => add(cell, ["incr", ...args])),
   zrem: write(-3, (cell, members) => removeNames(cell, "zset", members)),
-  zremrangebyrank: write(4, (cell, [first, last]) => remove(cell, byRank(first, last)(cell))),
-  zremrangebyscore: write(4, (cell, [min, max]) => remove(cell, byScore(min, max)(cell))),
+  zremrangebyrank: write(4, (cell, [first, last]) =>
+    remove(cell, entriesOf(cell, byRank(first, last))),
+  ),
+  zremrangebyscore: write(4, (cell, [min, max]) =>
+    remove(cell, entriesOf(cell, byScore(min, max))),
+  ),
   zpopmin: pop("rising"),
   zpopmax: pop("falling"),
 };

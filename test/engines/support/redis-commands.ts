@@ -142,7 +142,10 @@ export class CommandMaker {
 
   #transaction(make) {
     const end = this.#random() < 0.9 ? "EXEC" : "DISCARD";
-    const nested = this.#random() < 0.03 ? [this.#pick([["MULTI"], ["WATCH", "s1"], ["GET"]])] : [];
+    const nested =
+      this.#random() < 0.03
+        ? [this.#pick([["MULTI"], ["WATCH", "s1"], ["GET"], ["EXEC", "x"]])]
+        : [];
     return [["MULTI"], ...this.#repeat(5, make), ...nested, [end]];
   }
 

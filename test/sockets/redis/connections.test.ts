@@ -72,6 +72,20 @@ test("a subscriber that never reads is closed at the limit, and the publisher go
   expect(logger.messages).toContainEqual(expect.stringContaining("does not read"));
 });
 
+test("a pipeline of large replies is served in full, without passing the limit on buffers", {
+  tags: "slow",
+}, async () => {
+  const { client } = await startRedisServers(1);
+  const keys = range(10).map(String);
+  await client.pipeline(keys.map((key) => ["SET", key, MEGABYTE]));
+  let bytes = 0;
+  client.socket.removeAllListeners("data").on("data", ({ length }) => {
+    bytes += length;
+  });
+  client.write(frameOf(["MGET", ...keys]).repeat(60));
+  await eventually(() => expect(bytes).toBeGreaterThan(600 * MEGABYTE.length), 60_000);
+});
+
 test("a closing server answers the commands that it has started, and runs no others", async () => {
   const { client, connect, servers } = await startRedisServers(2);
   client.write(frameOf(["INCR", "a"]).repeat(5_000));

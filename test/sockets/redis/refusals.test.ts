@@ -29,6 +29,8 @@ test.each([
   ["publishes", "redis.pcall('PUBLISH', 'news', 'a')"],
   ["asks for RESP3", "redis.setresp(3)"],
   ["prints 64 bits in hexadecimal", "return string.format('%x', 2^40)"],
+  ["packs 64 bits", "return struct.pack('>i8', 2^40)"],
+  ["repeats a string without end", "return string.rep('', 2e9)"],
   ["returns a table that contains itself", "local t = {} t[1] = t return t"],
   ["never ends, and catches errors", "while true do pcall(function() while true do end end) end"],
   ["searches a pattern without end", "return string.find(string.rep('a', 5000), '.-.-.-.-b')"],
@@ -48,13 +50,14 @@ test("a stopped script is not run again at once, so a flood of it blocks the age
   expect(await client.pipeline(flood)).toEqual(flood.map(() => REFUSED));
 });
 
-test("a script may declare several keys or none, if it touches only one", async () => {
+test("a script may declare other keys than the one that it touches", async () => {
   const { client } = await startRedisServers(1);
   const replies = await client.pipeline([
     ["EVAL", "return redis.call('INCR', KEYS[2])", 2, "a", "b"],
     ["EVAL", "return redis.call('INCR', ARGV[1])", 0, "b"],
+    ["EVAL", "return redis.call('INCR', KEYS[1] .. 'b')", 1, ""],
   ]);
-  expect(replies).toEqual([":1", ":2"]);
+  expect(replies).toEqual([":1", ":2", ":3"]);
 });
 
 test.each([
@@ -71,6 +74,22 @@ test.each([
   expect(replies.slice(-2)).toEqual([REFUSED, ":0"]);
 });
 
+test.each([
+  ["a second key", ["SET a 1", ["EVAL", "redis.call('DEL', 'b', 'c')", 1, "b"]]],
+  ["SELECT", ["SELECT 1", "SET b 1", "ZRANGE b - + BYLEX"]],
+])("a transaction with %s and a refused command changes nothing", async (_, commands) => {
+  const { client } = await startRedisServers(1);
+  const replies = await client.pipeline(["SET a 0", "MULTI", ...commands, "EXEC", "GET a"]);
+  expect(replies.slice(-2)).toEqual([REFUSED, "$0"]);
+});
+
+test("a transaction publishes nothing if one of its writes has failed", async () => {
+  const { client } = await startRedisServers(1, { store: { maxBytes: 1_000 } });
+  const commands = ["MULTI", "SET a 1", ["SET", "b", HALF], "PUBLISH changed b", "EXEC"];
+  const full = expect.stringMatching(/^-OOM/);
+  expect((await client.pipeline(commands))[4]).toEqual(["*", "+OK", full, full]);
+});
+
 test("a value of 1 MiB fits, and a larger one refuses its whole command or transaction", async () => {
   const { client } = await startRedisServers(1);
   const replies = await client.pipeline([
@@ -80,6 +99,13 @@ test("a value of 1 MiB fits, and a larger one refuses its whole command or trans
   ]);
   const aborted = expect.stringMatching(/^-EXECABORT/);
   expect(replies).toEqual(["+OK", REFUSED, "+OK", "+QUEUED", REFUSED, aborted, ":1"]);
+});
+
+test("a refused write leaves no trace in a large collection that the agent keeps decoded", async () => {
+  const { client } = await startRedisServers(1);
+  await client.call("SADD", "set", HALF);
+  expect(await client.call("SADD", "set", `${HALF}y`)).toEqual(REFUSED);
+  expect(await client.call("SCARD", "set")).toBe(":1");
 });
 
 test("only the write that takes a collection past 1 MiB is refused, and a large collection is logged once", async () => {
