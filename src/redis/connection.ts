@@ -116,6 +116,8 @@ export class Connection {
     const isStarved = this.#startCommands();
     const isOver = this.#stage === "closing" || (this.#stage === "input-over" && isStarved);
     if (isOver && this.#runningCount === 0) return this.#end();
+    // While a command runs, immediate replies such as QUEUED wait for its reply, which saves a write.
+    if (this.#runningCount === 0 && this.#output !== "") this.#schedule();
     // Some clients read nothing until they have written a whole pipeline, so keep reading while replies are unsent.
     const aheadBytes = this.#isCongested ? LIMITS.commandBytes : READ_AHEAD_BYTES;
     if (!isStarved && this.#parser.bytes > aheadBytes) socket.pause();
@@ -184,6 +186,7 @@ export class Connection {
       this.#runningCount -= 1;
       this.#heldBytes -= bytes;
       this.#fill(slot, reply);
+      this.#schedule();
     };
     result.then(finish, (error) => finish(replyOfError(error)));
   }
@@ -215,7 +218,6 @@ export class Connection {
     }
     // Many large replies can arrive before the next turn, so each counts at once.
     if (length > READ_AHEAD_BYTES) this.#countBytes();
-    this.#schedule();
   }
 
   #encode(reply: Reply): string {

@@ -5,13 +5,12 @@ export const RUN_SCRIPT = "return __run(true)";
 /** Only compiles that script. */
 export const CHECK_SCRIPT = "return __run(false)";
 /** The read-only tables that the prelude changes. */
-export const CHANGED_TABLES = ["_G", "redis", "string", "struct"];
+export const CHANGED_TABLES = ["_G", "redis", "string", "struct", "math"];
 
 export const PRELUDE = `
 local MAX_DEPTH, MAX_COMPILED_BYTES, COLLECTION_FIELDS = 50, 500000, { 'map', 'set' }
 local hostCall, hostSetResp, plainPcall, plainFormat = redis.pcall, redis.setresp, pcall, string.format
 local plainToNumber, type, select, unpack = tonumber, type, select, unpack
-math.randomseed(tonumber(ARGV[1]))
 
 -- The host refuses the whole script if it calls one of the names in PRELUDE_REFUSALS.
 local function refuse(name) error(hostCall(name)) end
@@ -86,6 +85,25 @@ for _, name in ipairs({ 'pack', 'unpack', 'size' }) do
     return plain(layout, ...)
   end
 end
+
+-- Redis's generator is rand48, here in two halves of 24 bits. The engine's would give all large seeds one sequence.
+local high, low
+function math.randomseed(seed)
+  local state = math.modf(seed) % 2 ^ 32 * 2 ^ 16 + 0x330E
+  high, low = math.floor(state / 2 ^ 24), state % 2 ^ 24
+end
+function math.random(first, last)
+  local product = low * 0xECE66D + 11
+  high, low = (high * 0xECE66D + low * 0x5DE + math.floor(product / 2 ^ 24)) % 2 ^ 24, product % 2 ^ 24
+  local share = (high * 2 ^ 7 + math.floor(low / 2 ^ 17)) % (2 ^ 31 - 1) / (2 ^ 31 - 1)
+  if not first then return share end
+  if not last then first, last = 1, first end
+  first, last = math.modf(first), math.modf(last)
+  if first < -2 ^ 31 or last >= 2 ^ 31 then refuse('width') end
+  if first > last then error("bad argument to 'random' (interval is empty)", 2) end
+  return math.floor(share * (last - first + 1)) + first
+end
+math.randomseed(ARGV[1])
 
 -- All scripts share the engine, so none may stop or slow its garbage collector.
 local plainCollect = collectgarbage

@@ -34,7 +34,10 @@ const SCRIPT_BYTES = 300;
 /** The prelude calls these names to have a script refused. */
 const PRELUDE_REFUSALS = new Map<string, [kind: string, advice: string]>([
   ["resp3", ["a script that uses the types of RESP3", "use the replies of RESP2"]],
-  ["width", ["a script that packs or formats an integer of over 32 bits", "use a double, or %d"]],
+  [
+    "width",
+    ["a script that passes an integer of over 32 bits to a library", "use a double, or %d"],
+  ],
   ["depth", ["a script's reply with over 50 levels", "return it with cjson.encode"]],
 ]);
 

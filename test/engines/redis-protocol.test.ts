@@ -105,6 +105,8 @@ const LUA = String.raw`
   local wide = {} for _ = 1, 40 do wide = {a = wide, b = wide} end return wide
   return {tonumber('ffffffffff', 16), tonumber(' 0xFFFFFFFF1', 16), tonumber('zzzzzzzz', 36), tonumber('12', 2), 1}
   return tonumber()
+  math.randomseed(1799072692123) return {math.random(100), math.random(-5, 5.5), tostring(math.random())}
+  math.randomseed('-7') return {math.random(1e9), (pcall(math.random, 0))}
   return true
   return {err = 'MY two\r\nlines'}
   return {redis.error_reply('MY error'), redis.status_reply('FINE'), redis.sha1hex('')}

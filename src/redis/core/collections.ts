@@ -72,8 +72,7 @@ export function signedCountOf(text: string): number {
 export function sample<Item>({ random }: Cell, from: Iterable<Item>, count: number): Item[] {
   const items = [...from];
   if (count >= items.length || items.length === 0) return items;
-  if (-count > LIMITS.randomItems)
-    throw new Refusal("over a million random items", "ask for fewer");
+  if (-count > LIMITS.randomItems) throw new Refusal("over 100,000 random items", "ask for fewer");
   if (count < 0)
     return Array.from({ length: -count }, () => items[randomIndex(items.length, random)] as Item);
   return Array.from({ length: count }, () => {

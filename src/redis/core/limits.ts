@@ -13,7 +13,7 @@ export const LIMITS = {
   /** How many keys the running commands of one connection may name. A longer command takes its keys in turns. */
   runningKeys: 64,
   /** The most random items that one command returns. */
-  randomItems: 1_000_000,
+  randomItems: 100_000,
   /** A script blocks the agent, so its time must stay well below the time after which a member is suspected. */
   scriptMs: 250,
   /** The total length of the remembered scripts. The oldest are forgotten first. */
