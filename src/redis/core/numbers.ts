@@ -5,6 +5,7 @@ import { fail, type Reply } from "./replies.js";
 export const MAX_INTEGER = 2n ** 63n - 1n;
 const DATABASE_COUNT = 16;
 const INTEGER = /^(0|-?[1-9]\d{0,18})$/;
+const EVEN_TIE = /^-?\d\.\d{15}[02468]50*e/;
 const INFINITY = /^[+-]?inf(inity)?$/i;
 const DECIMAL = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
 const HEXADECIMAL = /^([+-]?)0x(?=\.?[\da-f])([\da-f]*)(?:\.([\da-f]*))?(?:p([+-]?\d+))?$/i;
@@ -69,10 +70,15 @@ export function doubleReply(value: number): Reply {
 export function doubleText(value: number): string {
   if (Number.isSafeInteger(value)) return Object.is(value, -0) ? "-0" : String(value);
   if (!Number.isFinite(value)) return String(value).replace("Infinity", "inf").toLowerCase();
-  const [digits = "", power = ""] = value.toExponential(16).split("e");
+  // C rounds an exact tie to the even digit, and JavaScript rounds it up.
+  const isEvenTie =
+    EVEN_TIE.test(value.toExponential(17)) && EVEN_TIE.test(value.toExponential(100));
+  const dropped = Number(isEvenTie);
+  const cut = (text: string): string => withoutZeros(text.slice(0, text.length - dropped));
+  const [digits = "", power = ""] = value.toExponential(16 + dropped).split("e");
   const exponent = Number(power);
-  if (exponent >= -4 && exponent < 17) return withoutZeros(value.toFixed(16 - exponent));
-  return `${withoutZeros(digits)}e${power[0]}${power.slice(1).padStart(2, "0")}`;
+  if (exponent >= -4 && exponent < 17) return cut(value.toFixed(16 + dropped - exponent));
+  return `${cut(digits)}e${power[0]}${power.slice(1).padStart(2, "0")}`;
 }
 
 function withoutZeros(digits: string): string {

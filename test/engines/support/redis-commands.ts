@@ -15,7 +15,9 @@ const WIDE_INTEGERS = [
 const NOT_NUMBERS = ["", "abc", " 1", "1 ", "+1", "01", "-0", "1.5", "9223372036854775808"];
 const FLOATS =
   `0.1 0.2 -0.3 1.5 .5 5. 1e3 1E-7 3.0e10 1000.1 1e17 123456789.123456789 1e300 1e308 1e-320 1e400 1e-400
-  1e5000 inf -inf +Infinity nan 0x10 0x1.8p1 1e . 1799072692123456 0.000123`.split(/\s+/);
+  1e5000 inf -inf +Infinity nan 0x10 0x1.8p1 1e . 1799072692123456 0.000123 100000123456793.125 2.98023223876953125e-8`.split(
+    /\s+/,
+  );
 const TEXTS = ["a", "b", "c", "ab", "", "\0", "\xff\xfe", utf8("grüß 🙂"), '"\\\r\n', "{}", "null"];
 const ODD_KEYS = [
   "",
