@@ -13,4 +13,5 @@ RUN install -d -o node -g node /data
 USER node
 # Start node directly, and keep the brackets. "npm start" or a shell would not pass SIGTERM on, so the platform would
 # kill the application before it has handed over its sessions.
+# For an application that uses Redis, put "node_modules/.bin/gossip", "run", "--" before "node".
 CMD ["node", "server.js"]

@@ -8,6 +8,7 @@ export const RELEASE_PLANS: readonly string[] = [
   // These two differ in their order, because two clusters that replace all pods at once would starve each other of CPU.
   "dns: crowd, vanish, pull 25, delete-all, scale 1, drain",
   "k8s: scale 1, pull 25, drain, scale 3, crowd, vanish, delete-all",
+  "run: crash, check, pull 25, delete-all, check",
   "stores: restart, drain-each, delete-all",
   "agents: restart, drain-each",
 ];

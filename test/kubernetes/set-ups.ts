@@ -18,6 +18,9 @@ export const SET_UPS = {
     ...shop({ GOSSIP_SEEDS: "k8s://app=shop" }, { serviceAccountName: "gossip" }),
   ],
 
+  /** The shop that was written for Redis, under `gossip run`. Only its image differs. */
+  run: () => shop({}, {}, "shop-on-redis"),
+
   /** Three agents that hold the shop's stores. */
   stores: () => [
     ...read("deploy/kubernetes-stores.yaml"),
@@ -33,10 +36,11 @@ function read(manifest: string) {
   return documents.map((document) => document.toJS());
 }
 
-function shop(variables: Record<string, string>, podFields = {}) {
+function shop(variables: Record<string, string>, podFields = {}, image = "shop") {
   const objects = read("examples/shop/kubernetes.yaml");
   const pod = objects.find(({ kind }) => kind === "Deployment").spec.template.spec;
   const [container] = pod.containers;
+  container.image = image;
   container.env = [
     ...container.env.filter(({ name }) => !(name in variables)),
     ...Object.entries(variables).map(([name, value]) => ({ name, value })),

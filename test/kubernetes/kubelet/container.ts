@@ -15,6 +15,7 @@ import { type Mount, mountsOf } from "./volumes.js";
 const IMAGES = {
   shop: ["node", "shop.js"],
   "shop:wrong-port": ["env", "PORT=3001", "node", "shop.js"],
+  "shop-on-redis": ["node_modules/.bin/gossip", "run", "--", "node", "shop-on-redis.js"],
   gossip: ["node", "node_modules/gossip/dist/cli/main.js"],
 };
 const IMAGE_VARIABLES = {
