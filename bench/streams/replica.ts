@@ -3,11 +3,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
 import { createResumableStreamContext } from "resumable-stream/ioredis";
-import { ROOT } from "../../scripts/revision.js";
 import { serve } from "../../test/support/child.js";
 import { importBuilt } from "../support/builds.js";
-
-const TOKEN_GAP_MS = 20;
 
 interface Contender {
   readonly address: string;
@@ -23,10 +20,10 @@ const readings: Promise<number[]>[] = [];
 /** The same clock in all processes. */
 const nowUs = (): number => Number(process.hrtime.bigint() / 1_000n);
 
-async function withGossip(seeds: string[]): Promise<Contender> {
-  const { Peer } = await importBuilt(ROOT);
+async function withGossip(seeds: string[], checkout: string): Promise<Contender> {
+  const { Peer } = await importBuilt(checkout);
   const { resumableStreams } = await importBuilt<typeof import("gossip/streams")>(
-    ROOT,
+    checkout,
     "adapters/streams.js",
   );
   const peer = await Peer.start({ address: "127.0.0.1:0", seeds });
@@ -56,9 +53,9 @@ function withRedis(address: string): Contender {
   };
 }
 
-async function* tokensOf(count: number): AsyncGenerator<string> {
+async function* tokensOf({ count, gapMs }): AsyncGenerator<string> {
   for (let token = 0; token < count; token += 1) {
-    await sleep(TOKEN_GAP_MS);
+    await sleep(gapMs);
     yield `data: {"type":"text-delta","id":"0","delta":"${nowUs()}"}\n\n`;
   }
 }
@@ -72,14 +69,14 @@ async function delaysMsOf(stream, count: number): Promise<number[]> {
 }
 
 serve({
-  async start(seeds: string[], redis?: string) {
-    contender = redis ? withRedis(redis) : await withGossip(seeds);
+  async start(seeds: string[], checkout: string, redis?: string) {
+    contender = redis ? withRedis(redis) : await withGossip(seeds, checkout);
     return contender.address;
   },
   ready: () => contender.ready(),
-  async answer(id: string, count: number, isRemote: boolean) {
-    const stream = await contender.start(id, tokensOf(count), isRemote);
-    if (!isRemote) readings.push(delaysMsOf(stream, count).then(() => []));
+  async answer(id: string, tokens, isRemote: boolean) {
+    const stream = await contender.start(id, tokensOf(tokens), isRemote);
+    if (!isRemote) readings.push(delaysMsOf(stream, tokens.count).then(() => []));
   },
   resume(id: string, count: number) {
     readings.push(delaysMsOf(contender.read(id), count));
