@@ -8,12 +8,13 @@ import { isPromise, onceResolved, type PeerOrPromise, started } from "./common/s
 import { openStore, reporter, type StoreAdapterOptions } from "./stores/adapter-store.js";
 import type { Chunk } from "./streams/chunk-log.js";
 import { MAX_RUNNING_BYTES, type Producer } from "./streams/production.js";
-import { StreamSet } from "./streams/stream-set.js";
+import { type RunStream, StreamSet } from "./streams/stream-set.js";
 import { StreamStore } from "./streams/stream-store.js";
 
 export type { PeerOrPromise } from "./common/starting-peer.js";
 export type { Chunk } from "./streams/chunk-log.js";
 export type { ChunkSource, Producer } from "./streams/production.js";
+export type { RunStream } from "./streams/stream-set.js";
 
 /** Not among the agents' default stores, because an agent may already hold an application's own store of this name. */
 const STORE = { name: "streams", whenFull: "evict", ttlMs: 300_000, nearCacheBytes: 0 } as const;
@@ -36,6 +37,8 @@ export interface StreamsOptions extends Pick<StoreAdapterOptions, "hold" | "jour
 export interface ReadOptions {
   /** The number of chunks to skip. Default 0. */
   readonly after?: number | undefined;
+  /** The `run` of the stream that gave those chunks. If the id has been started again, the stream fails with `member-failed`. */
+  readonly run?: string | undefined;
 }
 
 /**
@@ -58,7 +61,7 @@ export interface ResumableStreams {
   read<Read extends Chunk = Chunk>(
     id: string,
     options?: ReadOptions,
-  ): Promise<ReadableStream<Read> | undefined>;
+  ): Promise<RunStream<Read> | undefined>;
   /** Aborts the producer's signal, and ends the stream normally. Resolves with true if the stream was running. */
   stop(id: string): Promise<boolean>;
 }
@@ -109,7 +112,8 @@ export function resumableStreams(
       checkOption("the position", typeof position === "object", "an object, as in { after: 20 }");
       const after = position?.after ?? 0;
       checkOption("after", Number.isSafeInteger(after) && after >= 0, "a number of chunks");
-      return (await whenOpen((set) => set.read(id, after))) as ReadableStream<Read> | undefined;
+      const run = position?.run ?? undefined;
+      return (await whenOpen((set) => set.read(id, after, run))) as RunStream<Read> | undefined;
     },
     async stop(id) {
       checkId(id);

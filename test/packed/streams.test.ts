@@ -45,7 +45,7 @@ const FOLDER = projectOf("streams", {
   "client.mjs": `
     import { AbstractChat, DefaultChatTransport } from "ai";
     export { EventSource } from "eventsource";
-    export function openChat(url, messages = []) {
+    export function openChat(url, { messages = [], answerId } = {}) {
       const state = {
         status: "ready",
         messages,
@@ -53,7 +53,8 @@ const FOLDER = projectOf("streams", {
         replaceMessage: (index, message) => state.messages.splice(index, 1, message),
         snapshot: structuredClone,
       };
-      return new AbstractChat({ id: "chat", state, transport: new DefaultChatTransport({ api: url + "/api/chat" }) });
+      const transport = new DefaultChatTransport({ api: url + "/api/chat", headers: { answer: answerId } });
+      return new AbstractChat({ id: "chat", state, transport });
     }`,
 });
 let node: string;
@@ -81,14 +82,21 @@ async function expectChat(chat, status: string, ...texts: string[]): Promise<voi
   await expect.poll(shown, PATIENCE).toEqual([status, ...texts]);
 }
 
+const savedAt = async (url: string) => await (await fetch(`${url}/api/chat/chat`)).json();
+
+/** Loads the chat as a page does. */
+async function load(url: string) {
+  const chat = client.openChat(url, await savedAt(url));
+  return { chat, resumed: chat.resumeStream() };
+}
+
 /** Asks replica 0, lets its model say "One", and resumes the answer at replica 1. */
 async function askAndResume({ urls, children }: Replicas) {
   const asker = client.openChat(urls[0]);
   void asker.sendMessage({ text: "Count" });
   say(children[0], "One");
   await expectChat(asker, "streaming", "Count", "One");
-  const resumer = client.openChat(urls[1], asker.messages.slice(0, 1));
-  void resumer.resumeStream();
+  const { chat: resumer } = await load(urls[1]);
   await expectChat(resumer, "streaming", "Count", "One");
   return { asker, resumer };
 }
@@ -102,8 +110,8 @@ test("an answer arrives whole through reloads and a rolling deploy, and a client
   await expect.poll(() => relay.hasEnded, PATIENCE).toBe(true);
 
   await replicas.start(1, VARIABLES);
-  const chat = client.openChat(replicas.urls[2], asker.messages.slice(0, 1));
-  void chat.resumeStream();
+  const { chat } = await load(replicas.urls[2]);
+  const slowPage = client.openChat(replicas.urls[1], await savedAt(replicas.urls[1]));
   expect((await replicas.fetch(0, "/readyz")).status).toBe(200);
   producer.kill("SIGTERM");
   await expect
@@ -113,9 +121,27 @@ test("an answer arrives whole through reloads and a rolling deploy, and a client
   await expectChat(chat, "ready", "Count", "One, two.");
   expect(await producer.ended).toMatchObject({ signal: "SIGTERM", stdout: "", stderr: "" });
 
-  const reloaded = client.openChat(replicas.urls[1], resumer.messages);
-  await reloaded.resumeStream();
-  await expectChat(reloaded, "ready", "Count", "One, two.");
+  await slowPage.resumeStream();
+  await expectChat(slowPage, "ready", "Count", "One, two.");
+});
+
+test("a reload keeps the first half of a message that a second request continues", async () => {
+  const { urls, children } = await startReplicas(1);
+  const asker = client.openChat(urls[0]);
+  say(children[0], "One\n.");
+  await asker.sendMessage({ text: "Count" });
+  // The client sends this request after an approval, or after a tool in the browser.
+  void asker.sendMessage();
+  say(children[0], "Two");
+  await expectChat(asker, "streaming", "Count", "One.Two");
+  const during = await load(urls[0]);
+  await expectChat(during.chat, "streaming", "Count", "One.", "Two");
+
+  say(children[0], ".");
+  await during.resumed;
+  const after = await load(urls[0]);
+  await after.resumed;
+  await expectChat(after.chat, "ready", "Count", "One.Two.");
 });
 
 test("another replica stops an answer, and the next answer fails visibly when its producer crashes", async () => {

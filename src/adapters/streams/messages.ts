@@ -7,6 +7,8 @@ export const READ = "gossip/stream-read";
 /** Takes a {@link Control}, and answers with the run's {@link RunState} before it. */
 export const CONTROL = "gossip/stream-control";
 
+export const MAX_PIECE_BYTES = 262_144;
+
 /** A run is one start of a stream. Its random number keeps a reader from mixing two streams with the same id. */
 export type Position = readonly [run: number, offset: number];
 /** The length of the bytes for one position. Null if the member does not have the run. */
@@ -32,6 +34,16 @@ export interface Ending {
 export interface Piece {
   readonly bytes: Uint8Array;
   readonly ending?: Ending | undefined;
+  /** Whether the piece was probably cut to fit into an answer, so that more bytes are waiting. */
+  readonly isCut?: boolean;
+}
+
+/** How a reader waits for its next piece. */
+export interface Wait {
+  /** Whether the reader's last piece was cut. */
+  isBehind: boolean;
+  /** Ends the wait for a producer of this peer early. A wait for another member ends with its poll. */
+  interrupt?: () => void;
 }
 
 export const MEMBER_LEFT: Failure = {
@@ -43,6 +55,16 @@ export const MEMBER_FAILED: Failure = {
   reason: "member-failed",
   message: "the stream is incomplete, because its producer's member has failed: start a new one",
 };
+
+export const REPLACED: Failure = {
+  reason: "member-failed",
+  message: "the stream is incomplete, because its id was started again: read it from the beginning",
+};
+
+/** The room for chunks and endings in one answer. The other half of the payload is left for the replies. */
+export function answerBytesOf({ maxPayloadBytes }: { readonly maxPayloadBytes: number }): number {
+  return Math.min(MAX_PIECE_BYTES, Math.floor(maxPayloadBytes / 2));
+}
 
 export function errorOf({ message, reason, handlerCode }: Failure): GossipError {
   return new GossipError("REQUEST_FAILED", message, {

@@ -4,7 +4,7 @@
 import { sleep } from "../../base/time/sleep.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import type { Piece, Position } from "./messages.js";
+import type { Piece, Position, Wait } from "./messages.js";
 import { Producers } from "./producers.js";
 import { RemoteProducers } from "./remote-producers.js";
 
@@ -38,9 +38,9 @@ export class PeerStreams {
     new AdapterHost(peer).drains.add((deadline, cure) => this.#drain(deadline, cure));
   }
 
-  read(producer: string, position: Position): Promise<Piece | undefined> {
+  read(producer: string, position: Position, wait: Wait): Promise<Piece | undefined> {
     const isOwn = producer === this.#peer.address;
-    return isOwn ? this.own.read(position) : this.remote.read(producer, position);
+    return isOwn ? this.own.read(position, wait) : this.remote.read(producer, position, wait);
   }
 
   /** Makes a shutdown wait for a reader's fetch. */

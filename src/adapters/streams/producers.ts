@@ -7,8 +7,10 @@ import { json } from "../../base/values/payload-encoding.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import {
+  answerBytesOf,
   CONTROL,
   type Control,
+  MAX_PIECE_BYTES,
   MEMBER_LEFT,
   type Piece,
   type Position,
@@ -17,13 +19,20 @@ import {
   type Reply,
   type RunState,
   unpack,
+  type Wait,
 } from "./messages.js";
 import type { Producer, Production } from "./production.js";
 
 /** A poll without news is answered after this long, so that a silent producer does not time out. */
 const POLL_MS = 2_000;
 const RENEWAL_MS = 2_000;
-const MAX_ANSWER_BYTES = 262_144;
+const NOTHING: Piece = { bytes: new Uint8Array() };
+
+/** One position of a poll. `production` is undefined if the run is not here. */
+interface Asked {
+  readonly production: Production | undefined;
+  readonly offset: number;
+}
 
 export class Producers {
   readonly usage = { bytes: 0 };
@@ -77,10 +86,14 @@ export class Producers {
   }
 
   /** Resolves with a run's next bytes, or with undefined if it is not here. */
-  async read([run, offset]: Position): Promise<Piece | undefined> {
+  async read([run, offset]: Position, wait: Wait): Promise<Piece | undefined> {
     const production = this.#runs.get(run);
-    if (production?.hasNewsAfter(offset) === false) await this.#news([production]);
-    return production?.read(offset, MAX_ANSWER_BYTES);
+    if (production?.hasNewsAfter(offset) === false) {
+      await new Promise<void>((resolve) => {
+        wait.interrupt = onceNews([production], resolve);
+      });
+    }
+    return production?.read(offset, MAX_PIECE_BYTES);
   }
 
   cutAll(cure: string): void {
@@ -97,9 +110,10 @@ export class Producers {
     await production.run(produce);
     if (this.#claimed.get(key) === production) this.#claimed.delete(key);
     // Serve the present readers to their end, because the store may have failed or be full.
-    while (production.hasReaders && !this.#peer.isEnding) {
+    while ((production.hasReaders || production.needsRetry) && !this.#peer.isEnding) {
       production.hasReaders = false;
       await sleep(this.#peer.environment, POLL_MS);
+      if (production.needsRetry) await production.retry();
     }
     this.#runs.delete(production.head.run);
   }
@@ -125,30 +139,54 @@ export class Producers {
     const asked = positions.map(([run, offset]) => ({ production: this.#runs.get(run), offset }));
     if (asked.every(({ production, offset }) => production?.hasNewsAfter(offset) === false)) {
       const productions = asked.map(({ production }) => production as Production);
-      await this.#news(productions, POLL_MS);
+      await new Promise<void>((resolve) => {
+        const cancelTimer = this.#peer.environment.setTimer(() => end(), POLL_MS);
+        const end = onceNews(productions, () => {
+          cancelTimer();
+          resolve();
+        });
+      });
     }
-    let leftBytes = Math.min(MAX_ANSWER_BYTES, this.#peer.limits.maxPayloadBytes / 2);
-    const bodies: Uint8Array[] = [];
-    const replies = asked.map(({ production, offset }): Reply => {
-      if (production === undefined) return null;
-      if (leftBytes < 1) return [0];
-      const { bytes, ending } = production.read(offset, Math.floor(leftBytes));
-      bodies.push(bytes);
-      leftBytes -= bytes.length + (ending ? Buffer.byteLength(JSON.stringify(ending)) : 0);
-      return ending ? [bytes.length, ending] : [bytes.length];
+    const pieces = readFairly(asked, answerBytesOf(this.#peer.limits));
+    const replies = pieces.map((piece): Reply => {
+      if (piece === undefined) return null;
+      return piece.ending ? [piece.bytes.length, piece.ending] : [piece.bytes.length];
     });
-    return pack(replies, bodies);
+    return pack(
+      replies,
+      pieces.map((piece) => piece?.bytes ?? NOTHING.bytes),
+    );
   }
+}
 
-  #news(productions: readonly Production[], timeoutMs?: number): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        cancel?.();
-        for (const { onNews } of productions) onNews.delete(end);
-        resolve();
-      };
-      const cancel = timeoutMs ? this.#peer.environment.setTimer(end, timeoutMs) : undefined;
-      for (const { onNews } of productions) onNews.add(end);
-    });
+/** Calls back when any of the productions has news, or when the returned function is called. */
+function onceNews(productions: readonly Production[], callback: () => void): () => void {
+  const end = (): void => {
+    for (const { onNews } of productions) onNews.delete(end);
+    callback();
+  };
+  for (const { onNews } of productions) onNews.add(end);
+  return end;
+}
+
+/**
+ * Reads a piece for each position. Each gets an equal share of `maxBytes`. The smallest backlogs are read first, so that
+ * the larger ones get the unused room.
+ */
+function readFairly(asked: readonly Asked[], maxBytes: number): (Piece | undefined)[] {
+  const backlogs = asked.map(({ production, offset }, index) => {
+    return { production, offset, index, size: production?.bytesAfter(offset) ?? 0 };
+  });
+  backlogs.sort((a, b) => a.size - b.size);
+  const pieces = new Array<Piece | undefined>(asked.length).fill(undefined);
+  let leftBytes = maxBytes;
+  for (const [rank, { production, offset, index }] of backlogs.entries()) {
+    if (production === undefined) continue;
+    const share = Math.ceil(leftBytes / (backlogs.length - rank));
+    const piece = share > 0 ? production.read(offset, share) : NOTHING;
+    pieces[index] = piece;
+    leftBytes -= piece.bytes.length;
+    if (piece.ending) leftBytes -= Buffer.byteLength(JSON.stringify(piece.ending));
   }
+  return pieces;
 }

@@ -16,6 +16,8 @@ export const MAX_RUNNING_BYTES = 256 * 2 ** 20;
 /** After this many chunks the event loop gets a turn, because a producer may never wait by itself. */
 const CHUNKS_PER_TURN = 1_024;
 const MAX_MESSAGE_LENGTH = 1_000;
+/** The codes of a store that does not answer, as while this member is cut off. */
+const UNAVAILABLE_CODES = ["NOT_OWNER", "REQUEST_FAILED"];
 
 /** Returns the chunks of a stream. Its `signal` is aborted if the stream ends before they do. */
 export type Producer = (context: {
@@ -49,6 +51,8 @@ export class Production {
   #periodCount = 0;
   #ending: Ending | undefined;
   #isOver = false;
+  /** Until this time, the stream is written again, because its store has not answered. */
+  #retryUntilMs = Number.NEGATIVE_INFINITY;
   #onEnded = (): void => {};
   /** The running renewal of the head. The ending is written after it, so that it cannot be undone. */
   #renewal: Promise<void> | undefined;
@@ -68,9 +72,13 @@ export class Production {
     return this.#isOver;
   }
 
+  get needsRetry(): boolean {
+    return this.#context.clock.now() < this.#retryUntilMs;
+  }
+
   /** Runs the producer, and stores the stream. Never rejects. */
   async run(produce: Producer): Promise<void> {
-    const { store, usage, report } = this.#context;
+    const { store, clock, usage, report } = this.#context;
     if (this.isRunning) {
       await new Promise<void>((resolve) => {
         this.#onEnded = resolve;
@@ -82,11 +90,22 @@ export class Production {
       await store.keep(this.id, this.head, this.#log, this.#ending ?? {});
     } catch (error) {
       if (thrownCode(error) !== "STOPPED") report("a stream could not be kept", error);
+      if (isUnavailable(error)) this.#retryUntilMs = clock.now() + store.ttlMs;
     }
     // Readers see the ending only now, so that whoever has read a whole stream can read it again.
     this.#isOver = true;
     usage.bytes -= this.#log.length;
     this.#tellReaders();
+  }
+
+  /** Repeats the write of the ended stream. Never rejects, because the first failure has been reported. */
+  async retry(): Promise<void> {
+    try {
+      await this.#context.store.keep(this.id, this.head, this.#log, this.#ending ?? {});
+    } catch (error) {
+      if (isUnavailable(error)) return;
+    }
+    this.#retryUntilMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Ends the stream after the chunks so far, without waiting for the producer. */
@@ -109,6 +128,10 @@ export class Production {
     this.#renewal ??= store
       .renew(this.id, this.head, clock.wallClockMs())
       .then(onAnswer, () => onAnswer(true));
+  }
+
+  bytesAfter(offset: number): number {
+    return this.#log.length - offset;
   }
 
   hasNewsAfter(offset: number): boolean {
@@ -175,6 +198,10 @@ export class Production {
   #tellReaders(): void {
     for (const tell of this.onNews) tell();
   }
+}
+
+function isUnavailable(error: unknown): boolean {
+  return UNAVAILABLE_CODES.includes(thrownCode(error) ?? "");
 }
 
 function failureOf(error: unknown): Failure {

@@ -1,7 +1,7 @@
 // One reader of a stream. It follows the producer while the stream runs, and the store afterwards.
 
 import { type Chunk, ChunkLog } from "./chunk-log.js";
-import { type Ending, errorOf, MEMBER_FAILED, type Piece } from "./messages.js";
+import { type Ending, errorOf, MEMBER_FAILED, type Piece, type Wait } from "./messages.js";
 import type { PeerStreams } from "./peer-streams.js";
 import { DROPPED, type Head, type StoredHead, type StreamStore } from "./stream-store.js";
 
@@ -13,6 +13,7 @@ export class Reader {
   readonly #store: StreamStore;
   readonly #id: string;
   readonly #fetched = new ChunkLog();
+  readonly #wait: Wait = { isBehind: false };
   #head: Head;
   #toSkip: number;
   #offset = 0;
@@ -41,6 +42,7 @@ export class Reader {
   cancel(): void {
     if (this.#isOpen) this.#streams.openReaderCount -= 1;
     this.#isOpen = false;
+    this.#wait.interrupt?.();
   }
 
   /** Passes on the next chunk or the ending. Returns false if neither has been fetched yet. */
@@ -63,6 +65,7 @@ export class Reader {
     this.#fetched.appendSlice(piece.bytes);
     this.#offset += piece.bytes.length;
     this.#ending = piece.ending;
+    this.#wait.isBehind = piece.isCut === true;
   }
 
   /** Returns undefined if the stream has moved to the store. */
@@ -70,7 +73,7 @@ export class Reader {
     const { run, producer } = this.#head;
     let fault: unknown;
     try {
-      const piece = await this.#streams.read(producer, [run, this.#offset]);
+      const piece = await this.#streams.read(producer, [run, this.#offset], this.#wait);
       if (piece !== undefined) return piece;
     } catch (error) {
       fault = error;

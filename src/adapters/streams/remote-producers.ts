@@ -2,9 +2,11 @@
 
 import { kept } from "../../base/callbacks.js";
 import { GossipError } from "../../base/core/errors.js";
+import { afterLoopIteration } from "../../base/time/clock.js";
 import { sleep } from "../../base/time/sleep.js";
 import type { Peer } from "../../peer/peer.js";
 import {
+  answerBytesOf,
   errorOf,
   MEMBER_FAILED,
   MEMBER_LEFT,
@@ -14,12 +16,18 @@ import {
   READ,
   type Reply,
   unpack,
+  type Wait,
 } from "./messages.js";
 
-/** The least time between two polls of one member. A request costs far more than a chunk, so chunks travel together. */
+/**
+ * The time between two polls of one member, for readers that have caught up. A request costs far more than a chunk, so
+ * chunks travel together.
+ */
 const POLL_SPACING_MS = 60;
 /** A generous size of one position in a request, and of its reply. */
 const POSITION_BYTES = 64;
+/** With more readers, the tokens of one period would not fit into one answer of the default size. */
+const MAX_POSITIONS = 128;
 const RETRY_MS = 100;
 /** How long to repeat a failed request to a live member, and to an unlisted member, which may have just joined. */
 const PATIENCE_MS = { live: 20_000, unlisted: 2_000 };
@@ -34,17 +42,21 @@ export class RemoteProducers {
   readonly #peer: Peer;
   /** For each member that was polled just now, the readers that wait for the next poll. */
   readonly #waiting = new Map<string, Waiting[]>();
+  /** For each member, the readers that are behind. They wait only for the end of this iteration of the event loop. */
+  readonly #behind = new Map<string, Waiting[]>();
 
   constructor(peer: Peer) {
     this.#peer = peer;
   }
 
   /** Resolves with a run's next bytes, which may be none, or with undefined if the member does not have the run. */
-  read(address: string, position: Position): Promise<Piece | undefined> {
+  read(address: string, position: Position, { isBehind }: Wait): Promise<Piece | undefined> {
     return new Promise((resolve, reject) => {
-      const waiting = this.#waiting.get(address);
-      if (waiting !== undefined) waiting.push({ position, resolve, reject });
-      else this.#pollAll(address, [{ position, resolve, reject }]);
+      const reader = { position, resolve, reject };
+      const waiting = (isBehind ? this.#behind : this.#waiting).get(address);
+      if (waiting !== undefined) waiting.push(reader);
+      else if (isBehind) this.#pollSoon(address, [reader]);
+      else this.#pollPeriodically(address, [reader]);
     });
   }
 
@@ -70,12 +82,25 @@ export class RemoteProducers {
     if (waitedMs >= PATIENCE_MS[status]) throw status === "live" ? error : errorOf(MEMBER_FAILED);
   }
 
-  #pollAll(address: string, readers: Waiting[]): void {
+  #pollSoon(address: string, readers: Waiting[]): void {
+    this.#behind.set(address, readers);
+    void afterLoopIteration(this.#peer.environment, () => {
+      this.#behind.delete(address);
+      this.#pollAll(address, readers);
+    });
+  }
+
+  #pollPeriodically(address: string, readers: Waiting[]): void {
     if (readers.length === 0) return void this.#waiting.delete(address);
     const next: Waiting[] = [];
     this.#waiting.set(address, next);
-    this.#peer.environment.setTimer(() => this.#pollAll(address, next), POLL_SPACING_MS);
-    const most = Math.ceil(this.#peer.limits.maxPayloadBytes / POSITION_BYTES);
+    this.#peer.environment.setTimer(() => this.#pollPeriodically(address, next), POLL_SPACING_MS);
+    this.#pollAll(address, readers);
+  }
+
+  #pollAll(address: string, readers: Waiting[]): void {
+    const fitting = Math.ceil(this.#peer.limits.maxPayloadBytes / POSITION_BYTES);
+    const most = Math.min(MAX_POSITIONS, fitting);
     while (readers.length > 0) void kept(this.#poll(address, readers.splice(0, most)));
   }
 
@@ -83,12 +108,19 @@ export class RemoteProducers {
     try {
       const answer = await this.ask(address, READ, pack(readers.map(({ position }) => position)));
       const { header: replies, body } = unpack<Reply[]>(answer);
+      // In a full answer, the pieces that were cut are the longest.
+      const isFull = (answer as Uint8Array).length >= answerBytesOf(this.#peer.limits);
+      const cutBytes = isFull ? Math.floor(body.length / readers.length) : Infinity;
       let offset = 0;
       for (const [index, { resolve }] of readers.entries()) {
         const [length, ending] = replies[index] ?? [];
-        if (length === undefined) resolve(undefined);
-        else resolve({ bytes: body.subarray(offset, offset + length), ending });
-        offset += length ?? 0;
+        if (length === undefined) {
+          resolve(undefined);
+          continue;
+        }
+        const bytes = body.subarray(offset, offset + length);
+        resolve({ bytes, ending, isCut: length >= cutBytes });
+        offset += length;
       }
     } catch (error) {
       for (const { reject } of readers) reject(error);

@@ -3,11 +3,17 @@
 import { GossipError } from "../../base/core/errors.js";
 import type { Peer } from "../../peer/peer.js";
 import type { Chunk } from "./chunk-log.js";
-import { CONTROL, type RunState } from "./messages.js";
+import { CONTROL, errorOf, REPLACED, type RunState } from "./messages.js";
 import { PeerStreams } from "./peer-streams.js";
 import { type Producer, Production, type ProductionContext } from "./production.js";
 import { Reader } from "./reader.js";
 import type { Head } from "./stream-store.js";
+
+/** The chunks of one run of a stream. */
+export interface RunStream<Read extends Chunk = Chunk> extends ReadableStream<Read> {
+  /** Names this start of the stream's id. `read` always sets it. */
+  readonly run?: string;
+}
 
 type Settings = Omit<ProductionContext, "clock" | "usage">;
 
@@ -33,11 +39,16 @@ export class StreamSet {
     );
   }
 
-  async read(id: string, after: number): Promise<ReadableStream<Chunk> | undefined> {
+  async read(id: string, after: number, run: string | undefined): Promise<RunStream | undefined> {
     const head = await this.#shared.track(this.#headOf(id));
-    const reader = head && new Reader(this.#shared, this.#context.store, id, head, after);
+    if (head === undefined) return undefined;
+    const isReplaced = run !== undefined && run !== String(head.run);
+    const source = isReplaced
+      ? { pull: () => Promise.reject(errorOf(REPLACED)) }
+      : new Reader(this.#shared, this.#context.store, id, head, after);
     // A queue would lose its chunks at an error.
-    return reader && new ReadableStream(reader, { highWaterMark: 0 });
+    const stream = new ReadableStream<Chunk>(source, { highWaterMark: 0 });
+    return Object.assign(stream, { run: run ?? String(head.run) });
   }
 
   async stop(id: string): Promise<boolean> {

@@ -28,12 +28,14 @@ export interface StoredHead extends Head {
 }
 
 export class StreamStore {
+  readonly ttlMs: number;
   readonly #store: Store;
-  readonly #ttlMs: number;
+  /** The heads of running streams that the store has lacked at some time, as on one side of a split. */
+  readonly #missed = new WeakSet<Head>();
 
   constructor(store: Store, ttlMs: number) {
     this.#store = store;
-    this.#ttlMs = ttlMs;
+    this.ttlMs = ttlMs;
   }
 
   async headOf(id: string): Promise<StoredHead | undefined> {
@@ -45,7 +47,7 @@ export class StreamStore {
 
   /** Writes the head of a running stream, if the id's head has this version. Version 0 means that it has none. */
   claim(id: string, head: Head, ifVersion: number): Promise<boolean> {
-    return this.#store.set(headKey(id), pack(head), { ifVersion, ttlMs: this.#ttlMs + CLAIM_MS });
+    return this.#store.set(headKey(id), pack(head), { ifVersion, ttlMs: this.ttlMs + CLAIM_MS });
   }
 
   /**
@@ -55,14 +57,15 @@ export class StreamStore {
   async renew(id: string, head: Head, wallMs: number): Promise<boolean> {
     const stored = await this.headOf(id);
     if (stored !== undefined && stored.run !== head.run) return false;
+    if (stored === undefined) this.#missed.add(head);
     const leftMs = stored === undefined ? -1 : (stored.expiresAt ?? Infinity) - wallMs;
-    if (leftMs < this.#ttlMs + CLAIM_MS / 2) await this.claim(id, head, stored?.version ?? 0);
+    if (leftMs < this.ttlMs + CLAIM_MS / 2) await this.claim(id, head, stored?.version ?? 0);
     return true;
   }
 
   /** Stores a stream that has ended, unless another run has taken its id over. The head is written last. */
   async keep(id: string, head: Head, log: ChunkLog, ending: Ending): Promise<void> {
-    const ttlMs = this.#ttlMs;
+    const { ttlMs } = this;
     const writes: Promise<boolean>[] = [];
     for (let offset = PART_BYTES; offset < log.length; offset += PART_BYTES)
       writes.push(this.#store.set(partKey(head, offset), log.slice(offset, PART_BYTES), { ttlMs }));
@@ -73,8 +76,12 @@ export class StreamStore {
     for (;;) {
       const { run = head.run, version: ifVersion = 0 } = (await this.headOf(id)) ?? {};
       if (run !== head.run) return;
-      if (await this.#store.set(headKey(id), value, { ifVersion, ttlMs })) return;
+      if (ifVersion === 0) this.#missed.add(head);
+      if (await this.#store.set(headKey(id), value, { ifVersion, ttlMs })) break;
     }
+    // The merge after a split undoes conditional writes to a key that seemed absent, so repeat the write without a
+    // condition. That overwrites no other run, because no run takes over an id whose ending is stored.
+    if (this.#missed.has(head)) await this.#store.set(headKey(id), value, { ttlMs });
   }
 
   /** Reads a kept stream from `offset` to the end of that part. */

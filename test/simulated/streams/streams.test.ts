@@ -2,6 +2,7 @@
 
 import { resumableStreams } from "gossip/streams";
 import { expect, test, vi } from "vitest";
+import { pack, READ, unpack } from "../../../src/adapters/streams/messages.js";
 import { readAll, start, tokens } from "./cluster.js";
 
 const MIB = 2 ** 20;
@@ -124,6 +125,32 @@ test("a slow reader of a crashed producer fails, and does not continue with the 
   expect(await run(readAll(stream))).toEqual({ chunks: [], failure });
 });
 
+test("a resume that names its run fails once another run has taken the id", async () => {
+  const { sim, all, run } = await start();
+  await run(all[0].start("a", () => thenSilent("old")));
+  const old = await run(all[1].read("a"));
+  sim.crash(sim.peer(0));
+  await run(all[2].start("a", () => of("new", "answer")));
+  const current = await run(all[2].read("a"));
+  const resume = (stream) => run(readAll(all[1].read("a", { after: 1, run: stream.run })));
+  const failure = expect.stringContaining("REQUEST_FAILED member-failed");
+  expect(await resume(old)).toEqual({ chunks: [], failure });
+  expect(await resume(current)).toEqual({ chunks: ["answer"] });
+});
+
+test("a cancelled reader stops waiting for a silent producer", async () => {
+  const { sim, all, run } = await start({ peers: 1 });
+  await run(all[0].start("a", () => thenSilent()));
+  const { own } = sim.peer(0).peer.runtime[Symbol.for("gossip.streams")];
+  const { onNews } = own.find(JSON.stringify(["streams", "a"]));
+  const reader = (await run(all[0].read("a"))).getReader();
+  void reader.read();
+  await sim.runForAsync(20);
+  expect(onNews.size).toBe(1);
+  await run(reader.cancel());
+  expect(onNews.size).toBe(0);
+});
+
 test("two sets of one peer keep their running streams with the same id apart", async () => {
   const { sim, all, run } = await start({ peers: 1 });
   const other = resumableStreams(sim.peer(0).peer, { name: "other" });
@@ -143,6 +170,42 @@ test("a paused producer that returns does not overwrite the stream that has take
   await sim.runForAsync(15_000);
   for (const streams of all)
     expect(await run(readAll(streams.read("a")))).toEqual({ chunks: ["anew"] });
+});
+
+test.each([
+  ["two members", 2],
+  ["the producer alone", 1],
+])("streams that end while a split cuts off %s are whole after it", async (_, sideSize) => {
+  const { sim, all, run } = await start({ peers: 4 });
+  const ids = tokens(0, 20);
+  await sim.runForAsync(15_000);
+  await run(Promise.all(ids.map((id) => all[0].start(id, () => thenSilent(id)))));
+  sim.partition(sim.peers.slice(0, sideSize), sim.peers.slice(sideSize));
+  await sim.runForAsync(12_000);
+  for (const id of ids) void all[0].stop(id);
+  await sim.runForAsync(12_000);
+  sim.heal();
+  await sim.runForAsync(15_000);
+  sim.crash(sim.peer(0));
+  const reads = await run(Promise.all(ids.map((id) => readAll(all[3].read(id)))));
+  expect(reads).toEqual(ids.map((id) => ({ chunks: [id] })));
+});
+
+test("an ending does not overwrite a take-over that comes just before its write", async () => {
+  const { sim, all, run } = await start();
+  await run(all[0].start("a", () => thenSilent("old")));
+  const prototype = Object.getPrototypeOf(sim.peer(0).peer.store("other"));
+  const { set } = prototype;
+  using _writes = vi.spyOn(prototype, "set").mockImplementationOnce(async function (...call) {
+    // The claim has vanished, and another member takes the id.
+    await this.delete(call[0]);
+    await all[1].start("a", () => of("anew"));
+    await readAll(all[1].read("a"));
+    return await set.apply(this, call);
+  });
+  await run(all[0].stop("a"));
+  await sim.runForAsync(1_000);
+  expect(await run(readAll(all[2].read("a")))).toEqual({ chunks: ["anew"] });
 });
 
 test("a full store drops the oldest streams, keeps a running one, and never gives a part as the whole", async () => {
@@ -187,6 +250,28 @@ test("the readers of one member's streams share requests that fit the payload li
   const reads = await run(Promise.all(ids.map((id) => readAll(all[1].read(id)))));
   expect(reads).toEqual(ids.map(() => ({ chunks: tokens(0, 20) })));
   expect(requests.mock.calls.length).toBeLessThan(100);
+});
+
+test("a large chunk travels without pauses between its pieces", async () => {
+  const { sim, all, run } = await start({ peers: 2 });
+  await run(all[0].start("a", () => thenSilent("x".repeat(MIB))));
+  const reader = (await run(all[1].read("a"))).getReader();
+  const onChunk = vi.fn();
+  void reader.read().then(onChunk);
+  // One piece in each period of 60 ms would take two seconds.
+  for (let step = 0; step < 1_000; step += 1) await sim.runForAsync(1);
+  expect(onChunk).toHaveBeenCalled();
+});
+
+test("the readers in one poll share its answer equally, and a large backlog gets the unused room", async () => {
+  const { sim, all, run } = await start({ peers: 2, limits: { maxPayloadBytes: 2_000 } });
+  const positions = [];
+  for (const [id, size] of Object.entries({ a: 5_000, b: 5_000, c: 96 })) {
+    await run(all[0].start(id, () => thenSilent("x".repeat(size))));
+    positions.push([Number((await run(all[0].read(id))).run), 0]);
+  }
+  const answer = await run(sim.peer(1).peer.request(sim.peer(0).address, READ, pack(positions)));
+  expect(unpack(answer).header).toEqual([[450], [450], [100]]);
 });
 
 test("bad ids, producers, positions and limits are refused", async () => {
