@@ -183,7 +183,8 @@ test.each([
   sim.partition(sim.peers.slice(0, sideSize), sim.peers.slice(sideSize));
   await sim.runForAsync(12_000);
   for (const id of ids) void all[0].stop(id);
-  await sim.runForAsync(12_000);
+  // The writes of a member that is alone time out meanwhile.
+  await sim.runForAsync(28_000);
   sim.heal();
   await sim.runForAsync(15_000);
   sim.crash(sim.peer(0));
