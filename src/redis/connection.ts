@@ -7,8 +7,8 @@ import { LinkedQueue } from "../base/core/collections/linked-queue.js";
 import { setImmediate } from "../base/platform-timers.js";
 import { Client, type Command, type Order, type Services, type Words } from "./client.js";
 import { LIMITS, sizeOf } from "./core/limits.js";
-import { encodeReply, isList, Refusal, type Reply } from "./core/replies.js";
-import { ProtocolError, RequestParser } from "./core/request-parser.js";
+import { ErrorReply, encodeReply, isList, Refusal, type Reply } from "./core/replies.js";
+import { RequestParser } from "./core/request-parser.js";
 import { dispatch } from "./dispatch.js";
 import { replyOfError } from "./keyspace.js";
 import { replyTooLarge } from "./parts.js";
@@ -162,7 +162,7 @@ export class Connection {
       };
     } catch (error) {
       const reply = replyOfError(error);
-      const problem = error instanceof ProtocolError ? reply.message.slice(4) : "an internal error";
+      const problem = error instanceof ErrorReply ? reply.message.slice(4) : "an internal error";
       client.services.figures.warnOnce(`closed a connection: ${problem}`);
       this.#fill(this.#newSlot(1), reply);
       this.close();
