@@ -1,6 +1,14 @@
 // Runs the programs of the framework guides with the packed package and the real frameworks.
 
-import { appendFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
@@ -100,6 +108,36 @@ test.each(["express.mjs", "express.cjs", "fastify.mjs", "nest.js"])(
     await replicas.restartAndKill(visit);
   },
 );
+
+test.each([
+  [
+    "fastify.mjs",
+    'app.get("/events", (_, reply) => void stream(reply.hijack().raw)).addHook("onClose", async () => closed());',
+  ],
+  [
+    "nest.js",
+    'app.use("/events", (_, response) => stream(response)); app.get(AppModule).onApplicationShutdown = closed;',
+  ],
+])("%s runs its framework's close hooks although an event stream is open", async (file, routes) => {
+  const helpers = `
+    const stream = (response) => response.writeHead(200, { "content-type": "text/event-stream" }).write(":");
+    const closed = () => console.log("closed");`;
+  const program = readFileSync(join(FOLDER, file), "utf8");
+  writeFileSync(
+    join(FOLDER, `events-${file}`),
+    program.replace("await app.listen", `${helpers} ${routes} $&`),
+  );
+  const replicas = await Replicas.of(FOLDER, `events-${file}`);
+  await replicas.start(0, { GOSSIP_GRACE_PERIOD: "10s" });
+  const events = await replicas.fetch(0, "/events", { headers: { accept: "text/event-stream" } });
+  replicas.children[0].kill("SIGTERM");
+  await events.text().catch(() => {});
+  expect(await replicas.children[0].ended).toMatchObject({
+    signal: "SIGTERM",
+    stdout: expect.stringContaining("closed"),
+    stderr: expect.not.stringContaining("has cut"),
+  });
+});
 
 test("the registries of prom-client and @prometheus-io/client serve the same series of a peer", async () => {
   const texts = JSON.parse(await node(FOLDER, "metrics.mjs"));

@@ -1,8 +1,9 @@
 // One call of `shutDownOnSignal` or `shutDown`: its options, and the servers and requests for which it waits.
 
 import { Callbacks } from "../../base/callbacks.js";
+import { thrownText } from "../../base/core/thrown.js";
 import { knownOptions } from "../../base/input/call-options.js";
-import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
+import { type Logger, SILENT_LOGGER, warnOnce } from "../../base/logger.js";
 import { pause } from "../../base/platform-timers.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
@@ -23,6 +24,8 @@ const LONG_POLLS_MS = 6_000;
 /** How long `onShutdown` waits for event streams of `servers` that may end by themselves. */
 const STREAMS_MS = 3_000;
 
+type Hook = "onDrain" | "onShutdown";
+
 /** The parts of one call's drain, named by the step that waits for each. */
 export interface Drain {
   readonly handOver: Promise<unknown>;
@@ -39,6 +42,8 @@ export class ShutdownCall {
   readonly #starting: Promise<void> | undefined;
   readonly #closers: readonly ServerCloser[];
   readonly #requests: RunningRequests | undefined;
+  readonly #endsProcess: boolean;
+  readonly #runningHooks = new Set<Hook>();
   #isAloneInDev = false;
   #countRunning = (): number => 0;
 
@@ -61,6 +66,7 @@ export class ShutdownCall {
     if (isPromise(peer)) this.#starting = started(peer).then(onStarted, () => {});
     else onStarted(peer);
     this.options = options;
+    this.#endsProcess = name === "shutDownOnSignal";
     this.#requests = requests;
     this.#closers = (options.servers ?? []).map((server) => new ServerCloser(this, server));
   }
@@ -81,7 +87,24 @@ export class ShutdownCall {
 
   /** Runs an application callback, and reports any error that it throws. */
   callOut<T>(what: string, call: () => T | Promise<T>): Promise<T | undefined> {
-    return this.peer?.callOut(what, call) ?? new Callbacks().run(what, call, SILENT_LOGGER);
+    const reported = async (): Promise<T> => {
+      try {
+        return await call();
+      } catch (error) {
+        // The peer reports the error only to a logger, and nobody reads the metrics of a process that ends.
+        if (this.#logger === SILENT_LOGGER)
+          warnOnce(SILENT_LOGGER, `${what} failed: ${thrownText(error)}`);
+        throw error;
+      }
+    };
+    return this.peer?.callOut(what, reported) ?? new Callbacks().run(what, reported, SILENT_LOGGER);
+  }
+
+  async runHook(name: Hook): Promise<void> {
+    const hook = this.options[name];
+    this.#runningHooks.add(name);
+    await this.callOut(name, () => hook?.());
+    this.#runningHooks.delete(name);
   }
 
   /** Tells members and clients that this process takes no more work. */
@@ -98,10 +121,10 @@ export class ShutdownCall {
 
   /** Closes the servers and runs `onDrain`. `others` are the peer's other calls. */
   drain(deadlines: Deadlines, others: readonly ShutdownCall[]): Drain {
-    const { timeoutMs, onDrain } = this.options;
+    const { timeoutMs } = this.options;
     const leftMs = deadlines.leftMs("drain", [timeoutMs]);
     const closing = this.#closers.map((closer) => closer.drain(this.#isAloneInDev ? 0 : undefined));
-    const prepared = [this.#starting, this.callOut("onDrain", async () => await onDrain?.())];
+    const prepared = [this.#starting, this.runHook("onDrain")];
     const drained = Promise.all([...prepared, ...closing]);
     const closed = waitAtMost(leftMs, () => drained).then(() => {
       for (const closer of this.#closers) this.#warnOfCut(closer.cutRequests());
@@ -135,9 +158,17 @@ export class ShutdownCall {
     };
   }
 
-  /** Warns of the awaited requests outside the servers that the exit is about to cut. */
+  /** Warns of the awaited requests outside the servers, and of the hooks, that the exit is about to cut. */
   onLeft(): void {
     this.#warnOfCut(this.#countRunning());
+    // A caller of `shutDown` can still await the work of its `onDrain`, as `gossip run` awaits its program.
+    if (!this.#endsProcess) this.#runningHooks.delete("onDrain");
+    for (const name of this.#runningHooks)
+      warnOnce(this.#logger, `the shutdown has cut ${name} at its deadline: ${this.cure}`);
+  }
+
+  get #logger(): Logger {
+    return this.peer?.logger ?? SILENT_LOGGER;
   }
 
   #cordon(noticeMs: number): void {
@@ -170,6 +201,6 @@ export class ShutdownCall {
     if (count === 0) return;
     const what = count === 1 ? "1 running request" : `${count ?? "a server's"} running requests`;
     const message = `the shutdown has cut ${what} at its deadline: ${this.cure}. End endless requests in onDrain`;
-    warnOnce(this.peer?.logger ?? SILENT_LOGGER, message);
+    warnOnce(this.#logger, message);
   }
 }

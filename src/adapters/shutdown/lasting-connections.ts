@@ -1,6 +1,7 @@
 // Recognises long-lived connections that may never close by themselves, so that they do not hold up a shutdown.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingHttpHeaders } from "node:http2";
 import type { Socket } from "node:net";
 
 const EVENT_STREAM = /^content-type:\s*text\/event-stream\b/im;
@@ -21,6 +22,12 @@ export function isLongLived(socket: Socket): boolean {
   return asksToStayOpen(response.req) || isEventStream(response);
 }
 
+/** Whether the headers of an HTTP/2 request ask for a WebSocket, server-sent events, or a socket.io long poll. */
+export function isLongLivedStream(headers: IncomingHttpHeaders): boolean {
+  if (headers[":protocol"] === "websocket") return true;
+  return headers[":method"] === "GET" && asksToStayOpen({ url: headers[":path"], headers });
+}
+
 /**
  * Whether the response is an event stream that answers an ordinary request, as from `fetch`. Such a stream may end by
  * itself, like a generated text.
@@ -36,7 +43,7 @@ export function mayBeLongPoll(response: ServerResponse): boolean {
   return response.req.method === "GET" && response.socket !== null && !hasSent;
 }
 
-function asksToStayOpen({ url = "", headers }: IncomingMessage): boolean {
+function asksToStayOpen({ url = "", headers }: Pick<IncomingMessage, "url" | "headers">): boolean {
   return headers.accept === "text/event-stream" || /[?&]transport=polling(&|$)/.test(url);
 }
 

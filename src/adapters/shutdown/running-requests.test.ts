@@ -112,3 +112,10 @@ test("a shutdown waits for a request whose headers finish arriving only after th
   await once(server, "request");
   expect(await isWaiting()).toBe(true);
 });
+
+test("a shutdown without servers ends keep-alive for a request that is already running", async () => {
+  const { requests, begin } = await serve();
+  const response = await begin();
+  requests.endKeepAlive();
+  expect(response.shouldKeepAlive).toBe(false);
+});

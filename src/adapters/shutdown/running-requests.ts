@@ -44,9 +44,12 @@ export class RunningRequests {
     unsubscribe(FINISHED, this.#onFinished);
   }
 
-  /** Disables keep-alive for further responses, so that each client's next request goes to another process. */
+  /** Disables keep-alive for all unsent responses, so that each client's next request goes to another process. */
   endKeepAlive(): void {
     this.#endsKeepAlive = true;
+    for (const response of this.#responses.values()) {
+      if (response !== undefined) response.shouldKeepAlive = false;
+    }
   }
 
   /**

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { createServer, get } from "node:http";
+import http2 from "node:http2";
 import { connect } from "node:net";
 import { buffer, text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
@@ -65,4 +66,72 @@ test("a response that becomes an event stream while its server is draining stays
   closer.cutRequests();
   response.end("farewell");
   expect(await text(await answered)).toBe("farewell");
+});
+
+test("the response to a request that was running before ServerCloser.endKeepAlive() has Connection: close", async () => {
+  const { server, closer, request } = await serve(() => {});
+  const answered = request();
+  const [, response] = await once(server, "request");
+  closer.endKeepAlive();
+  response.end();
+  expect((await answered).resume().headers.connection).toBe("close");
+  await closer.drain();
+});
+
+test("draining a server answers every pipelined request that is running", async () => {
+  const responses = [];
+  const { port, closer } = await serve((_, response) => responses.push(response));
+  const socket = connect(port, "127.0.0.1");
+  socket.write("GET / HTTP/1.1\r\nhost: a\r\n\r\n".repeat(2));
+  await expect.poll(() => responses.length).toBe(2);
+  closer.endKeepAlive();
+  for (const response of responses) response.end("done");
+  await once(responses[1], "close");
+  const [received] = await Promise.all([text(socket), closer.drain()]);
+  expect(received.match(/done/g)).toHaveLength(2);
+});
+
+async function serveHttp2() {
+  const server = http2.createServer().listen(0, "127.0.0.1");
+  const closer = new ServerCloser(await startPeer(), server);
+  await expect.poll(() => server.listening).toBe(true);
+  const session = http2.connect(`http://127.0.0.1:${server.address().port}`);
+  onTestFinished(() => session.destroy());
+  const begin = async (headers = {}) => {
+    const request = session.request({ ":path": "/", ...headers });
+    const [stream] = await once(server, "stream");
+    stream.respond();
+    return { request, stream };
+  };
+  return { server, closer, session, begin };
+}
+
+test("draining an HTTP/2 server sends GOAWAY, and delivers a running download", async () => {
+  const { closer, session, begin } = await serveHttp2();
+  const { request, stream } = await begin();
+  stream.end(Buffer.alloc(3e6));
+  const drained = closer.drain();
+  await once(session, "goaway");
+  const [body] = await Promise.all([buffer(request), drained]);
+  expect(body.length).toBe(3e6);
+});
+
+test("draining an HTTP/2 server waits for a request, but not for the event stream in the same session", async () => {
+  const { closer, begin } = await serveHttp2();
+  const events = await begin({ accept: "text/event-stream" });
+  const running = await begin();
+  const drained = closer.drain();
+  expect(closer.cutRequests()).toBe(1);
+  running.stream.end();
+  await drained;
+  expect(closer.cutRequests()).toBe(0);
+  events.stream.end("farewell");
+  expect(await text(events.request)).toBe("farewell");
+});
+
+test("ServerCloser.endKeepAlive() does not turn on the compatibility API of an HTTP/2 server", async () => {
+  const { server, closer } = await serveHttp2();
+  closer.endKeepAlive();
+  expect(server.listenerCount("stream")).toBe(0);
+  server.close();
 });

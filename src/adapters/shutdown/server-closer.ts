@@ -2,9 +2,11 @@
 // stay open.
 
 import type { ServerResponse } from "node:http";
+import type { Http2Server } from "node:http2";
 import { Server, type Socket } from "node:net";
 import { clearInterval, monotonicMs, pause, setInterval } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
+import { Http2Sessions } from "./http2-sessions.js";
 import {
   isLongLived,
   mayBeFiniteStream,
@@ -50,12 +52,20 @@ function asClosable(guard: Pick<Peer, "callOut">, server: StoppableServer): Clos
   };
 }
 
+/** Whether the client has already sent another request on the connection of this response. */
+function hasPipelinedRequest(socket: Socket, response: ServerResponse): boolean {
+  const latest: unknown = Reflect.get(socket, "parser")?.incoming;
+  return (latest ?? response.req) !== response.req;
+}
+
 /** Drains and closes one server. */
 export class ServerCloser {
   readonly #guard: Pick<Peer, "callOut">;
   readonly #server: ClosableServer;
-  /** `#server` if it is a `node:http` or `node:https` server, and otherwise undefined. */
+  /** `#server` if it is a `node:http`, `node:https` or `node:http2` server, and otherwise undefined. */
   readonly #http: Server | undefined;
+  readonly #http2: Http2Sessions | undefined;
+  /** The HTTP/1 connections. */
   readonly #sockets = new Set<Socket>();
   #isDrained = false;
 
@@ -63,13 +73,18 @@ export class ServerCloser {
   constructor(guard: Pick<Peer, "callOut">, server: AnyServer) {
     this.#guard = guard;
     this.#server = isClosable(server) ? server : asClosable(guard, server);
-    if (!("getConnections" in server && "keepAliveTimeout" in server)) return;
+    const isHttp2 = "updateSettings" in server;
+    if (!("getConnections" in server && (isHttp2 || "keepAliveTimeout" in server))) return;
     this.#http = server as unknown as Server;
+    if (isHttp2) this.#http2 = new Http2Sessions(server as unknown as Http2Server);
     // Track connections instead of `upgrade` events, because an `upgrade` listener changes how the server treats
     // upgrade requests.
     this.#http.on(
       "setSecureContext" in server ? "secureConnection" : "connection",
       (socket: Socket) => {
+        // With TLS, a server of `node:http2` may also take HTTP/1 connections.
+        const protocol: unknown = Reflect.get(socket, "alpnProtocol") ?? "h2";
+        if (isHttp2 && protocol === "h2") return;
         this.#sockets.add(socket);
         socket.once("close", () => this.#sockets.delete(socket));
       },
@@ -77,10 +92,16 @@ export class ServerCloser {
   }
 
   /**
-   * Disables keep-alive for further responses. Simply closing an idle connection could race with the client's next
+   * Disables keep-alive for all unsent responses. Simply closing an idle connection could race with the client's next
    * request.
    */
   endKeepAlive(): void {
+    for (const socket of this.#sockets) {
+      const response = responseOf(socket);
+      if (response && !hasPipelinedRequest(socket, response)) response.shouldKeepAlive = false;
+    }
+    // The first `request` listener would turn on the compatibility API of an HTTP/2 server.
+    if (this.#http2 !== undefined && this.#http?.listenerCount("request") === 0) return;
     this.#http?.prependListener("request", (_request: unknown, response: ServerResponse) => {
       response.shouldKeepAlive = false;
     });
@@ -94,8 +115,7 @@ export class ServerCloser {
       const look = (): void => {
         this.#closeIdle(monotonicMs() - startMs >= silentMs);
         this.#http?.getConnections((error, count) => {
-          if (!error && count > 0 && count <= [...this.#sockets].filter(isLongLived).length)
-            onDone();
+          if (!error && count > 0 && count <= this.#longLivedCount) onDone();
         });
       };
       // Keep-alive connections outlast their last response, so close idle ones repeatedly.
@@ -108,16 +128,21 @@ export class ServerCloser {
       if (this.#http !== undefined && this.#isFlushing)
         Server.prototype.close.call(this.#http, () => onDone());
       else this.#server.close(() => onDone());
+      this.#http2?.close();
     };
     await this.#guard.callOut("closing a server", () => new Promise<void>(close));
     clearInterval(timer);
     this.#isDrained = true;
   }
 
-  /** Returns how many requests it has cut, or undefined if the server does not show that. */
+  /**
+   * Returns how many requests it has cut, or undefined if the server does not show that. HTTP/2 requests count too, but
+   * only the exit cuts them, because a handler that responds on a destroyed stream would throw.
+   */
   cutRequests(): number | undefined {
     const requests = [...this.#sockets].filter((socket) => !isLongLived(socket));
-    const count = this.#isDrained ? 0 : requests.filter(responseOf).length || undefined;
+    const running = requests.filter(responseOf).length + (this.#http2?.requestCount ?? 0);
+    const count = this.#isDrained ? 0 : running || undefined;
     void this.#guard.callOut("closing the connections of a server", () => {
       if (requests.length === this.#sockets.size) this.#server.closeAllConnections?.();
       for (const socket of requests) socket.destroy();
@@ -135,7 +160,8 @@ export class ServerCloser {
     const isOrdinary = (response: ServerResponse, socket: Socket): boolean =>
       !isLongLived(socket) && !mayBeLongPoll(response);
     const isBusy = (): boolean =>
-      !this.#isDrained && (!this.#http || this.#hasResponse(isOrdinary));
+      !this.#isDrained &&
+      (!this.#http || !!this.#http2?.requestCount || this.#hasResponse(isOrdinary));
     return this.#while(isBusy, signal);
   }
 
@@ -158,6 +184,11 @@ export class ServerCloser {
     if (!this.#isFlushing) this.#server.closeIdleConnections?.();
     for (const socket of closesSilent ? this.#sockets : [])
       if (socket.bytesRead === 0) socket.destroy();
+  }
+
+  /** The number of connections for which the drain does not wait. */
+  get #longLivedCount(): number {
+    return [...this.#sockets].filter(isLongLived).length + (this.#http2?.longLivedCount ?? 0);
   }
 
   /**

@@ -3,10 +3,11 @@
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { startPeer } from "../../../test/support/peers.js";
 import { pause, renewTimers } from "../../base/platform-timers.js";
 import { ShutdownCall } from "./call.js";
 import { RunningRequests } from "./running-requests.js";
-import { Shutdown } from "./shutdown.js";
+import { Shutdown, shutDown } from "./shutdown.js";
 
 // Fake timers do not advance the monotonic clock, from which the deadlines count.
 vi.mock("../../base/platform-timers.js", async (original) =>
@@ -61,7 +62,7 @@ async function stepSeconds(setup) {
     onDrain: () => drain?.(response),
     onShutdown() {
       onStep("onShutdown");
-      cleanUp?.(response);
+      return cleanUp?.(response);
     },
   };
   const call = new ShutdownCall("shutDown", peer, options, hasServers ? undefined : requests);
@@ -100,6 +101,25 @@ test.each([
 );
 
 const endsAfter = (durationMs) => (response) => setTimeout(() => response.end(), durationMs);
+
+test.each(["onDrain", "onShutdown"])("a shutdown warns if it cuts %s", async (name) => {
+  const warnings = [];
+  const peer = stubPeer((step, message) => step === "warning" && warnings.push(message), {});
+  const options = { noticeMs: 0, timeoutMs: 1, [name]: () => new Promise(() => {}) };
+  await new Shutdown(new ShutdownCall("shutDownOnSignal", peer, options)).ended;
+  expect(warnings).toEqual([expect.stringMatching(`has cut ${name} .* raise timeoutMs`)]);
+});
+
+test.each(["onDrain", "onShutdown"])(
+  "without a logger, an error in %s becomes a process warning",
+  async (name) => {
+    const emitWarning = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => emitWarning.mockRestore());
+    const options = { noticeMs: 0, [name]: () => Promise.reject(new Error("no database")) };
+    await shutDown(await startPeer(), options);
+    expect(emitWarning).toHaveBeenCalledWith(`${name} failed: no database`, "GossipWarning");
+  },
+);
 
 test.each([true, false])(
   "a shutdown that cuts a request says so, and names the grace period (servers: %s)",

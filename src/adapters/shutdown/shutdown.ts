@@ -176,7 +176,7 @@ export class Shutdown {
   /** Takes one call's steps between its drain and the leave. */
   async #prepareLeave(own: DrainingCall, all: readonly Promise<DrainingCall>[]): Promise<void> {
     const { call, deadlines } = own;
-    const { onShutdown, timeoutMs } = call.options;
+    const { timeoutMs } = call.options;
     const awaitAll = (part: keyof Drain): Promise<void> =>
       this.#awaitAllCalls(Promise.all(all.map(async (each) => await (await each)[part])));
     // A call's `timeoutMs` also limits its wait for the other calls' requests, which may be polls that it ends.
@@ -193,7 +193,7 @@ export class Shutdown {
     // A request that outlasted the hand-over may have started a stream.
     await this.#drainAdapters(deadlines, timeouts);
     deadlines.onStepEnded("handOver", timeouts);
-    const cleanUp = call.callOut("onShutdown", async () => await onShutdown?.());
+    const cleanUp = call.runHook("onShutdown");
     await waitAtMost(deadlines.leftMs("onShutdown", [timeoutMs]), () => cleanUp);
     await own.leave;
   }
