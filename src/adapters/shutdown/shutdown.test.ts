@@ -5,6 +5,7 @@ import { createServer, request } from "node:http";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startPeer } from "../../../test/support/peers.js";
 import { pause, renewTimers } from "../../base/platform-timers.js";
+import { AdapterHost } from "../../peer/adapter-host.js";
 import { ShutdownCall } from "./call.js";
 import { RunningRequests } from "./running-requests.js";
 import { Shutdown, shutDown } from "./shutdown.js";
@@ -55,6 +56,7 @@ async function stepSeconds(setup) {
     seconds[step] = message ?? Math.floor(Date.now() / 1_000);
   };
   const peer = stubPeer(onStep, setup);
+  if (setup.adapterDrain) new AdapterHost(peer).drains.add(setup.adapterDrain);
   const options = {
     servers: hasServers ? [server] : [],
     noticeMs: 0,
@@ -196,6 +198,16 @@ test.each([
   ],
 ])("the onShutdown of a second call %s", async (_, setup, otherCall, otherOnShutdown) => {
   expect(await stepSeconds({ ...setup, otherCall })).toMatchObject({ otherOnShutdown });
+});
+
+test.each([
+  ["timeoutMs", 4, { timeoutMs: 4_000 }],
+  ["timeoutMs within a grace period", 4, { timeoutMs: 4_000, gracePeriodMs: 60_000 }],
+  ["a last holder's 2.5 s", 2, { dependOnLeave: true }],
+])("an adapter that never finishes uses up %s only once", async (_, leave, setup) => {
+  const adapterDrain = (deadline) => pause(99_000, deadline);
+  const steps = await stepSeconds({ adapterDrain, drain: endsAfter(0), ...setup });
+  expect(steps).toMatchObject({ leave });
 });
 
 function stream(response) {

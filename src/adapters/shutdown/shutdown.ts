@@ -184,25 +184,32 @@ export class Shutdown {
     await own.handOver;
     await awaitAll("handOver");
     const timeouts = this.#timeoutsOf(call);
+    const drainBeganAtMs = monotonicMs();
     await this.#drainAdapters(deadlines, timeouts);
+    const spentMs = monotonicMs() - drainBeganAtMs;
     deadlines.onStepEnded("drain", timeouts);
 
     // The hand-over precedes `onShutdown`, which may close the database that a shard's `close` callback writes to.
     await this.#handOver(deadlines, timeouts);
     await Promise.all([own.ownOnShutdown, answered]);
-    // A request that outlasted the hand-over may have started a stream.
-    await this.#drainAdapters(deadlines, timeouts);
+    // A request that outlasted the hand-over may have started a stream. Both waits are one step, with one timeout.
+    await this.#drainAdapters(deadlines, timeouts, spentMs);
     deadlines.onStepEnded("handOver", timeouts);
     const cleanUp = call.runHook("onShutdown");
     await waitAtMost(deadlines.leftMs("onShutdown", [timeoutMs]), () => cleanUp);
     await own.leave;
   }
 
-  async #drainAdapters(deadlines: Deadlines, timeouts: (number | undefined)[]): Promise<void> {
+  async #drainAdapters(
+    deadlines: Deadlines,
+    timeouts: (number | undefined)[],
+    spentMs = 0,
+  ): Promise<void> {
     const { host, cure } = this.#first;
     if (!host?.drains.size) return;
-    const urgentMs = this.#isUrgent ? URGENT_MS : Infinity;
-    const leftMs = Math.min(deadlines.leftMs("drain", timeouts), urgentMs);
+    const urgentMs = this.#isUrgent ? URGENT_MS - spentMs : Infinity;
+    const unspent = timeouts.map((ms) => (ms === undefined ? undefined : ms - spentMs));
+    const leftMs = Math.min(deadlines.leftMs("drain", unspent), urgentMs);
     let drained: Promise<unknown> = Promise.resolve();
     await waitAtMost(leftMs, (deadline) => {
       drained = Promise.all(Array.from(host.drains, (drain) => drain(deadline, cure)));

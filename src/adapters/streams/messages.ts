@@ -51,6 +51,11 @@ export const MEMBER_LEFT: Failure = {
   message: "the stream is incomplete, because its producer's member has left: start a new one",
 };
 
+export const READER_LEFT: Failure = {
+  reason: "member-left",
+  message: "the reader's own peer has stopped: resume the stream at another member",
+};
+
 export const MEMBER_FAILED: Failure = {
   reason: "member-failed",
   message: "the stream is incomplete, because its producer's member has failed: start a new one",

@@ -1,7 +1,15 @@
 // One reader of a stream. It follows the producer while the stream runs, and the store afterwards.
 
+import { thrownCode } from "../../base/core/thrown.js";
 import { type Chunk, ChunkLog } from "./chunk-log.js";
-import { type Ending, errorOf, MEMBER_FAILED, type Piece, type Wait } from "./messages.js";
+import {
+  type Ending,
+  errorOf,
+  MEMBER_FAILED,
+  type Piece,
+  READER_LEFT,
+  type Wait,
+} from "./messages.js";
 import type { PeerStreams } from "./peer-streams.js";
 import { DROPPED, type Head, type StoredHead, type StreamStore } from "./stream-store.js";
 
@@ -35,7 +43,7 @@ export class Reader {
       while (this.#isOpen && !this.#deliver(controller)) await this.#streams.track(this.#fetch());
     } catch (error) {
       this.cancel();
-      throw error;
+      throw thrownCode(error) === "STOPPED" ? errorOf(READER_LEFT) : error;
     }
   }
 

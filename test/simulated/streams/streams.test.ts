@@ -290,3 +290,11 @@ test("bad ids, producers, positions and limits are refused", async () => {
     calls.map((call) => expect(call).rejects.toMatchObject({ code: "INVALID_OPTION" })),
   );
 });
+
+test("a reader of another member's stream gets member-left when its own peer stops", async () => {
+  const { sim, all, run, counting } = await start();
+  await run(all[0].start("a", counting(1_000)));
+  const read = readAll(await run(all[1].read("a")));
+  await run(sim.peer(1).peer.stop());
+  expect((await run(read)).failure).toContain("REQUEST_FAILED member-left");
+});
