@@ -199,3 +199,8 @@ test("a nested run and a one-off run share the replica's keys", SLOW, async () =
   expect(await oneOff.ask("INCR count")).toBe("2");
   for (const each of [oneOff, nested]) expect(await each.exit()).toMatchObject({ code: 7 });
 });
+
+test("a one-off run without settings is refused, because it could join another project", async () => {
+  const { code, stderr } = await gossip(["run", "--one-off", "--", ...PROGRAM]);
+  expect([code, stderr]).toEqual([2, expect.stringContaining("GOSSIP_DEV=true")]);
+});

@@ -63,6 +63,11 @@ async function run(words: readonly string[], flags: AgentFlags, self: Command): 
   // Loaded lazily, so that client commands start without loading the peer.
   const { runReplica } = await import("./replica.js");
   const isTrial = !isProduction && !DEPLOYMENT_KEYS.some((key) => given.origins.has(key));
+  // Such a replica takes a free port if the default one is in use, so the default may belong to another project.
+  if (isTrial && given.settings.oneOff)
+    throw usage(
+      "--one-off cannot find a replica that has no settings: give both GOSSIP_DEV=true, or point the script at the replica's REDIS_URL",
+    );
   await runReplica({ words, settings: given.settings, isDev: dev, isTrial });
 }
 
