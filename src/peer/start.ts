@@ -85,7 +85,7 @@ export async function startListening<Started extends StartablePeer>(
  * bind a port or lock a data directory.
  */
 export async function checkStart(given: PeerOptions): Promise<void> {
-  const options = await withOwnAddress(resolveOptions(given));
+  const options = await withOwnAddress(resolveOptions(given), false);
   const network = await InThreadNetwork.open(options);
   const port =
     parseAddress(options.address)?.port ?? parseAddress(options.advertiseAddress ?? "")?.port;
@@ -97,9 +97,13 @@ export async function checkStart(given: PeerOptions): Promise<void> {
   }
 }
 
-async function withOwnAddress(options: ResolvedOptions): Promise<ResolvedOptions> {
+async function withOwnAddress(
+  options: ResolvedOptions,
+  mayWait: boolean,
+): Promise<ResolvedOptions> {
   const isUnknown = options.advertiseAddress === undefined && isUnspecified(options.address);
-  return isUnknown ? { ...options, advertiseAddress: await findOwnAddress(options) } : options;
+  if (!isUnknown) return options;
+  return { ...options, advertiseAddress: await findOwnAddress(options, mayWait) };
 }
 
 async function begin<Started extends StartablePeer>(
@@ -107,7 +111,7 @@ async function begin<Started extends StartablePeer>(
   callbacks: Callbacks,
   newPeer: (setup: PeerSetup) => Started,
 ): Promise<Started> {
-  let options = await withOwnAddress(resolved);
+  let options = await withOwnAddress(resolved, !resolved.isDev && !resolved.isOneOff);
   if (options.isOneOff) options = await besideReplica(options);
   const { cluster, logger, signal } = options;
   const isMovable = mayMove(options) && !options.isOneOff;

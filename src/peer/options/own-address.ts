@@ -7,7 +7,8 @@ import { networkInterfaces } from "node:os";
 import { GossipError } from "../../base/core/errors.js";
 import { formatAddress, isLoopback, parseListenAddress } from "../../base/core/members/address.js";
 import { DEFAULT_PORT } from "../../base/input/typed-text.js";
-import { clearTimeout, setTimeout } from "../../base/platform-timers.js";
+import { warnOnce } from "../../base/logger.js";
+import { clearTimeout, monotonicMs, setTimeout } from "../../base/platform-timers.js";
 import { AddressFilter } from "../../transport/connections/address-filter.js";
 import { sourcesOf } from "../../transport/dns/custom-lookup.js";
 import { NameResolver } from "../../transport/dns/name-resolver.js";
@@ -21,6 +22,12 @@ const TIMEOUT_MS = 3_000;
  * routes to the seeds.
  */
 const MAX_TARGETS = 16;
+/** How long a start waits for the machine's network. The wait is short, because a laptop may have no network at all. */
+const NETWORK_WAIT_MS = 15_000;
+/** The same wait in production. After a power cut, a switch or a DHCP server may boot minutes later than the machine. */
+const PRODUCTION_NETWORK_WAIT_MS = 300_000;
+const NETWORK_POLL_MS = 250;
+const NO_NETWORK = "this machine has no network address, and the seeds cannot be looked up";
 const PRIVATE_NETWORKS = [
   "10.0.0.0/8",
   "172.16.0.0/12",
@@ -28,6 +35,7 @@ const PRIVATE_NETWORKS = [
   "100.64.0.0/10",
   "fc00::/7",
 ];
+const LOOPBACK = "127.0.0.1";
 const LINK_LOCAL = /^(169\.254\.|fe[89ab].:)/i;
 
 /** An IP address of this machine, with the name of its network interface. */
@@ -42,30 +50,80 @@ export function isPrivateIp(ip: string): boolean {
   return isInNetwork || isLoopback(ip) || LINK_LOCAL.test(ip);
 }
 
-/** Detects the address to advertise. The result has port 0, which stands for the port that the peer listens on. */
-export async function findOwnAddress(options: ResolvedOptions): Promise<string> {
-  const { address, allowedAddresses } = options;
-  const takesIpv6 = parseListenAddress(address)?.hostType === "ipv6";
-  const filter = allowedAddresses && new AddressFilter(allowedAddresses, () => {});
-  const candidates = ownIps().filter(({ ip }) => {
-    const isUsable = !isLoopback(ip) && !LINK_LOCAL.test(ip) && (takesIpv6 || !isIPv6(ip));
-    return isUsable && filter?.allows(ip) !== false;
-  });
+/**
+ * Detects the address to advertise. The result has port 0, which stands for the port that the peer listens on. With
+ * `mayWait`, a machine that starts before its network waits for an address, because a peer cannot change its own later.
+ */
+export async function findOwnAddress(options: ResolvedOptions, mayWait: boolean): Promise<string> {
+  const candidates = candidateIps(options);
   // A typical container has a single private address. That address is then the only choice, so skip looking up the
   // routes to the seeds.
   const isPlain = candidates.length === 1 && isPrivateIp(candidates[0]?.ip ?? "");
-  const routes = isPlain ? [] : await routesToSeeds(options);
-  return formatAddress(chooseOwnIp(address, candidates, routes), 0);
+  const { routes = [], hasUnknownSeed = false } = isPlain ? {} : await routesToSeeds(options);
+  const ip = chooseOwnIp(options.address, candidates, routes, hasOnlyLoopbackSeeds(options));
+  if (mayWait && candidates.length === 0 && hasUnknownSeed && (await waitForNetwork(options)))
+    return await findOwnAddress(options, false);
+  return formatAddress(ip, 0);
+}
+
+function candidateIps(options: ResolvedOptions): OwnIp[] {
+  const takesIpv6 = parseListenAddress(options.address)?.hostType === "ipv6";
+  return ownIps().filter(({ ip }) => {
+    const isUsable = !isLoopback(ip) && !LINK_LOCAL.test(ip) && (takesIpv6 || !isIPv6(ip));
+    return isUsable && isAllowed(ip, options);
+  });
+}
+
+function isAllowed(ip: string, { allowedAddresses }: ResolvedOptions): boolean {
+  return allowedAddresses === undefined || new AddressFilter(allowedAddresses, () => {}).allows(ip);
+}
+
+/**
+ * Whether the seeds say that the cluster is on this machine. A name that merely resolves to loopback does not count,
+ * because many systems resolve their own host name that way.
+ */
+function hasOnlyLoopbackSeeds(options: ResolvedOptions): boolean {
+  const { seeds, seedSources } = options;
+  if (seeds.length === 0 || seedSources.length > 0 || !isAllowed(LOOPBACK, options)) return false;
+  return seeds.every((seed) => isLoopback(parseListenAddress(seed)?.host ?? ""));
+}
+
+/** Resolves with true once the machine has an address to advertise. Warns and resolves with false if it gets none. */
+async function waitForNetwork(options: ResolvedOptions): Promise<boolean> {
+  const { aloneAfterMs = Infinity, logger, signal } = options;
+  const isProduction = process.env["NODE_ENV"] === "production";
+  const waitMs = Math.min(
+    aloneAfterMs,
+    isProduction ? PRODUCTION_NETWORK_WAIT_MS : NETWORK_WAIT_MS,
+  );
+  const endAtMs = monotonicMs() + waitMs;
+  warnOnce(logger, `${NO_NETWORK}: the start waits up to ${waitMs} ms for the network`);
+  while (candidateIps(options).length === 0) {
+    if (monotonicMs() >= endAtMs) {
+      const remedy =
+        "restart it once the network is up, or set advertiseAddress (GOSSIP_ADVERTISE)";
+      warnOnce(
+        logger,
+        `${NO_NETWORK}, so this peer advertises ${LOOPBACK}, which other machines cannot reach: ${remedy}`,
+      );
+      return false;
+    }
+    await new Promise<void>((resolve) => setTimer(resolve, NETWORK_POLL_MS));
+    signal?.throwIfAborted();
+  }
+  return true;
 }
 
 /**
  * Chooses the local IP address to advertise, and throws if there is no clear choice. For each seed, `routes` has the
- * source address of the route to it, or undefined if there is no route.
+ * source address of the route to it, or undefined if there is no route. With `isSingleMachine`, loopback serves if
+ * no other address is a clear choice.
  */
 export function chooseOwnIp(
   listenAddress: string,
   candidates: readonly OwnIp[],
   routes: readonly (string | undefined)[],
+  isSingleMachine = false,
 ): string {
   const routed = candidates.filter(({ ip }) => routes.includes(ip));
   const likely = routed.length > 0 ? routed : candidates.filter(({ ip }) => isPrivateIp(ip));
@@ -74,7 +132,7 @@ export function chooseOwnIp(
   const [chosen, ...others] = ipv4.length > 0 ? ipv4 : likely;
   if (chosen !== undefined && others.length === 0) return chosen.ip;
   const isLocal = routes.every((ip) => ip !== undefined && isLoopback(ip));
-  if (candidates.length === 0 && isLocal) return "127.0.0.1";
+  if (isLocal && (candidates.length === 0 || isSingleMachine)) return LOOPBACK;
   const areSeedsIpv6 = routes.length > 0 && routes.every((ip) => ip !== undefined && isIPv6(ip));
   const { hostType, port } = parseListenAddress(listenAddress) ?? {};
   if (areSeedsIpv6 && hostType === "ipv4") {
@@ -102,18 +160,28 @@ function ownIps(): OwnIp[] {
   }
 }
 
-async function routesToSeeds(options: ResolvedOptions): Promise<(string | undefined)[]> {
+interface SeedRoutes {
+  readonly routes?: (string | undefined)[];
+  /** Whether a seed's name was not resolved, or a seed source failed. */
+  readonly hasUnknownSeed?: boolean;
+}
+
+async function routesToSeeds(options: ResolvedOptions): Promise<SeedRoutes> {
   const { seeds, seedSources, lookup } = options;
   const answers = seedSources.map(async (source) => {
     const wait = { timeoutMs: TIMEOUT_MS, polling: new AbortController() };
-    const { addresses = [] } = await askSource(source, DEFAULT_PORT, wait, { setTimer });
-    return addresses.slice(0, MAX_TARGETS);
+    const { addresses } = await askSource(source, DEFAULT_PORT, wait, { setTimer });
+    return addresses?.slice(0, MAX_TARGETS);
   });
-  const targets = [...seeds, ...(await Promise.all(answers)).flat()];
+  const lists = await Promise.all(answers);
+  const targets = [...seeds, ...lists.flatMap((list) => list ?? [])];
   const names = new NameResolver(lookup && sourcesOf(lookup));
   try {
-    const ips = (await Promise.all(targets.map((target) => ipsOf(target, names)))).flat();
-    return await Promise.all([...new Set(ips)].map(routeTo));
+    const ips = await Promise.all(targets.map((target) => ipsOf(target, names)));
+    return {
+      routes: await Promise.all([...new Set(ips.flat())].map(routeTo)),
+      hasUnknownSeed: lists.includes(undefined) || ips.some(({ length }) => length === 0),
+    };
   } finally {
     names.close();
   }

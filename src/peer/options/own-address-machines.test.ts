@@ -1,0 +1,64 @@
+// Tests the detection of the advertised address on machines with various network interfaces.
+
+import { networkInterfaces } from "node:os";
+import { expect, test, vi } from "vitest";
+import { resolveOptions } from "./options.js";
+import { findOwnAddress } from "./own-address.js";
+
+vi.mock("node:os", async (original) => ({ ...(await original()), networkInterfaces: vi.fn() }));
+
+function setIps(...ips) {
+  networkInterfaces.mockReturnValue({ eth0: ips.map((address) => ({ address })) });
+}
+
+/** Detects the address with a name server that knows no name. */
+function detect(options, warn = vi.fn()) {
+  const logger = { debug() {}, info() {}, warn, error() {} };
+  const given = {
+    address: "0.0.0.0:7946",
+    cluster: "shop",
+    lookup: async () => [],
+    logger,
+    ...options,
+  };
+  return findOwnAddress(resolveOptions(given), true);
+}
+
+test.each([
+  ["a seed's name", ["127.0.0.1:7946", "host-2:7946"]],
+  ["a seed source", [() => Promise.reject(new Error("no network"))]],
+])(
+  "a machine without a network waits for an address if %s cannot be looked up",
+  async (_, seeds) => {
+    setIps();
+    const onWaiting = () => setImmediate(setIps, "10.0.0.5");
+    expect(await detect({ seeds }, onWaiting)).toBe("10.0.0.5:0");
+  },
+);
+
+test("a machine that gets no network starts on loopback after the wait, with a warning", async () => {
+  setIps();
+  const warn = vi.fn();
+  expect(await detect({ seeds: ["host-2:7946"], aloneAfterMs: 1 }, warn)).toBe("127.0.0.1:0");
+  expect(warn).toHaveBeenLastCalledWith({}, expect.stringContaining("advertises 127.0.0.1"));
+});
+
+test.each([[[]], [["127.0.0.1:7946"]]])(
+  "a machine without a network does not wait if its seeds are %j",
+  async (seeds) => {
+    setIps();
+    const warn = vi.fn();
+    expect(await detect({ seeds }, warn)).toBe("127.0.0.1:0");
+    expect(warn).not.toHaveBeenCalled();
+  },
+);
+
+test.each([[["203.0.113.5"]], [["10.0.0.5", "172.17.0.1"]]])(
+  "a machine with the addresses %j advertises loopback only if all its seeds are written as loopback",
+  async (ips) => {
+    setIps(...ips);
+    expect(await detect({ seeds: ["127.0.0.1:7946"] })).toBe("127.0.0.1:0");
+    const ownName = { seeds: ["host-1:7946"], lookup: async () => ["127.0.0.1"] };
+    await expect(detect(ownName)).rejects.toThrow("advertiseAddress is needed");
+  },
+);
