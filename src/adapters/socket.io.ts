@@ -83,7 +83,8 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
   readonly #timeoutMs: number;
   /** socket.io's own session store for `connectionStateRecovery`. It shares this adapter's rooms. */
   readonly #sessions: SessionAwareAdapter | undefined;
-  readonly #calls = new Map<string, Call>();
+  /** The running calls of `fetchSockets` and `serverSideEmitWithAck`. */
+  readonly #gatherings = new Set<Promise<unknown>>();
   #lastCallId = 0;
   /**
    * The servers that the last `broadcastWithAck` addressed. socket.io calls `serverCount` right afterwards, and both
@@ -119,15 +120,6 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
       except: new Set(except),
       flags,
     });
-  }
-
-  receiveResponse(from: string, response: ClusterResponse): void {
-    const call = this.#calls.get(response.data.requestId);
-    if (call !== undefined) forwardResponse(call, from, response);
-  }
-
-  onGone(address: string): void {
-    for (const call of this.#calls.values()) forwardResponse(call, address, undefined);
   }
 
   override broadcast(packet: unknown, opts: BroadcastOptions): Promise<void> {
@@ -227,8 +219,10 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
     return (this.#sessions ?? Adapter.prototype).restoreSession(pid, offset);
   }
 
-  override close(): void {
-    this.#servers.remove(this.nsp.name);
+  /** Waits for the calls that `disconnect` listeners have made, so that the peer does not leave before their answers. */
+  override async close(): Promise<void> {
+    this.#servers.remove(this.nsp.name, this);
+    await Promise.all(this.#gatherings);
   }
 
   protected override async doPublish({ type, ...message }: ClusterMessage): Promise<string> {
@@ -266,13 +260,16 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
       return this.#servers.serversWith(this.nsp.name);
     };
     const asked = Promise.resolve(this.#onceStarted(ask));
-    this.#calls.set(requestId, { asked, onResponse });
-    return { asked, end: () => void this.#calls.delete(requestId) };
+    const end = this.#servers.expect(this.nsp.name, requestId, (from, response) => {
+      void asked.then((all) => all.has(from) && onResponse(from, response, all.size));
+    });
+    return { asked, end };
   }
 
   /**
    * Sends a request to the other socket.io servers, and collects one answer from each. A server that leaves or fails is
-   * not waited for. After the timeout, resolves with an error and the answers so far.
+   * not waited for. After the timeout, resolves with the answers so far, and with an error unless this
+   * peer has left meanwhile.
    */
   #gather(
     type: MessageType,
@@ -285,27 +282,28 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
       if (!answers.has(from)) answers.set(from, response?.data as Answer | undefined);
       if (answers.size === askedCount) finish(null);
     });
-    return new Promise((resolve) => {
-      const onTimeout = (): void =>
-        finish(new Error(`timeout reached: only ${answers.size} responses received`));
+    const gathering = new Promise<[Error | null, Answer[]]>((resolve) => {
+      const onTimeout = (): void => {
+        const error = new Error(`timeout reached: only ${answers.size} responses received`);
+        finish(this.#servers.isCutOff ? null : error);
+      };
       const timer = setTimeout(onTimeout, timeoutMs);
       finish = (error) => {
         clearTimeout(timer);
         call.end();
+        this.#gatherings.delete(gathering);
         resolve([error, [...answers.values()].filter((answer) => answer !== undefined)]);
       };
       void call.asked.then(({ size }) => size === 0 && finish(null));
     });
+    this.#gatherings.add(gathering);
+    return gathering;
   }
 }
 
 interface Answer {
   readonly sockets?: unknown[];
   readonly packet?: unknown;
-}
-
-function forwardResponse(call: Call, from: string, response: ClusterResponse | undefined): void {
-  void call.asked.then((asked) => asked.has(from) && call.onResponse(from, response, asked.size));
 }
 
 function onlyHere(opts: BroadcastOptions): BroadcastOptions {

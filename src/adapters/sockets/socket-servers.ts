@@ -5,6 +5,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
 import { inEmptyContext, keepContext } from "../../base/empty-context.js";
+import { warnOnce } from "../../base/logger.js";
 import { queueMicrotask } from "../../base/platform-timers.js";
 import { AdapterHost, type RegistryTable } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
@@ -12,10 +13,10 @@ import { Assembly, piecesOf } from "../../topics/pieces.js";
 import type { Subscription } from "../../topics/subscription.js";
 import type { Topic } from "../../topics/topic.js";
 import { decodeMessage, encodeMessage } from "./socket-json.js";
+import { type PendingCall, RESPONSE, SocketResponses } from "./socket-responses.js";
 
 const TABLE = "socket.io";
 const TOPIC = "socket.io/direct";
-const RESPONSE = "socket.io response";
 /**
  * The topic that socket.io servers on the older gossip release 070bc21 use. It retains messages. Those servers discover
  * each other by sending the query `HAS_NAMESPACE` to all members.
@@ -34,6 +35,11 @@ const UID_PREFIX = "gossip ";
  * the next server with another copy of this module.
  */
 const LATEST = Symbol.for("gossip.socket.io");
+/** The key under which a peer stores the `SocketResponses` that its successive servers share. */
+const RESPONSES = Symbol.for("gossip.socket.io.responses");
+
+const SECOND_SERVER =
+  "two socket.io servers share one adapter, so the first no longer receives the events of other members: create one Server, and call io.attach for each HTTP server";
 
 const NOTHING = new Uint8Array(0);
 /**
@@ -50,13 +56,11 @@ const MAX_BATCH = 256;
  */
 const MAX_QUEUED_BYTES = 512 * 1_048_576;
 
-/** The callbacks through which the socket.io adapter of one namespace receives messages from other servers. */
+/** The socket.io adapter of one namespace, which receives the messages of other servers. */
 export interface Receiver {
+  readonly nsp: { readonly server: unknown };
   /** Handles a message from another server. Its `uid` has been set to the sender's address. */
   receive(message: ClusterMessage): void;
-  receiveResponse(from: string, response: ClusterResponse): void;
-  /** Called when the server at `address` is gone, and will send no more responses. */
-  onGone(address: string): void;
 }
 
 /** Connects one socket.io server to the servers of the other members. */
@@ -73,6 +77,7 @@ export class SocketServers {
   readonly #olderTopic: Topic;
   /** Records which members have each namespace. */
   readonly #namespaces: RegistryTable;
+  readonly #calls: SocketResponses["calls"];
   readonly #receivers = new Map<string, Receiver>();
   readonly #uid = UID_PREFIX + randomBytes(6).toString("base64");
   readonly #assembly = new Assembly();
@@ -99,9 +104,22 @@ export class SocketServers {
     this.#olderTopic = peer.topic(OLDER_TOPIC);
     this.#namespaces = this.#host.registryTable(TABLE);
     this.#begin();
+    const responses =
+      this.#host.getShared<SocketResponses>(RESPONSES) ??
+      new SocketResponses(peer, this.#namespaces);
+    this.#host.setShared(RESPONSES, responses);
+    this.#calls = responses.calls;
+  }
+
+  /** Whether the peer has left or stopped, so that no response can arrive any more. */
+  get isCutOff(): boolean {
+    return this.#peer.isEnding;
   }
 
   add(name: string, receiver: Receiver): void {
+    const earlier = this.#receivers.get(keyOf(name));
+    if (earlier !== undefined && earlier.nsp.server !== receiver.nsp.server)
+      warnOnce(this.#peer.logger, SECOND_SERVER);
     this.#receivers.set(keyOf(name), receiver);
     // Report a failure instead of throwing it, because the socket.io server keeps serving its own clients after its
     // peer has left.
@@ -112,12 +130,19 @@ export class SocketServers {
   }
 
   /** Removes a namespace. Removing the last namespace closes the server, so that the peer can have a new server. */
-  remove(name: string): void {
+  remove(name: string, receiver: Receiver): void {
+    if (this.#receivers.get(keyOf(name)) !== receiver) return;
     this.#receivers.delete(keyOf(name));
     this.#announce(keyOf(name), false);
     if (this.#receivers.size > 0) return;
     this.#open?.abort();
     this.#open = undefined;
+  }
+
+  /** Passes the responses to a request in the namespace `name` to `onResponse`, until the returned function is called. */
+  expect(name: string, requestId: string, onResponse: PendingCall["onResponse"]): () => void {
+    this.#calls.set(requestId, { key: keyOf(name), onResponse });
+    return () => void this.#calls.delete(requestId);
   }
 
   /** Resolves with the addresses of the other servers that have the namespace `name`. */
@@ -218,10 +243,8 @@ export class SocketServers {
       peer.handle(HAS_NAMESPACE, {}, (name) => {
         return Uint8Array.of(this.#receivers.has(keyOf(Buffer.from(name).toString())) ? 1 : 0);
       }),
-      peer.handle(RESPONSE, {}, (piece, { from }) => this.#onResponses(from, piece)),
-      this.#namespaces.observe((key, owner, value) => {
-        if (value === undefined) this.#receivers.get(key)?.onGone(owner);
-        else if (owner !== peer.address) this.#warmUpTopic();
+      this.#namespaces.observe((_key, owner, value) => {
+        if (value !== undefined && owner !== peer.address) this.#warmUpTopic();
       }),
     ];
     this.#host.setShared(LATEST, this);
@@ -235,7 +258,6 @@ export class SocketServers {
     inEmptyContext(() => {
       void this.#follow(subscription, false);
       void this.#follow(this.#olderTopic.subscribe({ signal }), true);
-      void this.#watch(signal);
     });
     const onStarted = (): void => {
       this.starting = undefined;
@@ -255,13 +277,6 @@ export class SocketServers {
     queueMicrotask(() => void this.#topic.send(NOTHING).catch(() => {}));
   }
 
-  async #watch(signal: AbortSignal): Promise<void> {
-    for await (const event of this.#peer.events({ signal })) {
-      if (event.type !== "member-left" && event.type !== "member-failed") continue;
-      for (const receiver of this.#receivers.values()) receiver.onGone(event.member.address);
-    }
-  }
-
   async #follow(events: Subscription<Uint8Array>, isOlderTopic: boolean): Promise<void> {
     const what = "receiving from another socket.io server";
     for await (const event of events) {
@@ -279,13 +294,6 @@ export class SocketServers {
         this.#receive(message);
       });
     }
-  }
-
-  #onResponses(from: string, piece: Uint8Array): void {
-    const bytes = this.#assembly.add(`${from} responds`, piece);
-    if (bytes === undefined) return;
-    for (const response of [decodeMessage(bytes)].flat() as ClusterResponse[])
-      this.#receivers.get(keyOf(response.nsp))?.receiveResponse(from, response);
   }
 }
 

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Peer } from "gossip";
+import { shutDown } from "gossip/http";
 import { createAdapter } from "gossip/socket.io";
 import { Server, type Socket } from "socket.io";
 import { type Socket as ClientSocket, io as connect } from "socket.io-client";
@@ -86,6 +87,50 @@ test.each(["leaves", "crashes", "closes"])(
     expect(await servers[0]?.serverSideEmitWithAck("count")).toEqual([1]);
   },
 );
+
+/** Resolves with the number of sockets that a `disconnect` listener at this server fetches. */
+function countOnDisconnect(index: number): Promise<number> {
+  return new Promise((resolve) => {
+    sockets[index].on("disconnect", () => resolve(servers[index].fetchSockets()));
+  }).then(({ length }) => length);
+}
+
+test("fetchSockets in a disconnect listener gets the other servers' answers when a shutdown closes its server", async () => {
+  const count = countOnDisconnect(0);
+  await shutDown(peers[0], { noticeMs: 0, onShutdown: () => servers[0].close() });
+  expect(await count).toBe(2);
+});
+
+test("fetchSockets in a disconnect listener does not wait for a server that closes at the same time", async () => {
+  const counts = [0, 1].map(countOnDisconnect);
+  await Promise.all([servers[0].close(), servers[1].close()]);
+  expect(await Promise.all(counts)).toEqual([1, 1]);
+});
+
+test("fetchSockets at a closed socket.io server gets its answers even if the peer has a new server", async () => {
+  await servers[0].close();
+  await startServer({ adapter: createAdapter(peers[0]) });
+  expect(await servers[0].fetchSockets()).toHaveLength(2);
+});
+
+test("fetchSockets does not fail if its own peer stops before the answers arrive", async () => {
+  const fetched = servers[0].timeout(100).fetchSockets();
+  await peers[0].stop();
+  expect((await fetched).map(({ id }) => id)).toContain(sockets[0].id);
+});
+
+test("a second socket.io server with the same adapter causes a warning, and outlasts the first", async () => {
+  const emitWarning = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const warn = vi.spyOn(peers[0].logger, "warn");
+  servers[0].adapter(servers[0].adapter());
+  const warnings = () => [emitWarning.mock.calls, warn.mock.calls].join();
+  expect(warnings()).not.toContain("share one adapter");
+  const second = await startServer({ adapter: servers[0].adapter() });
+  expect(warnings()).toContain("share one adapter");
+  second.on("name", (reply) => reply("second"));
+  await Promise.all([servers[0].close(), servers[2].close()]);
+  expect(await servers[1].serverSideEmitWithAck("name")).toEqual(["second"]);
+});
 
 test("a socket.io broadcast with acknowledgements does not wait for the clients of a crashed server", async () => {
   for (const client of clients) client.on("who", (reply) => reply("me"));
