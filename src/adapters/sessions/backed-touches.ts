@@ -37,15 +37,27 @@ export class BackedTouches {
     if (stored) await this.#write(id, stored, session?.cookie);
   }
 
-  async #write(id: string, stored: HostObject, cookie: HostObject, attempt = 1): Promise<void> {
+  /** Gives the row the session's cookie. Most stores' `touch` would keep the row's earlier `maxAge`. */
+  async saveCookie(id: string, session: HostObject): Promise<void> {
+    const stored = await this.#read(id);
+    if (stored) await this.#write(id, stored, session.cookie, false);
+  }
+
+  async #write(
+    id: string,
+    stored: HostObject,
+    cookie: HostObject,
+    usesTouch = this.#backing.canTouch,
+    attempt = 1,
+  ): Promise<void> {
     const session = { ...stored, cookie };
-    if (this.#backing.canTouch) await this.#backing.touch(id, session);
+    if (usesTouch) await this.#backing.touch(id, session);
     else await this.#backing.set(id, session);
     if (await this.#logouts.endIfMarked(id)) return;
     const copy = await this.#readCopy(id);
     if (copy === null || onlyExtends(stored, copy)) return;
     if (attempt === MAX_ATTEMPTS) throw tooManyConflicts();
-    await this.#write(id, copy, copy.cookie, attempt + 1);
+    await this.#write(id, copy, copy.cookie, usesTouch, attempt + 1);
   }
 
   async #read(id: string): Promise<HostObject> {

@@ -22,6 +22,19 @@ test("with a backing database, `sessionStore` makes one database write for a log
   expect(database.calls).toEqual(["set"]);
 });
 
+test.each(["backing", "both", "cluster"])(
+  'with readFrom: "%s", a request that changes only maxAge stores it in the row too',
+  async (readFrom) => {
+    const { sim, database, here, there, run, load } = await withLogin([readFrom, readFrom]);
+    const loaded = await load();
+    loaded.cookie.maxAge = 720 * HOUR_MS;
+    await run(here.touch("id", loaded.touch(), () => {}));
+    await sim.runForAsync(1_000);
+    const expected = { user: "ada", cookie: { originalMaxAge: 720 * HOUR_MS } };
+    expect([await load(there), database.sessionOf("id")]).toMatchObject([expected, expected]);
+  },
+);
+
 test("after the cluster has lost its data, parallel reads load a session from the backing database only once", async () => {
   const { database, adapters, run, loseCluster } = await withLogin();
   await loseCluster();

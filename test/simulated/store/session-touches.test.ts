@@ -225,6 +225,15 @@ test("saving a session whose request has set its maxAge to 0 ends the session", 
   expect(await run(there.store.get("id"))).toBeUndefined();
 });
 
+test("a request that changes only maxAge stores it, and an overlapping request does not undo it", async () => {
+  const { here, there, run, load } = await replicas();
+  const [remembering, overlapping] = [await load(here), await load(there)];
+  remembering.cookie.maxAge = 60 * MINUTE_MS;
+  await run(here.touch("id", remembering.touch()));
+  await run(there.touch("id", overlapping.touch()));
+  expect((await load(there)).cookie.originalMaxAge).toBe(60 * MINUTE_MS);
+});
+
 /** Returns a session store with `touchAfterMs` that has cached the session. The holders touch every time. */
 async function cachingCaller(touchAfterMs) {
   const world = await replicas({ idleMs: 0, peers: 3 });
