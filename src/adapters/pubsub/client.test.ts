@@ -176,6 +176,9 @@ test("an unsupported Redis command fails with an error that names its replacemen
   for (const name of ["multi", "pipeline", "scanStream", "defineCommand"])
     expect(() => client[name]()).toThrow(name);
   await expect(client.get("key")).rejects.toThrow("peer.store(name).get");
+  for (const name of ["hset", "hincrby", "sadd", "lpush"])
+    await expect(client[name]("key")).rejects.toThrow(/\.update .*gossip agent --redis/);
+  await expect(client.ttl("key")).rejects.toThrow("peer.store(name).entry");
   expect(Object.assign(client, { get: 1 }).get).toBe(1);
 });
 

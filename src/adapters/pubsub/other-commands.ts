@@ -2,21 +2,27 @@
 
 import { GossipError } from "../../base/core/errors.js";
 
+const REDIS_AGENT = "a Redis client with gossip agent --redis";
+
 const COMMANDS_BY_COUNTERPART: Readonly<Record<string, string>> = {
-  "peer.store(name).get": "get getBuffer getex mget exists strlen type ttl pttl",
+  "peer.store(name).get": "get getBuffer getex mget exists strlen type",
+  "peer.store(name).entry": "ttl pttl",
   "peer.store(name).set": "set setex psetex mset",
   "peer.store(name).set with ifVersion": "setnx msetnx",
   "peer.store(name).update": "getset append watch unwatch multi exec",
   "peer.store(name).delete": "del unlink",
   "peer.store(name).take": "getdel",
-  "peer.store(name).increment": "incr incrby incrbyfloat decr decrby hincrby",
+  "peer.store(name).increment": "incr incrby incrbyfloat decr decrby",
   "peer.store(name).touch": "expire pexpire expireat pexpireat persist touch",
   "peer.store(name).keys": "keys scan scanStream dbsize",
   "peer.store(name).clear": "flushdb flushall",
-  "peer.map(name)": "hget hset hsetnx hmget hmset hdel hgetall hexists hkeys hvals hlen hscan",
-  "peer.presence(name)": "sadd srem spop smembers sismember scard sinter sunion sscan",
-  "peer.shards": `lpush rpush lpop rpop blpop brpop lrange llen lrem ltrim zadd zrem zrange zrevrange
-    zrangebyscore zremrangebyscore zscore zcard zincrby eval evalsha script defineCommand`,
+  [`peer.store(name).update and get for a small collection, or ${REDIS_AGENT}`]: `hget hset hsetnx
+    hmget hmset hdel hgetall hexists hincrby hkeys hvals hlen hscan sadd srem spop smembers sismember
+    scard sscan lpush rpush lpop rpop lrange llen lrem ltrim zadd zrem zrange zrevrange zrangebyscore
+    zremrangebyscore zscore zcard zincrby`,
+  "peer.store(name).get for each set": "sinter sunion",
+  [`peer.shards, or ${REDIS_AGENT}`]: "eval evalsha script defineCommand",
+  "peer.shards": "blpop brpop",
   "peer.topic(name) with cursors": "xadd xread xrange xreadgroup xack xlen xtrim",
   "publish, subscribe and unsubscribe":
     "spublish ssubscribe sunsubscribe pipeline sendCommand publishBuffer",
