@@ -27,6 +27,7 @@ const COMMANDS_IN_ONE_TURN = 1_024;
 
 /** The place of a reply in the output. */
 interface Slot {
+  /** 0 for a reply that needed no wait, such as QUEUED. */
   readonly keyCount: number;
   text: string | undefined;
 }
@@ -71,7 +72,7 @@ export class Connection {
     socket.on("data", (chunk: Buffer) => {
       if (this.#stage !== "open") return;
       this.#parser.push(chunk.toString("latin1"));
-      this.#advance();
+      this.#advanceSoon();
     });
     socket.on("drain", () => this.#schedule());
     socket.on("end", onInputOver).on("error", onInputOver).on("close", onInputOver);
@@ -101,8 +102,16 @@ export class Connection {
     setImmediate(() => {
       this.#isScheduled = false;
       this.#flush();
-      this.#advance();
+      this.#advanceSoon();
     });
+  }
+
+  /**
+   * The store sends its frames at the next tick, which follows a microtask's own microtasks. So from a microtask, the
+   * writes that follow local reads share their frames with the remote reads.
+   */
+  #advanceSoon(): void {
+    void Promise.resolve().then(() => this.#advance());
   }
 
   #flush(): void {
@@ -135,6 +144,7 @@ export class Connection {
       const isBusy = this.#runningCount > 0;
       if (this.#stage === "closing" || (isBusy && this.#runningOrder === "alone")) return false;
       if (this.#isCongested || this.#output.length > MAX_UNSENT_BYTES) return false;
+      if (this.#slots.size >= COMMANDS_IN_ONE_TURN) return false;
       this.#next ??= this.#read();
       if (this.#next === undefined) return true;
       const { command, words } = this.#next;
@@ -164,7 +174,7 @@ export class Connection {
       const reply = replyOfError(error);
       const problem = error instanceof ErrorReply ? reply.message.slice(4) : "an internal error";
       client.services.figures.warnOnce(`closed a connection: ${problem}`);
-      this.#fill(this.#newSlot(1), reply);
+      this.#fill(this.#newSlot(0), reply);
       this.close();
       return undefined;
     }
@@ -177,8 +187,8 @@ export class Connection {
     } catch (error) {
       result = replyOfError(error);
     }
+    if (!isPromise(result)) return this.#fill(this.#newSlot(0), result);
     const slot = this.#newSlot(keyCount);
-    if (!isPromise(result)) return this.#fill(slot, result);
     const bytes = sizeOf(words);
     this.#runningCount += 1;
     this.#heldBytes += bytes;
@@ -207,8 +217,10 @@ export class Connection {
   #fill(slot: Slot, reply: Reply): void {
     slot.text = this.#encode(reply);
     const { length } = slot.text;
-    const fittingKeys = Math.ceil((WINDOW.bytes * slot.keyCount) / (length + 1));
-    this.#window = Math.min(this.#window + 1, fittingKeys, LIMITS.runningKeys);
+    if (slot.keyCount > 0) {
+      const fittingKeys = Math.ceil((WINDOW.bytes * slot.keyCount) / (length + 1));
+      this.#window = Math.min(this.#window + 1, fittingKeys, LIMITS.runningKeys);
+    }
     this.#heldBytes += length;
     for (let first = this.#slots.first; first?.text !== undefined; first = this.#slots.first) {
       this.#slots.shift();

@@ -105,10 +105,13 @@ async function runAtOnce(
 ): Promise<Reply> {
   const { database, name } = client;
   const plans = queued.map((each) => planInTransaction(client, each));
-  const parts = plans.flatMap((plan) => plan?.parts ?? []);
-  const scripts = plans.flatMap(
-    (plan, index) => (queued[index]?.command.isScript && plan?.parts) || [],
-  );
+  const parts: Part[] = [];
+  const scripts: Part[] = [];
+  for (const [index, plan] of plans.entries()) {
+    if (plan === undefined) continue;
+    for (const part of plan.parts) parts.push(part);
+    if (queued[index]?.command.isScript) scripts.push(...plan.parts);
+  }
   const refused = plans.find(
     (plan) => plan?.parts.length === 0 && plan.combine([]) instanceof Refusal,
   );

@@ -27,6 +27,7 @@ export function keyOperation(
     ifVersion,
     expiryLagMs: Infinity,
     updateAgeMs: undefined,
+    partOf: undefined,
   };
 }
 

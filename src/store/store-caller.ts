@@ -60,8 +60,7 @@ export class StoreCaller {
       environment,
       rules: store.rules,
       send: (operation) => this.#start(operation, (answer) => answer),
-      readCached: (operation) =>
-        store.core.calls.readAtOnce({ ...operation, name: "get" }, environment.now()),
+      readCached: (operation) => store.core.calls.readAtOnce(operation, environment.now()),
       timedOut: (operation, conflicts) => {
         const progress = store.core.calls.progressAt(operation);
         return this.#timedOut(operation, progress, environment.now(), conflicts);

@@ -73,7 +73,7 @@ export interface Operation {
    */
   readonly updateAgeMs?: number | undefined;
   /** The `update()` call that issued this read or write. The field is used only on the calling member. */
-  readonly partOf?: Operation;
+  readonly partOf?: Operation | undefined;
 }
 
 /** Whether a near cache may answer the operation. */
