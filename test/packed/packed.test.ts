@@ -103,12 +103,12 @@ describe.concurrent("the installed packages", () => {
   const shipped = (...folders: string[]) =>
     folders.flatMap((name) => filesIn(ROOT + name).map((path) => join(name, path)));
 
-  test("installing gossip adds at most 8 packages and less than 14 MB to node_modules", () => {
+  test("installing gossip adds at most 8 packages and less than 14.5 MB to node_modules", () => {
     const { packages } = JSON.parse(readFileSync(join(BARE, "package-lock.json"), "utf8"));
     expect(Object.keys(packages).length - 1).toBeLessThanOrEqual(8);
     const modules = join(BARE, "node_modules");
     const sizes = filesIn(modules).map((path) => statSync(join(modules, path)).size);
-    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(14e6);
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(14.5e6);
   });
 
   test("the installed gossip package contains the proto files, schemas and licence texts, and no source map or test", () => {

@@ -173,9 +173,13 @@ describe.each(["lowest", "newest"])(
           saveUninitialized: false,
         };
         const app = load("express")().use(load("express-session")(settings));
-        app.get("/:step", async (request, response) =>
-          response.json(await sessionStep(request, store)),
-        );
+        app.get("/:step", async (request, response) => {
+          const body = await sessionStep(request, store);
+          // connect-redis keeps a changed `maxAge` only after an explicit save, and our adapter needs none.
+          if (!isOurs && request.params.step === "remember")
+            await new Promise((resolve) => request.session.save(resolve));
+          response.json(body);
+        });
         return visit(app.listen(0, "127.0.0.1"), SESSION_VISIT);
       });
       expect(JSON.parse(seen[3][2])).toEqual({ count: 2, stored: 1, hasDate: true });
