@@ -6,7 +6,7 @@ import { GossipError } from "../base/core/errors.js";
 import { formatAddress, isLoopback, parseListenAddress } from "../base/core/members/address.js";
 import { thrownText } from "../base/core/thrown.js";
 import type { Peer } from "../peer/peer.js";
-import type { Store } from "../store/store.js";
+import { Store } from "../store/store.js";
 import type { StoreOptions } from "../store/store-types.js";
 import { listenAt } from "../transport/connections/listening.js";
 import { NameResolver } from "../transport/dns/name-resolver.js";
@@ -56,12 +56,13 @@ export function servicesOf(
 ): Services {
   const { environment, logger } = peer;
   const figures = new Figures(logger, environment);
-  const keyspace = new Keyspace(store.encoded, environment, figures);
+  const encoded = Store.encodedOf(store);
+  const keyspace = new Keyspace(encoded, environment, figures);
   return {
     environment,
     figures,
     keyspace,
-    listing: new KeyListing(store.encoded, (parts) => runParts(keyspace, parts)),
+    listing: new KeyListing(encoded, (parts) => runParts(keyspace, parts)),
     scripts: new Scripts(options.enginePath, environment),
     isEvicting: options.store?.whenFull === "evict",
     startedAtMs: environment.now(),

@@ -66,9 +66,9 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     this.#hasCodec = options.codec !== undefined && options.codec !== json();
   }
 
-  /** @internal The store's calls on encoded values. */
-  get encoded(): EncodedStore {
-    return this.#encoded;
+  /** @internal Returns a store's calls on encoded values. */
+  static encodedOf(store: Store): EncodedStore {
+    return store.#encoded;
   }
 
   /**

@@ -85,9 +85,8 @@ export function openStore(
 function waitingStore(name: string, opening: Promise<Store>): Store {
   const waiting = Object.create(Store.prototype);
   const whenOpen = onceResolved(() => opening);
-  const members = Object.getOwnPropertyDescriptors(Store.prototype);
-  for (const [method, { get }] of Object.entries(members)) {
-    if (method === "constructor" || get !== undefined) continue;
+  for (const method of Object.getOwnPropertyNames(Store.prototype)) {
+    if (method === "constructor") continue;
     waiting[method] = (...given: unknown[]) =>
       whenOpen((store) => Reflect.get(store, method).apply(store, given));
   }
