@@ -24,6 +24,8 @@ const READ_AHEAD_BYTES = 65_536;
 const WINDOW = { firstKeys: 8, bytes: 4 * 1_048_576 };
 /** A long pipeline goes on after the next flush, so that other connections get their turns. */
 const COMMANDS_IN_ONE_TURN = 1_024;
+/** No command starts while this many replies wait for a running command. */
+const MAX_SLOTS = 1_024;
 
 /** The place of a reply in the output. */
 interface Slot {
@@ -144,7 +146,7 @@ export class Connection {
       const isBusy = this.#runningCount > 0;
       if (this.#stage === "closing" || (isBusy && this.#runningOrder === "alone")) return false;
       if (this.#isCongested || this.#output.length > MAX_UNSENT_BYTES) return false;
-      if (this.#slots.size >= COMMANDS_IN_ONE_TURN) return false;
+      if (this.#slots.size >= MAX_SLOTS) return false;
       this.#next ??= this.#read();
       if (this.#next === undefined) return true;
       const { command, words } = this.#next;

@@ -16,6 +16,7 @@ const NEVER_QUEUED = new Set(["multi", "exec", "discard", "watch", "quit", "rese
 const NOT_IN_TRANSACTION = new Set([...SUBSCRIBING, "hello"]);
 /** Clients try these commands of later versions, and expect Redis 7.0's error. So they count as no refusals. */
 const PROBES = new Set(["client|setinfo", "client|maint_notifications"]);
+const QUEUED = command(0, "keys", () => ({ type: "status", text: "QUEUED" }));
 
 /**
  * Returns the command that answers a request. For a request that fails or is queued, that command only gives the reply.
@@ -50,8 +51,8 @@ function accept(client: Client, words: Words): Command {
   if (transaction === undefined || NEVER_QUEUED.has(name)) return found;
   if (NOT_IN_TRANSACTION.has(name))
     throw new Refusal(`${name.toUpperCase()} in a transaction`, "send it before MULTI");
-  const reply = enqueue(client, transaction, found, words);
-  return command(0, "keys", () => reply);
+  enqueue(client, transaction, found, words);
+  return QUEUED;
 }
 
 function nameOf([given = "", subcommand]: Words): string {

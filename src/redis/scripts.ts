@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import type { Environment } from "../transport/host/environment.js";
-import { Cell, write } from "./core/cell.js";
+import { Cell, type Run } from "./core/cell.js";
 import {
   checkArity,
   KEY_COMMANDS,
@@ -117,7 +117,8 @@ export class Scripts {
       place = trial.firstPlace;
       if (place === undefined) return { parts: [], combine: () => reply };
     }
-    const command = write(2, (cell) => evaluate(new ScriptRun(database, cell, place)));
+    const run: Run = (cell) => evaluate(new ScriptRun(database, cell, place));
+    const command = { arity: 2, isRead: false, isScript: true, run };
     return planOf(partOf(place.database, place.key, command));
   }
 }

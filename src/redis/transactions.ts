@@ -16,80 +16,89 @@ import {
   Refusal,
   type Reply,
 } from "./core/replies.js";
-import { replyOfError } from "./keyspace.js";
+import { type Keyspace, replyOfError } from "./keyspace.js";
 import { groupsOf, joined, runParts } from "./parts.js";
 import { storedKey } from "./stored-format.js";
 
-const QUEUED: Reply = { type: "status", text: "QUEUED" };
 const KEY_BY_KEY =
   "a transaction has touched several keys. It is atomic for each key, so other clients can see a part of it, and a failure can leave a part undone";
 
-type Queued = Transaction["queued"];
+type Queued = Transaction["queued"][number];
 
 export function enqueue(
   client: Client,
   transaction: Transaction,
   command: Command,
   words: Words,
-): Reply {
-  if (transaction.isAborted) return QUEUED;
+): void {
+  if (transaction.isAborted) return;
   transaction.bytes += sizeOf(words);
   if (transaction.bytes > LIMITS.commandBytes)
     throw new Refusal("a transaction of over 32 MiB", "send less at once");
   transaction.queued.push({ command, words });
   transaction.keyCount += command.keyCount?.(client, words) ?? 1;
-  return QUEUED;
 }
 
-/** Only a transaction of plain commands for keys starts all its work at once, so that later commands need not wait. */
+/** Whether all commands name keys, and none is a script. Such a transaction starts all its work at once. */
+function isPlain(queued: readonly Queued[]): boolean {
+  return queued.every(({ command }) => command.plan !== undefined && !command.isScript);
+}
+
 function orderOfExec({ transaction, watched }: Client): Order {
-  const isPlain =
-    transaction?.queued.every(({ command }) => command.plan && !command.isScript) ?? true;
-  return isPlain && !watched ? "keys" : "alone";
+  return watched === undefined && isPlain(transaction?.queued ?? []) ? "keys" : "alone";
 }
 
-async function exec(client: Client): Promise<Reply> {
-  const { queued, isAborted } = client.transaction ?? fail("EXEC without MULTI");
+function exec(client: Client): Promise<Reply> {
+  const transaction = client.transaction ?? fail("EXEC without MULTI");
   const { watched } = client;
   client.transaction = undefined;
+  if (watched === undefined) return runTransaction(client, transaction, undefined);
   // Detach the watch, so that a queued UNWATCH does not end it early.
   client.watched = undefined;
-  try {
-    if (isAborted)
-      throw new ErrorReply("EXECABORT Transaction discarded because of previous errors.");
-    if (!queued.some((each) => isForAllKeys(client, each)))
-      return await runAtOnce(client, queued, watched);
-    if (watched !== undefined) throw secondKeyRefusal();
-    client.services.figures.warnOnce(KEY_BY_KEY);
-    return await runInTurn(client, queued);
-  } finally {
-    if (watched !== undefined) client.services.keyspace.unwatch(watched.watch);
-  }
+  const unwatch = (): void => client.services.keyspace.unwatch(watched.watch);
+  return runTransaction(client, transaction, watched).finally(unwatch);
 }
 
-function isForAllKeys(client: Client, { command, words }: Queued[number]): boolean {
+function runTransaction(
+  client: Client,
+  { queued, isAborted }: Transaction,
+  watched: Client["watched"],
+): Promise<Reply> {
+  if (isAborted)
+    return Promise.resolve(
+      new ErrorReply("EXECABORT Transaction discarded because of previous errors."),
+    );
+  if (!queued.some((each) => isForAllKeys(client, each))) return runAtOnce(client, queued, watched);
+  if (watched !== undefined) return Promise.resolve(secondKeyRefusal());
+  client.services.figures.warnOnce(KEY_BY_KEY);
+  return runInTurn(client, queued);
+}
+
+function isForAllKeys(client: Client, { command, words }: Queued): boolean {
   return command.plan === undefined && command.order(client, words) === "alone";
 }
 
 /** Runs the commands for all keys alone, and the stretches between them like transactions of their own. */
-async function runInTurn(client: Client, queued: Queued): Promise<Reply> {
+async function runInTurn(client: Client, queued: readonly Queued[]): Promise<Reply> {
   const replies: Reply[] = [];
-  for (let start = 0; start < queued.length; start = replies.length) {
-    const next = queued[start] as Queued[number];
-    let end = start;
-    while (end < queued.length && !isForAllKeys(client, queued[end] as Queued[number])) end += 1;
-    const stretch = queued.slice(start, end);
-    if (stretch.length === 0) replies.push(await runAlone(client, next));
-    else {
-      const result = await runAtOnce(client, stretch, undefined);
-      for (const index of stretch.keys())
-        replies.push(isList(result) ? (result[index] ?? null) : result);
-    }
+  let stretch: Queued[] = [];
+  const runStretch = async (): Promise<void> => {
+    const result = await runAtOnce(client, stretch, undefined);
+    for (const index of stretch.keys())
+      replies.push(isList(result) ? (result[index] ?? null) : result);
+    stretch = [];
+  };
+  for (const each of queued) {
+    if (isForAllKeys(client, each)) {
+      await runStretch();
+      replies.push(await runAlone(client, each));
+    } else stretch.push(each);
   }
+  await runStretch();
   return replies;
 }
 
-async function runAlone(client: Client, { command, words }: Queued[number]): Promise<Reply> {
+async function runAlone(client: Client, { command, words }: Queued): Promise<Reply> {
   try {
     return await command.run(client, words);
   } catch (error) {
@@ -100,22 +109,12 @@ async function runAlone(client: Client, { command, words }: Queued[number]): Pro
 /** Runs the commands for keys. Then it publishes the messages unless a key has failed, so a subscriber finds all writes. */
 async function runAtOnce(
   client: Client,
-  queued: Queued,
+  queued: readonly Queued[],
   watched: Client["watched"],
 ): Promise<Reply> {
   const { database, name } = client;
   const plans = queued.map((each) => planInTransaction(client, each));
-  const parts: Part[] = [];
-  const scripts: Part[] = [];
-  for (const [index, plan] of plans.entries()) {
-    if (plan === undefined) continue;
-    for (const part of plan.parts) parts.push(part);
-    if (queued[index]?.command.isScript) scripts.push(...plan.parts);
-  }
-  const refused = plans.find(
-    (plan) => plan?.parts.length === 0 && plan.combine([]) instanceof Refusal,
-  );
-  const result = refused?.combine([]) ?? (await runKeys(client, parts, scripts, watched));
+  const result = await runPlans(client, plans, watched);
   if (!isList(result)) {
     // A plain transaction has changed neither, and later commands may have.
     if (queued.some(({ command }) => !command.plan)) Object.assign(client, { database, name });
@@ -127,29 +126,40 @@ async function runAtOnce(
   for (const [index, plan] of plans.entries()) {
     if (plan !== undefined)
       replies.push(plan.combine(result.slice(start, start + plan.parts.length)));
-    else replies.push(failure ?? (await runAlone(client, queued[index] as Queued[number])));
+    else replies.push(failure ?? (await runAlone(client, queued[index] as Queued)));
     start += plan?.parts.length ?? 0;
   }
   return replies;
 }
 
-/** Returns the parts' replies. If none has run, it returns an error, or null for a watched key that has changed. */
-async function runKeys(
+/** Returns the replies of all parts. If none has run, it returns an error, or null for a watched key that has changed. */
+function runPlans(
   { services: { keyspace, figures } }: Client,
-  parts: readonly Part[],
-  scripts: readonly Part[],
+  plans: readonly (Plan | undefined)[],
   watched: Client["watched"],
-): Promise<Reply> {
-  const groups = groupsOf(watched ? [watched.place, ...parts] : parts);
-  const place = groups[0]?.[0];
-  if (watched && (watched.hasSecondKey || groups.length > 1)) return secondKeyRefusal();
+): Reply | Promise<Reply> {
+  const parts: Part[] = [];
+  for (const plan of plans) {
+    const reply = plan?.parts.length === 0 ? plan.combine([]) : undefined;
+    if (reply instanceof Refusal) return reply;
+    for (const part of plan?.parts ?? []) parts.push(part);
+  }
+  const place = watched?.place ?? parts[0];
   if (place === undefined) return [];
-  if (groups.length === 1) return await keyspace.run(joined(place, parts), watched?.watch);
+  const isOneKey = parts.every(
+    ({ database, key }) => database === place.database && key === place.key,
+  );
+  if (watched && (watched.hasSecondKey || !isOneKey)) return secondKeyRefusal();
+  if (isOneKey) return keyspace.run(joined(place, parts), watched?.watch);
   figures.warnOnce(KEY_BY_KEY);
-  if (scripts.length === 0) return await runParts(keyspace, parts);
-  // Only running a script shows whether it is refused. So its key goes first, while the other keys are still unchanged.
-  const risky = new Set(scripts);
-  const first = groups.filter((group) => group.some((part) => risky.has(part))).flat();
+  return parts.some(isScript) ? runScriptsFirst(keyspace, parts) : runParts(keyspace, parts);
+}
+
+/** Only running a script shows whether it is refused. So its key goes first, while the other keys are still unchanged. */
+async function runScriptsFirst(keyspace: Keyspace, parts: readonly Part[]): Promise<Reply> {
+  const first = groupsOf(parts)
+    .filter((group) => group.some(isScript))
+    .flat();
   const firstReplies = await runParts(keyspace, first);
   if (firstReplies.every((reply) => reply instanceof Refusal)) return firstReplies[0] ?? null;
   const replies = new Map(first.map((part, index) => [part, firstReplies[index] ?? null]));
@@ -162,8 +172,12 @@ async function runKeys(
   return parts.map((part) => (replies.has(part) ? replies.get(part) : rest.next().value) ?? null);
 }
 
+function isScript({ command }: Part): boolean {
+  return command.isScript === true;
+}
+
 /** A command without keys, such as SELECT, runs here, because later commands depend on it. A message has no plan. */
-function planInTransaction(client: Client, { command, words }: Queued[number]): Plan | undefined {
+function planInTransaction(client: Client, { command, words }: Queued): Plan | undefined {
   if (command.order(client, words) === "messages") return undefined;
   const { plan, run } = command;
   const planned = plan && caught(() => plan(client, words));

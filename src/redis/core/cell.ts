@@ -127,6 +127,7 @@ export interface KeyCommand {
   /** The number of words, with the name and the key. If negative, the least number. */
   readonly arity: number;
   readonly isRead: boolean;
+  readonly isScript?: boolean;
   readonly run: Run;
   /** Whether these arguments replace the key's value and lifetime, whatever they are. */
   readonly overwrites?: (args: Args) => boolean;

@@ -23,17 +23,17 @@ export function expiryOf(cell: Cell, unit: TimeUnit, amount: bigint): Expiry {
 
 function expire(unit: TimeUnit): KeyCommand {
   return write(-3, (cell, [amount, ...given]) => {
-    const options = new Set(given.map((word) => word.toLowerCase()));
-    const isKnown = [...options].every((option) => /^(nx|xx|gt|lt)$/.test(option));
-    if (!isKnown) fail("Unsupported option");
-    if ((options.has("nx") && options.size > 1) || (options.has("gt") && options.has("lt")))
+    const options = given.map((word) => word.toLowerCase());
+    const has = (option: string): boolean => options.includes(option);
+    if (!options.every((option) => /^(nx|xx|gt|lt)$/.test(option))) fail("Unsupported option");
+    if ((has("nx") && options.some((option) => option !== "nx")) || (has("gt") && has("lt")))
       fail("NX and XX, GT or LT options at the same time are not compatible");
     const expiry = expiryOf(cell, unit, integerOf(amount));
     const oldMs = cell.expiry?.atMs ?? Infinity;
     const isExcluded =
-      options.has(cell.expiry === undefined ? "xx" : "nx") ||
-      (options.has("gt") && expiry.atMs <= oldMs) ||
-      (options.has("lt") && expiry.atMs >= oldMs);
+      has(cell.expiry === undefined ? "xx" : "nx") ||
+      (has("gt") && expiry.atMs <= oldMs) ||
+      (has("lt") && expiry.atMs >= oldMs);
     if (!cell.exists || isExcluded) return 0;
     cell.setExpiry(expiry);
     return 1;
