@@ -4,7 +4,7 @@
 
 import { rethrowUnlessMissing, thrownText } from "../base/core/thrown.js";
 import { saveTimeoutMs } from "../base/system/disk.js";
-import { waitInSteps } from "../base/time/stepped-wait.js";
+import { waitInSteps } from "../base/time/timeouts.js";
 import type { MapDelta, MapHead } from "./core/map-frames.js";
 import type { MapStore } from "./core/map-store.js";
 import type { MapTable } from "./core/map-table.js";

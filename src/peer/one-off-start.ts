@@ -2,7 +2,7 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { formatAddress, parseAddress, parseListenAddress } from "../base/core/members/address.js";
-import { waitInSteps } from "../base/time/stepped-wait.js";
+import { waitInSteps } from "../base/time/timeouts.js";
 import { TWO_CLUSTERS } from "../membership/core/table/one-off.js";
 import { AddressFilter } from "../transport/connections/address-filter.js";
 import { advertisedAddress } from "./options/advertised-address.js";

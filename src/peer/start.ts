@@ -8,7 +8,7 @@ import { inEmptyContext, keepContext } from "../base/empty-context.js";
 import { monotonicMs } from "../base/platform-timers.js";
 import { collapsed } from "../base/repeated-log-lines.js";
 import { realDisk } from "../base/system/disk.js";
-import { sleep } from "../base/time/sleep.js";
+import { pause } from "../base/time/timeouts.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import { MapFile } from "../maps/map-file.js";
 import { type SiblingFolder, StoreFolder } from "../store/disk/store-folder.js";
@@ -279,7 +279,7 @@ async function firstFree<T>(
       if (environment.now() >= endAtMs) throw withOneOffAdvice(error);
       if (tries === 0) logger.info({ code }, `waiting up to ${waitMs} ms: ${error.message}`);
     }
-    await sleep(environment, RETRY_PAUSE_MS);
+    await pause(environment, RETRY_PAUSE_MS);
     signal?.throwIfAborted();
   }
 }

@@ -1,7 +1,7 @@
 // Waits until all responsive members have acknowledged this peer's entries in the replicated registry, such as its
 // subscriptions. The wait for a silent member is brief.
 
-import { waitInSteps } from "../base/time/stepped-wait.js";
+import { waitInSteps } from "../base/time/timeouts.js";
 import { FULL_MESH_MEMBERS } from "../membership/core/table/rings.js";
 import type { PubSubContext } from "./pubsub-context.js";
 

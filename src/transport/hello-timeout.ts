@@ -1,6 +1,6 @@
 // The timeout for the first frame (the hello) of a link that we opened. Real and simulated links both use it.
 
-import { waitInSteps } from "../base/time/stepped-wait.js";
+import { waitInSteps } from "../base/time/timeouts.js";
 import type { LinkRequest } from "./transport.js";
 
 /**

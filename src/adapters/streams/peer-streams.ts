@@ -1,7 +1,7 @@
 // What all stream sets of one peer share, including those of reloaded modules: the handlers, the polls, and the wait of
 // the shutdown.
 
-import { sleep } from "../../base/time/sleep.js";
+import { pause } from "../../base/time/timeouts.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import type { Piece, Position, Wait } from "./messages.js";
@@ -67,7 +67,7 @@ export class PeerStreams {
     };
     while (!this.own.isIdle || (isReading() && !deadline.aborted)) {
       if (deadline.aborted) this.own.cutAll(cure);
-      await sleep(environment, DRAIN_PERIOD_MS);
+      await pause(environment, DRAIN_PERIOD_MS);
     }
   }
 }

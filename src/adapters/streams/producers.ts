@@ -2,7 +2,7 @@
 
 import { kept } from "../../base/callbacks.js";
 import { warnOnce } from "../../base/logger.js";
-import { sleep } from "../../base/time/sleep.js";
+import { pause } from "../../base/time/timeouts.js";
 import { json } from "../../base/values/payload-encoding.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
@@ -112,7 +112,7 @@ export class Producers {
     // Serve the present readers to their end, because the store may have failed or be full.
     while ((production.hasReaders || production.needsRetry) && !this.#peer.isEnding) {
       production.hasReaders = false;
-      await sleep(this.#peer.environment, POLL_MS);
+      await pause(this.#peer.environment, POLL_MS);
       if (production.needsRetry) await production.retry();
     }
     this.#runs.delete(production.head.run);

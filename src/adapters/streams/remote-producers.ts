@@ -3,7 +3,7 @@
 import { kept } from "../../base/callbacks.js";
 import { GossipError } from "../../base/core/errors.js";
 import { afterLoopIteration } from "../../base/time/clock.js";
-import { sleep } from "../../base/time/sleep.js";
+import { pause } from "../../base/time/timeouts.js";
 import type { Peer } from "../../peer/peer.js";
 import {
   answerBytesOf,
@@ -64,7 +64,7 @@ export class RemoteProducers {
   async ask(address: string, name: string, task: unknown): Promise<unknown> {
     const { environment } = this.#peer;
     const beganAtMs = environment.now();
-    for (; ; await sleep(environment, RETRY_MS)) {
+    for (; ; await pause(environment, RETRY_MS)) {
       try {
         return await this.#peer.request(address, name, task);
       } catch (error) {

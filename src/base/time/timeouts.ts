@@ -5,10 +5,13 @@ import type { Clock } from "./clock.js";
 
 type Timers = Pick<Clock, "setTimer">;
 
+/** A timer this late means that the process has stalled or is overloaded, and may not have read its input. */
+const STALL_MS = 100;
+
 /** Resolves after the delay, or as soon as the signal is aborted. */
-export function pause(timers: Timers, delayMs: number, signal: AbortSignal): Promise<void> {
+export function pause(timers: Timers, delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
-    if (signal.aborted) return resolve();
+    if (signal?.aborted === true) return resolve();
     const end = (): void => {
       cancel();
       stopListening();
@@ -48,4 +51,31 @@ export function withTimeout<T>(
     };
     void (async () => await work(controller.signal))().then(resolve, reject).finally(end);
   });
+}
+
+/**
+ * A timeout for waiting on other members, which tolerates stalls of this process. The timeout is counted in timer
+ * steps, and a stall of any length uses up only one step.
+ *
+ * After each step of `stepMs`, calls `goesOn` with the number of steps so far, until it returns false. Returns a
+ * function that cancels the wait, even if `goesOn` calls it.
+ */
+export function waitInSteps(
+  clock: Pick<Clock, "now" | "setTimer">,
+  stepMs: number,
+  goesOn: (steps: number, hasStalled: boolean) => boolean,
+): () => void {
+  let cancel: () => void;
+  let isCancelled = false;
+  const begin = (step: number): void => {
+    const dueAtMs = clock.now() + stepMs;
+    cancel = clock.setTimer(() => {
+      if (goesOn(step, clock.now() > dueAtMs + STALL_MS) && !isCancelled) begin(step + 1);
+    }, stepMs);
+  };
+  begin(1);
+  return () => {
+    isCancelled = true;
+    cancel();
+  };
 }

@@ -5,7 +5,7 @@ import { isLoopback, parseListenAddress } from "../../base/core/members/address.
 import { warnOnce } from "../../base/logger.js";
 import { printable } from "../../base/printable-text.js";
 import type { Clock } from "../../base/time/clock.js";
-import { waitInSteps } from "../../base/time/stepped-wait.js";
+import { waitInSteps } from "../../base/time/timeouts.js";
 import type { PeerStores } from "../../store/peer-stores.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { CheckSettings } from "./check-settings.js";

@@ -1,7 +1,7 @@
 // The named timers of a journal. Each name has at most one pending timer.
 
 import type { Clock } from "../../base/time/clock.js";
-import { waitInSteps } from "../../base/time/stepped-wait.js";
+import { waitInSteps } from "../../base/time/timeouts.js";
 
 type Timer = "sync" | "slow" | "page" | "retry" | "hand-over";
 

@@ -2,7 +2,7 @@
 // faster than the caller reads it. Reading and sending each have a time limit.
 
 import { monotonicMs, setTimer } from "../../base/platform-timers.js";
-import { waitInSteps } from "../../base/time/stepped-wait.js";
+import { waitInSteps } from "../../base/time/timeouts.js";
 import type { InboundConnection } from "../connections/inbound-connection.js";
 import type { ListenOptions } from "../transport.js";
 import { CallInbox } from "./call-inbox.js";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { waitInSteps } from "./stepped-wait.js";
+import { waitInSteps } from "./timeouts.js";
 
 test("waitInSteps counts a long process stall as only one step of its timeout, and reports the stall to the step callback", () => {
   const timers = [];
