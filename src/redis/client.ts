@@ -1,4 +1,4 @@
-// The state of one connection, what all connections share, and the type of the commands that use them.
+// The state of one connection, the services that all connections share, and the `Command` type.
 
 import type { ChannelHub } from "../pubsub/channel-hub.js";
 import type { Environment } from "../transport/host/environment.js";
@@ -18,28 +18,29 @@ export interface Services {
   readonly figures: Figures;
   readonly isEvicting: boolean;
   readonly startedAtMs: number;
-  /** The password's bytes. Without one, AUTH accepts any, because programs keep sending their old password. */
+  /** The password's bytes. If it is undefined, AUTH accepts any password, because clients may still send an old one. */
   readonly password: string | undefined;
   /** Starts the pub/sub protocol at its first use. */
   hub(): ChannelHub;
 }
 
 /**
- * Which commands of one connection may run at the same time: those of the same order, except `alone`. The store keeps
- * the order of the commands for one key, and pub/sub keeps that of messages.
+ * A command's concurrency class. Commands of one connection may run concurrently if they have the same class, unless it
+ * is `alone`. That is safe because the store keeps the commands for one key in order, and pub/sub keeps messages in
+ * order.
  */
 export type Order = "keys" | "messages" | "alone";
 export type Words = readonly string[];
 
 export interface Command {
-  /** The number of words, with the name. If negative, the least number. */
+  /** The number of words, including the command's name. As in Redis, -n means at least n. */
   readonly arity: number;
   readonly order: (client: Client, words: Words) => Order;
   /** An upper bound on the number of keys. Default 1. */
   readonly keyCount?: (client: Client, words: Words) => number;
   readonly isScript?: boolean;
   readonly run: (client: Client, words: Words) => Reply | Promise<Reply>;
-  /** Set for a command that names keys, so that a transaction can join its parts with those of others. */
+  /** Splits the command into single-key parts, which a transaction groups by key. Only commands with keys have it. */
   readonly plan?: (client: Client, words: Words) => Plan;
 }
 
@@ -67,7 +68,7 @@ export class Client {
   isAuthenticated: boolean;
   hasQuit = false;
   transaction: Transaction | undefined;
-  /** The first watched key. A transaction under WATCH is refused if it has a second. */
+  /** The first watched key. EXEC refuses a transaction under WATCH that involves a second key. */
   watched: { readonly place: Part; readonly watch: Watch; hasSecondKey: boolean } | undefined;
   readonly #send: (reply: Reply) => void;
   #subscriptions: Subscriptions | undefined;

@@ -18,18 +18,19 @@ const MAX_UNSENT_BYTES = 1_048_576;
 /** How far the input is read ahead of the commands. */
 const READ_AHEAD_BYTES = 65_536;
 /**
- * The size of a reply is known only when it arrives. So a connection begins with few keys at once, takes one more with
- * each reply, and takes fewer if replies like the latest would add up to more than `bytes`.
+ * The window limits how many keys a connection has in flight, because a reply's size is unknown until it arrives. It
+ * starts at `firstKeys`, and grows by one with each reply. It shrinks if a full window of replies as large as the
+ * latest would exceed `bytes`.
  */
 const WINDOW = { firstKeys: 8, bytes: 4 * 1_048_576 };
-/** A long pipeline goes on after the next flush, so that other connections get their turns. */
+/** A long pipeline yields after this many commands, so that it does not starve other connections. */
 const COMMANDS_IN_ONE_TURN = 1_024;
 /** No command starts while this many replies wait for a running command. */
 const MAX_SLOTS = 1_024;
 
 /** The place of a reply in the output. */
 interface Slot {
-  /** 0 for a reply that needed no wait, such as QUEUED. */
+  /** How many keys the command counts against the window. It is 0 for an immediate reply, such as QUEUED. */
   readonly keyCount: number;
   text: string | undefined;
 }
@@ -51,13 +52,13 @@ export class Connection {
   readonly #slots = new LinkedQueue<Slot>();
   /** The bytes of the running commands and of the replies in the slots. */
   #heldBytes = 0;
-  /** The keys of the commands in the slots, and how many there may be. */
+  /** The number of keys that the commands in the slots name. `#window` is its limit. */
   #keyCount = 0;
   #window = WINDOW.firstKeys;
   #output = "";
   #runningCount = 0;
   #runningOrder: Order = "keys";
-  /** A command that waits for running commands of another order. */
+  /** The next command. It may have to wait for running commands of another `Order`, or for room in the window. */
   #next: { readonly command: Command; readonly words: Words } | undefined;
   /** After `input-over`, the commands that have been read still run. After `closing`, none starts. */
   #stage: "open" | "input-over" | "closing" | "ended" = "open";
@@ -109,8 +110,8 @@ export class Connection {
   }
 
   /**
-   * The store sends its frames at the next tick, which follows a microtask's own microtasks. So from a microtask, the
-   * writes that follow local reads share their frames with the remote reads.
+   * Starts commands from a microtask, to batch the store's frames. The store flushes at the next tick, which then
+   * runs only after all further microtasks. So a write that follows a local read shares a frame with the remote reads.
    */
   #advanceSoon(): void {
     void Promise.resolve().then(() => this.#advance());
@@ -152,7 +153,7 @@ export class Connection {
       const { command, words } = this.#next;
       const order = command.order(this.#client, words);
       const keyCount = Math.max(1, command.keyCount?.(this.#client, words) ?? 1);
-      // A command with more keys than the window runs alone. That keeps its order, although its keys start in turns.
+      // A command with more keys than the window runs alone, so no later command overtakes its remaining keys.
       if (isBusy && (order !== this.#runningOrder || this.#keyCount + keyCount > this.#window))
         return false;
       this.#next = undefined;
@@ -230,7 +231,7 @@ export class Connection {
       this.#heldBytes -= first.text.length;
       if (!this.#socket.destroyed) this.#output += first.text;
     }
-    // Many large replies can arrive before the next turn, so each counts at once.
+    // Count a large reply against the memory limit now, because many more can arrive before the next `#advance`.
     if (length > READ_AHEAD_BYTES) this.#countBytes();
   }
 
@@ -242,7 +243,7 @@ export class Connection {
       const text = encodeReply(reply, protocol);
       if (text.length <= LIMITS.replyBytes) return text;
     } catch {
-      // The reply is longer than the longest string.
+      // The encoded reply exceeds JavaScript's maximum string length.
     }
     return this.#encode(replyTooLarge());
   }

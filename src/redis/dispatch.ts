@@ -12,9 +12,9 @@ const BEFORE_PASSWORD = new Set(["auth", "hello", "quit", "reset"]);
 const SUBSCRIBING = ["subscribe", "psubscribe", "unsubscribe", "punsubscribe"];
 const WHILE_LISTENING = new Set([...SUBSCRIBING, "ping", "quit", "reset"]);
 const NEVER_QUEUED = new Set(["multi", "exec", "discard", "watch", "quit", "reset"]);
-/** These would change the form of the replies in the middle of EXEC's reply. */
+/** A transaction may not contain these commands, because they would change the reply format within EXEC's reply. */
 const NOT_IN_TRANSACTION = new Set([...SUBSCRIBING, "hello"]);
-/** Clients try these commands of later versions, and expect Redis 7.0's error. So they count as no refusals. */
+/** Clients probe for these newer commands, and expect Redis 7.0's error. That error does not count as a refusal. */
 const PROBES = new Set(["client|setinfo", "client|maint_notifications"]);
 const QUEUED = command(0, "keys", () => ({ type: "status", text: "QUEUED" }));
 

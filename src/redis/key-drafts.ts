@@ -12,8 +12,9 @@ import type { Figures } from "./figures.js";
 import { type Content, decodeContent, encodeContent } from "./stored-format.js";
 
 /**
- * Large collections stay decoded, up to a total length of their texts. Comparing a text is far cheaper than parsing it.
- * Commands change such a collection in place, so a changed draft must forget it before the next draft is opened.
+ * The limits of the cache of large decoded collections. Comparing a text with the cached text is far cheaper than
+ * parsing it. Commands change a cached collection in place, so a changed draft must evict it before the next draft is
+ * opened.
  */
 const DECODED = { leastBytes: 8_192, totalBytes: 2 * MAX_VALUE_BYTES };
 /**
@@ -29,7 +30,7 @@ export const ABSENT: Found = { value: undefined, version: 0, expiresAtMs: 0 };
 export interface KeyDraft extends Draft {
   readonly cell: Cell;
   readonly version: number;
-  /** The whole key, if the stored key is cut. */
+  /** The full key, if the stored key is truncated. */
   wholeKey: string | undefined;
 }
 

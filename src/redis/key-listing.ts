@@ -16,7 +16,7 @@ import {
 } from "./stored-format.js";
 
 const CONCURRENT_SHARDS = 8;
-/** The start of a pattern that matches only itself, and that every form of a stored key keeps. */
+/** Matches a pattern's literal prefix, as far as neither escaping nor truncation can change it in a stored key. */
 const PLAIN_START = new RegExp(`^[^*?[\\\\\\x80-\\xff]{0,${KEPT_CHARACTERS - 10}}`);
 const TYPE = read(2, typeOf);
 
@@ -42,7 +42,7 @@ export class KeyListing {
     let next = cursorOf(cursor);
     const { match, count, type } = scanOptionsOf(words, true);
     let keys: string[] = [];
-    // Begin with one shard, which suffices in a large database, and take more at once while they give too few keys.
+    // Scan one shard first, which suffices in a large database. While too few keys match, scan more shards at once.
     for (let width = 1; next < shardCount && keys.length < count; width *= 4) {
       const shards = rangeOf(next, Math.min(width, CONCURRENT_SHARDS, shardCount - next));
       keys = keys.concat(await this.#matches(shards, database, match));
@@ -112,7 +112,7 @@ function rangeOf(first: number, length: number): number[] {
   return Array.from({ length }, (_, index) => first + index);
 }
 
-/** The shortest start of a stored key of database 0 with which no key of another database begins. */
+/** Returns the shortest prefix of a stored key of database 0 that matches no key of another database. */
 function startOf(stored: string): string {
   const [first = "", second = ""] = stored;
   return OTHER_DATABASES.startsWith(first) ? first + second : first;

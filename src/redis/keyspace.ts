@@ -16,7 +16,10 @@ import type { Figures } from "./figures.js";
 import { ABSENT, type Found, type KeyDraft, KeyDrafts } from "./key-drafts.js";
 import { bytesOf, isCut, storedKey } from "./stored-format.js";
 
-/** The holder adds in floating point. With amounts up to this, no counter ever leaves the range in which that is exact. */
+/**
+ * The largest increment that is sent straight to the holder. The holder adds in floating point, and such small amounts
+ * cannot take a counter out of the range of exact integers.
+ */
 const MAX_DIRECT_INCREMENT = 1_000n;
 
 /** A key as WATCH has seen it. */
@@ -24,7 +27,7 @@ export interface Watch {
   readonly stored: string;
   /** Undefined until the read has succeeded. */
   version: number | undefined;
-  /** Whether a command at this agent has changed the key. The version misses a key that came and went again. */
+  /** Whether a command at this agent has changed the key. The version does not reveal a create followed by a delete. */
   isChanged: boolean;
 }
 

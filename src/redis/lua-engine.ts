@@ -9,7 +9,10 @@ import { doubleReply } from "./core/numbers.js";
 import { ErrorReply, isList, Refusal, type Reply } from "./core/replies.js";
 
 const STACK_BYTES = 8 * 1_048_576;
-/** The engine's own limit on steps. It is out of reach, because a script can catch it, and the time limit replaces it. */
+/**
+ * The engine's step limit, set too high to be reached, because a script could catch its error. The time limit applies
+ * instead.
+ */
 const MAX_STEPS = 2 ** 32 - 1;
 /** The tags of the binary interface. Each is followed by a length or a count of four bytes. */
 const TAG = {

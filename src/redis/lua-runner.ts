@@ -10,13 +10,13 @@ import { compileEngine, LuaEngine } from "./lua-engine.js";
 import { CHANGED_TABLES, CHECK_SCRIPT, PRELUDE, RUN_SCRIPT } from "./lua-prelude.js";
 
 /**
- * The time limit costs a thread for each run, so it applies only to a script with one of these words. Any other script
- * has no loop, and calls no library function that loops for longer than its data take.
+ * Enforcing the time limit costs a thread for each run, so only scripts with one of these words get it. Any other
+ * script has no loop, and calls only library functions whose running time is bounded by the size of their input.
  */
 const MAY_RUN_LONG = /\b(while|for|repeat|function|load\w*|g?find|g?match|gsub|rep)\b/;
 /**
- * A script that was stopped is refused for this long, so that repeating it cannot block the agent. Meanwhile a script
- * that has never finished gets only a share of the time, because it may be the same loop with other values in its text.
+ * A script that timed out is refused for `ms`, so that retries cannot block the agent. During that ban, any script that
+ * has never finished gets only `shareForNewScripts` of the time limit. It may be the same loop with other literals.
  */
 const BAN = { ms: 5_000, shareForNewScripts: 0.1 };
 const CALL_TASK = new VmScript("task()");

@@ -31,7 +31,7 @@ type Place = Pick<Part, "database" | "key">;
 
 /** The memory that a remembered script takes in addition to its source. */
 const SCRIPT_BYTES = 300;
-/** The prelude calls these names to have a script refused. */
+/** Pseudo-commands that the Lua prelude calls to make the server refuse the running script. */
 const PRELUDE_REFUSALS = new Map<string, [kind: string, advice: string]>([
   ["resp3", ["a script that uses the types of RESP3", "use the replies of RESP2"]],
   [
@@ -102,7 +102,7 @@ export class Scripts {
     };
     let place: Place | undefined = { database, key: words[0] ?? "" };
     if (keyCount !== 1 || !script.usesFirstKey) {
-      // Which key the script touches first cannot depend on a value, so a trial run up to that point finds the key.
+      // Find the script's key with a trial run. No stored value can affect which key a script touches first.
       const { random } = this.#environment;
       const cell = new Cell(
         undefined,

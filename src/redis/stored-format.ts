@@ -27,15 +27,15 @@ const HASH_MARK = `${ESCAPE}~`;
 /** A cut key keeps this many characters, so that a search by prefix still finds it. */
 export const KEPT_CHARACTERS = 300;
 const NOT_ASCII = /[\x80-\xff]/;
-/** The holder adds to such a number exactly, however many small increments follow. */
+/** An integer that is stored as a JSON number. It is small enough that the holder's increments stay exact. */
 const SMALL_INTEGER = /^(0|-?[1-9]\d{0,13})$/;
 
 /** What a key of the store holds. */
 export interface Content {
   readonly value: Value;
-  /** The time of expiry, if a command has named it or if it is beyond the store's longest lifetime. */
+  /** The expiry time. Set only if a command gave an absolute time, or if it exceeds the store's maximum lifetime. */
   readonly expiresAt?: string | undefined;
-  /** The whole key, if the stored key is cut. */
+  /** The full key, if the stored key is truncated. */
   readonly key?: string | undefined;
 }
 

@@ -78,7 +78,10 @@ function isForAllKeys(client: Client, { command, words }: Queued): boolean {
   return command.plan === undefined && command.order(client, words) === "alone";
 }
 
-/** Runs the commands for all keys alone, and the stretches between them like transactions of their own. */
+/**
+ * Runs a transaction that has keyspace-wide commands, such as FLUSHDB. Each of them runs alone, and the commands
+ * between them run as separate transactions.
+ */
 async function runInTurn(client: Client, queued: readonly Queued[]): Promise<Reply> {
   const replies: Reply[] = [];
   let stretch: Queued[] = [];
@@ -106,7 +109,10 @@ async function runAlone(client: Client, { command, words }: Queued): Promise<Rep
   }
 }
 
-/** Runs the commands for keys. Then it publishes the messages unless a key has failed, so a subscriber finds all writes. */
+/**
+ * Runs the commands that name keys, and only then publishes the transaction's messages, so that a subscriber can read
+ * all its writes. If a command ends in a `Failure`, nothing is published.
+ */
 async function runAtOnce(
   client: Client,
   queued: readonly Queued[],
@@ -116,7 +122,8 @@ async function runAtOnce(
   const plans = queued.map((each) => planInTransaction(client, each));
   const result = await runPlans(client, plans, watched);
   if (!isList(result)) {
-    // A plain transaction has changed neither, and later commands may have.
+    // Undo any SELECT or CLIENT SETNAME. Skip this for a plain transaction: it has neither, and later commands may
+    // already have changed the database or the name.
     if (queued.some(({ command }) => !command.plan)) Object.assign(client, { database, name });
     return result ?? NULL_ARRAY;
   }
@@ -155,7 +162,10 @@ function runPlans(
   return parts.some(isScript) ? runScriptsFirst(keyspace, parts) : runParts(keyspace, parts);
 }
 
-/** Only running a script shows whether it is refused. So its key goes first, while the other keys are still unchanged. */
+/**
+ * Runs the keys that have scripts first. A script's refusal shows only when it runs, and the other keys must still be
+ * unchanged then.
+ */
 async function runScriptsFirst(keyspace: Keyspace, parts: readonly Part[]): Promise<Reply> {
   const first = groupsOf(parts)
     .filter((group) => group.some(isScript))
@@ -176,7 +186,10 @@ function isScript({ command }: Part): boolean {
   return command.isScript === true;
 }
 
-/** A command without keys, such as SELECT, runs here, because later commands depend on it. A message has no plan. */
+/**
+ * Plans a queued command. A command without keys, such as SELECT, runs at once, because later commands depend on it.
+ * Returns undefined for a pub/sub command, which runs after the writes.
+ */
 function planInTransaction(client: Client, { command, words }: Queued): Plan | undefined {
   if (command.order(client, words) === "messages") return undefined;
   const { plan, run } = command;

@@ -6,7 +6,7 @@ import { copiesWithKeys } from "./store-leave.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 
-/** How long a platform needs to send requests to a successor: its next probe, and then the update of its proxies. */
+/** How long a platform needs to route requests to a successor: one readiness probe, and an update of its proxies. */
 export const ROUTING_MS = 5_000;
 
 /** The terms on which a shutdown waits for successors. */
@@ -20,8 +20,8 @@ export interface SuccessorWait {
 }
 
 /**
- * If keys would be lost because no other holder takes work, waits until such a holder serves them. A ready member is not
- * enough, because it may not have the shards yet. After such a wait, it waits `extraMs` more. Never rejects.
+ * If no other holder takes work, waits until a successor serves this member's keys, and then for `extraMs` more. A
+ * ready member is not enough, because it may not have the shards yet. Never rejects.
  */
 export async function awaitSuccessor(
   store: StoreState,

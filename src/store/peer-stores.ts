@@ -50,8 +50,8 @@ export class PeerStores implements Feature {
   }
 
   /**
-   * Resolves when no store needs this peer as its last holder and its successor gets requests, or the wait is over. A
-   * later leave also waits for a successor.
+   * Waits for a successor in each store of which this peer is the last holder, and then for the platform to route
+   * requests to that successor. Aborting `over` ends the wait. After this call, a leave also waits for successors.
    */
   async awaitSuccessors(over: AbortController, backedStores: ReadonlySet<string>): Promise<void> {
     const wait: SuccessorWait = { over, backedStores, waiting: new Set() };
@@ -123,7 +123,7 @@ export class PeerStores implements Feature {
 
   async #handOver(member: StoreMember): Promise<void> {
     await member.handOver();
-    // The other holders may have begun to shut down since the shutdown's own wait.
+    // Check again, because the other holders may have begun to shut down since `awaitSuccessors` returned.
     if (this.#successorWait) await awaitSuccessor(member, this.#context, this.#successorWait);
   }
 

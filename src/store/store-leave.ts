@@ -35,7 +35,8 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
 /**
  * Whether keys of the store would be lost unless this member leaves gracefully. A graceful leave saves such keys by
  * writing them to disk, or by handing them to workers that have not opened the store. Always false for a store that
- * evicts. A starting member does not count, because an ordinary deploy has one, and must not cut requests short.
+ * evicts. A member that is still starting does not count as such a worker. Otherwise every ordinary deploy would hurry
+ * the shutdown, and cut running requests short.
  */
 export function dependsOnLeave(
   store: StoreState,

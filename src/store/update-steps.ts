@@ -10,8 +10,8 @@ import type { Rewrite } from "./store-drafts.js";
 const NO_VERSION = 1;
 
 /**
- * How an attempt has turned out. After `has-priority` and `lost` its updates must be retried. The holder gives priority
- * to an update that has found another version, unless an older update has it.
+ * The outcome of an attempt. After `has-priority` or `lost`, its updates must be retried. On a version conflict, the
+ * holder gives the update priority for its retry, unless an older update already has priority.
  */
 export type Attempt = "ended" | "has-priority" | "lost";
 
@@ -52,7 +52,7 @@ export class UpdateSteps {
     const ifVersion = found.version;
     const updateAgeMs = ageOf(update, now);
     const isNew = found.value === undefined;
-    // A batch that has created the key and deleted it again holds if the key is still absent.
+    // A batch that leaves an absent key absent needs no write. It succeeds if a new read still finds no key.
     if (value === undefined && isNew)
       return (await this.read(update)).value === undefined ? "ended" : "lost";
     if (value === undefined)
@@ -85,8 +85,8 @@ export function attemptOf({ outcome }: Answer): Attempt {
 }
 
 /**
- * Makes a read or a write of an update. It has the shape of every other operation, which a spread would not keep, and
- * the store's code slows down with each further shape.
+ * Builds the operation for an update's read or write. It lists the fields, because a spread would create another V8
+ * object shape, and each further shape slows down the store's hot paths.
  */
 function stepOf(whole: Operation, name: Operation["name"], fields: Partial<Operation>): Operation {
   return {

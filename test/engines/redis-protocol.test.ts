@@ -10,7 +10,7 @@ import { CommandMaker } from "./support/redis-commands.js";
 
 const COUNT = Number(process.env["REDIS_COMMANDS"] ?? 15_000);
 const SEED = Number(process.env["REDIS_SEED"] ?? 1);
-/** The later tests of this file compare these, or their replies describe the server. */
+/** The commands that the random test need not cover. Later tests compare them, or their replies describe the server. */
 const NOT_RANDOM = /subscribe|info|^(auth|command.*|client.id|quit|reset)$/;
 
 async function startBoth(protocol) {

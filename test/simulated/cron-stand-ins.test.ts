@@ -158,7 +158,7 @@ test("an owner of an earlier release, which does not tell its coordinator's age,
   expect(await due(SECOND, [1])).toEqual([true]);
 });
 
-test("a job that both stand-ins have at the same due time runs once from the first due time on, also with a late clock", async () => {
+test("a job that both stand-ins schedule alike runs once at each due time, even with a late clock", async () => {
   const { due, warnings } = await startSettled();
   expect(await due(FIRST, [2])).toEqual([false]);
   expect(await due(FIRST, [1])).toEqual([true]);
@@ -167,7 +167,7 @@ test("a job that both stand-ins have at the same due time runs once from the fir
   expect(warnings()).toHaveLength(1);
 });
 
-test("a run that a stand-in leaves to the owner stays free for the owner, however long the job's name is", async () => {
+test("the owner can still claim a run that a stand-in has declined, even if the job's name is very long", async () => {
   const { sim } = await startSettled();
   const job = "x".repeat(2_000);
   const [owner, standIn] = sim.peer(0).peer.owners(job, { count: 2 });
@@ -195,7 +195,7 @@ test.each([
   expect(warnings()).toEqual([[expect.anything(), expect.stringContaining("option where")]]);
 });
 
-test("an owner with a later due time than both stand-ins does not repeat their run, and has the later runs", async () => {
+test("an owner that is due after both stand-ins does not repeat their run, but takes the later runs", async () => {
   const { due } = await startSettled();
   expect(await due(FIRST, [1, 2])).toEqual([false, true]);
   expect(await due(SECOND, [0])).toEqual([false]);
@@ -203,7 +203,7 @@ test("an owner with a later due time than both stand-ins does not repeat their r
   expect(await due(SECOND.replace("-01T", "-02T"), [0])).toEqual([true]);
 });
 
-test("a run is not skipped if the owner gets the job after the stand-ins have run it, at the same due time", async () => {
+test("no run is skipped if the owner adds a job, with the same schedule, after a stand-in has run it", async () => {
   const { due } = await startSettled();
   expect(await due(FIRST, [1, 2])).toEqual([false, true]);
   expect(await due(SECOND, [0, 1, 2])).toEqual([false, false, true]);

@@ -107,7 +107,7 @@ test("a leaving replica does not hand the only copy of a map to a one-off peer",
   expect(seed.map("flags").has("checkout")).toBe(true);
 });
 
-/** A cluster whose last members are one-off peers. `beside` is the first replica with those peers. */
+/** Starts replicas, followed by one-off peers. `beside` lists the first replica and all one-off peers. */
 function withOneOffs(replicaCount: number, oneOffCount = 1) {
   const sim = new Simulator({
     seed: 1,
@@ -127,7 +127,7 @@ test.each([
   [4, 3],
   [16, 1],
 ])(
-  "one of %i replicas that is cut off with %i one-off peers keeps listing the others, until the isolation timeout",
+  "one of %i replicas, cut off with %i one-off peers, keeps listing the other replicas until the isolation timeout",
   (replicaCount, oneOffCount) => {
     const { sim, replica, oneOffs, others, beside, listedBy } = withOneOffs(
       replicaCount,
@@ -148,7 +148,7 @@ test.each([
   },
 );
 
-test("beside one-off peers, the survivor of two replicas unlists a vanished one as soon as without them", () => {
+test("one-off peers do not delay the survivor of two replicas in removing the replica whose host has vanished", () => {
   const { sim, replica, oneOffs, others, listedBy } = withOneOffs(2, 2);
   sim.killHost(others[0]);
   sim.runFor(30_000);
@@ -174,7 +174,7 @@ test.each([0, 1, 2, 3])(
   },
 );
 
-test("one-off members count towards a majority neither while they live nor when they fail", () => {
+test("neither live nor failed one-off members count when a majority is computed", () => {
   const isMajority = (live: string[], dead: string[]) => {
     const membership = { liveMembers: () => new Map(live.map((address) => [address, {}])) };
     const isWitnessAt = (address: string) => address !== "script";
@@ -206,7 +206,7 @@ function besideClusters(seedsOfReplicas: number[][], cluster = "") {
   return { sim, start, replicas, clusterIds };
 }
 
-test("a one-off peer whose seeds lead to two clusters fails, names both, and leaves them apart", async () => {
+test("a one-off peer whose seeds lead to two clusters fails, names both, and does not merge them", async () => {
   const { sim, start, replicas, clusterIds } = besideClusters([[], [0], [], [2]]);
   sim.pause(sim.peer(2));
   sim.after(300, () => sim.resume(sim.peer(2)));
@@ -228,7 +228,7 @@ test("a one-off peer that has joined does not draw a lone peer with the same clu
   expect(replicas[2].members().size).toBe(1);
 });
 
-test("a one-off peer starts if the two replicas that it has met then find each other", async () => {
+test("a one-off peer that meets two separate replicas starts once they have formed one cluster", async () => {
   const { sim, start, replicas } = besideClusters([[], []]);
   const script = start(4, [0, 1]);
   sim.after(3_000, () => void replicas[0].addSeed(replicas[1].address));

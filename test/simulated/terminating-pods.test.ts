@@ -24,7 +24,7 @@ async function twoPods(status, { seedOf = (source) => source, ready } = {}) {
   // The first listing imports the client, which takes real time.
   await list();
   onTestFinished(async () => {
-    // The process remembers the terminating pods of the latest listing.
+    // List no pods, to clear the process-wide record of terminating pods for the next test.
     listed.status = undefined;
     await list();
     call.mockRestore();

@@ -17,7 +17,7 @@ export type Value = string | { [Type in Kind]: { type: Type; items: Collections[
 export interface Expiry {
   /** In milliseconds since 1970. */
   readonly atMs: bigint;
-  /** Whether a command has named this time, rather than a duration. */
+  /** Whether the command gave an absolute time, as EXPIREAT does, rather than a duration. */
   readonly isAbsolute: boolean;
 }
 
@@ -124,12 +124,12 @@ export type Run = (cell: Cell, args: Args) => Reply;
 
 /** A command for one key: a pure function of the key's cell. If it throws, it has changed nothing. */
 export interface KeyCommand {
-  /** The number of words, with the name and the key. If negative, the least number. */
+  /** The number of words, including the command's name and the key. As in Redis, -n means at least n. */
   readonly arity: number;
   readonly isRead: boolean;
   readonly isScript?: boolean;
   readonly run: Run;
-  /** Whether these arguments replace the key's value and lifetime, whatever they are. */
+  /** Whether the command, with these arguments, replaces the key's value and lifetime regardless of the old ones. */
   readonly overwrites?: (args: Args) => boolean;
   /** The amount that these arguments add to a counter. */
   readonly adds?: (args: Args) => bigint;

@@ -23,7 +23,7 @@ export function checkPattern(pattern: string): void {
 
 export function patternTest(pattern: string): (name: string) => boolean {
   checkPattern(pattern);
-  // Only a lone star matches the empty name.
+  // As in Redis, the pattern `*` matches the empty name, and no other pattern of stars does.
   return pattern === "*" ? () => true : globTest(pattern);
 }
 
@@ -63,7 +63,7 @@ export function scanItems(
   return ["0", items.filter(([name]) => matches(name)).flat()];
 }
 
-/** Reads the count of a random choice, which Redis must be able to negate. */
+/** Parses the count of a command such as SRANDMEMBER. Like Redis, it rejects -2^63, which cannot be negated. */
 export function signedCountOf(text: string): number {
   return integerOf(text) < -MAX_INTEGER ? fail("value is out of range") : indexOf(text);
 }

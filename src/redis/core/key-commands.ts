@@ -25,7 +25,7 @@ export interface Plan {
 }
 
 export interface PlannedCommand {
-  /** The number of words, with the name. If negative, the least number. */
+  /** The number of words, including the command's name. As in Redis, -n means at least n. */
   readonly arity: number;
   readonly takesSeveralKeys?: boolean;
   readonly plan: (database: number, words: readonly string[]) => Plan;

@@ -6,7 +6,7 @@ export const LIMITS = {
   connections: 10_000,
   /** A larger command, or a transaction with as many bytes, is refused. */
   commandBytes: 32 * MIB,
-  /** The limit on the replies within one reply, as to MGET or EXEC. */
+  /** The maximum size of one reply, including the nested replies of MGET or EXEC. */
   replyBytes: 32 * MIB,
   /** Beyond this total of all connections' buffers, the connection with the most bytes is closed. */
   bufferedBytes: 128 * MIB,

@@ -4,10 +4,10 @@
 /** An error reply. Its message begins with Redis's error code, such as ERR or WRONGTYPE. */
 export class ErrorReply extends Error {}
 
-/** An error that has kept a command from running as it would in Redis, such as a full store or a timeout. */
+/** An error that comes from the cluster, such as a full store or a timeout, and not from the command's semantics. */
 export class Failure extends ErrorReply {}
 
-/** An error for work that Redis would do. It changes nothing, and the log names each `kind` once. */
+/** Rejects a request that Redis would accept. The request changes nothing, and each `kind` is logged once. */
 export class Refusal extends Failure {
   readonly kind: string;
   readonly advice: string;

@@ -4,7 +4,7 @@ import { LIMITS, WORD_BYTES } from "./limits.js";
 import { ErrorReply, Refusal } from "./replies.js";
 
 const MAX_LINE_BYTES = 65_536;
-/** Redis takes a longer declared length for a damaged frame. */
+/** As in Redis, a header that declares a greater length is a protocol error. */
 const MAX_DECLARED = { words: 2 ** 31 - 1, bytes: 512 * 1_048_576 };
 const MAX_BEFORE_PASSWORD = { words: 10, bytes: 16_384 };
 const HTTP_REQUEST = /^([A-Z]+ \S+ HTTP\/\d|post |host:)/i;
@@ -140,7 +140,7 @@ function lengthIn(line: string, max: number, kind: string): number {
 }
 
 function inlineWords(line: string): string[] {
-  // Otherwise a web page could send commands in the body of a request.
+  // Reject HTTP, because a web page could otherwise make a browser send commands in the body of a request.
   if (HTTP_REQUEST.test(line)) throw new ProtocolError("this port does not speak HTTP");
   const words: string[] = [];
   for (INLINE_WORD.lastIndex = line.search(/\S/); INLINE_WORD.lastIndex < line.length; ) {

@@ -21,7 +21,7 @@ export class SortedSet {
     return this.#ranking;
   }
 
-  /** The entries in order if that is known, so that a stored set is quick to sort again. */
+  /** The entries, sorted if the ranking is cached. A set that is stored in order is quick to sort after decoding. */
   get entries(): Iterable<Entry> {
     return this.#ranking ?? this.#scores;
   }

@@ -72,7 +72,7 @@ interface RangeOptions {
   limit?: number[];
 }
 
-/** Adds the options of ZRANGE to those that the name of an older command has fixed. */
+/** Parses the options of ZRANGE. `fixed` has the options that an older command implies, such as ZREVRANGE. */
 function rangeOptionsOf(words: string[], fixed: RangeOptions): RangeOptions {
   const options = { ...fixed };
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
@@ -107,7 +107,7 @@ function range(fixed: RangeOptions): KeyCommand {
 }
 
 function remove(cell: Cell, entries: readonly Entry[]): number {
-  // Removing the last entry first moves the fewest others.
+  // Remove from the end, so that each removal shifts as few entries of the ranking as possible.
   const members = entries.map(([member]) => member).reverse();
   return removeNames(cell, "zset", members);
 }

@@ -12,7 +12,7 @@ interface Options {
   readonly lifetime: readonly [TimeUnit, string] | undefined;
 }
 
-/** Reads the options of SET or GETEX. `timeFlag` is the flag that excludes a lifetime. */
+/** Parses the options of SET or GETEX. `timeFlag` is KEEPTTL or PERSIST, which cannot be combined with a lifetime. */
 function optionsOf(words: readonly string[], timeFlag: string, others: readonly string[]): Options {
   const flags = new Set<string>();
   let lifetime: Options["lifetime"];

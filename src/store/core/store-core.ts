@@ -224,7 +224,10 @@ export class StoreCore {
     this.#timers.fire(now);
   }
 
-  /** Only this store's timers count. A more sensitive detector would exempt more late writes from `CallerCheck`. */
+  /**
+   * Detects a stall of this process, from this store's overdue timers only. Late writes skip `CallerCheck` after a
+   * stall, so a more sensitive detector would let more of them through.
+   */
   #noteStall(now: number): void {
     const { silenceMs } = this.#context;
     if (now > this.#timers.nextAtMs + silenceMs) this.#catchesUpUntilMs = now + silenceMs;

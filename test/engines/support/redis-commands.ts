@@ -63,7 +63,7 @@ const SEVERAL_KEYS = `DEL|UNLINK|EXISTS|TOUCH|MGET anykey {anykey}; MSET anykey 
   SELECT 0|0|0|0|0|1|15|16|-1|x`;
 const RARE = "FLUSHDB|FLUSHALL [SYNC|ASYNC|x]; SCRIPT FLUSH [ASYNC|x]; EXEC|DISCARD; HELLO 4|x";
 
-/** A script cannot compare these, because their replies are random or unordered, or depend on the time. */
+/** These commands are not run in scripts, because their replies are random or unordered, or depend on the time. */
 const UNSTABLE = /^([hsz]rand|spop|[hsz]scan|smembers|hkeys|hvals|hgetall|p?ttl|p?expiretime)/i;
 /** A wrong argument in these commands could make a short lifetime, an endless reply or a refused value. */
 const NEVER_DAMAGED = /^(p?set(ex|range)?$|getex|p?expire|[hsz]rand|[hsz]scan)/i;
@@ -121,7 +121,7 @@ export class CommandMaker {
     const words = this.#fill(this.#random() < 0.2 ? ANY_TYPE : KEY_TEMPLATES[type], key);
     const isMultiKey = /^(del|unlink|exists|touch|mget)$/i.test(words[0]);
     if (!NEVER_DAMAGED.test(words[0]) && !isMultiKey && this.#random() < 0.05) this.#damage(words);
-    // Redis counts a key that SET has given a past time until a command touches it.
+    // Redis expires keys lazily, so DBSIZE would count a key that SET gave a past expiry. EXISTS makes Redis delete it.
     if (/^set$/i.test(words[0])) return [words, ["EXISTS", key]];
     // The servers pop different members, so what remains cannot be compared.
     return /^spop$/i.test(words[0]) ? [words, ["SCARD", key], ["DEL", key]] : [words];
@@ -137,7 +137,7 @@ export class CommandMaker {
     const [[name, , ...args], ...later] = this.#forKey(key, type);
     if (UNSTABLE.test(name)) return [["EVALSHA", "f".repeat(40), this.#pick(["0", "1", "-1"])]];
     const source = this.#pick(SCRIPTS);
-    // Numbers would turn into other keys, or into short lifetimes.
+    // `tonumber` can change an argument's text, which could then name another key, or give a short lifetime.
     const isRisky = source.includes("tonumber") && (args.includes(key) || NEVER_DAMAGED.test(name));
     return [["EVAL", isRisky ? SCRIPTS[0] : source, "1", key, name, ...args], ...later];
   }

@@ -59,7 +59,7 @@ test.each([1, 3])(
     });
     await sim.runForAsync(30_000);
     expect(waitingCount).toBe(count);
-    // The transfer must outlast the time for which a holder serves after its wait.
+    // Slow the links, so that the transfer takes longer than the extra time for which a last holder keeps serving.
     for (const old of olds) sim.narrow(old, 50 / count);
     start();
     open(next);
@@ -72,24 +72,27 @@ test.each([
   ["for 5 s more", 5_000, () => {}],
   ["until its deadline", 0, (_, over) => over.abort()],
   ["until a second signal", 0, ({ runtime }) => runtime.features.stores.endSuccessorWait()],
-])("a last holder whose successor has the shards serves %s", async (_, expectedMs, interrupt) => {
-  const { sim, olds, next, start } = await holders(1);
-  const [{ peer }] = olds;
-  const over = new AbortController();
-  const endedAtMs = peer.runtime.awaitSuccessor(over).then(() => sim.nowMs);
-  start();
-  open(next);
-  const { directory } = peer.runtime.features.stores.members.get("s");
-  const haveMoved = () =>
-    range(SHARDS).every((shard) => directory.holderOf(shard) === next.address);
-  for (let step = 0; step < 1_000 && !haveMoved(); step += 1) await sim.runForAsync(10);
-  await sim.runForAsync(200);
-  const movedAtMs = sim.nowMs;
-  interrupt(peer, over);
-  expect((await settle(sim, endedAtMs)) - movedAtMs).toBeCloseTo(expectedMs, -3);
-});
+])(
+  "after its successor has taken the shards, a last holder delays its shutdown %s",
+  async (_, expectedMs, interrupt) => {
+    const { sim, olds, next, start } = await holders(1);
+    const [{ peer }] = olds;
+    const over = new AbortController();
+    const endedAtMs = peer.runtime.awaitSuccessor(over).then(() => sim.nowMs);
+    start();
+    open(next);
+    const { directory } = peer.runtime.features.stores.members.get("s");
+    const haveMoved = () =>
+      range(SHARDS).every((shard) => directory.holderOf(shard) === next.address);
+    for (let step = 0; step < 1_000 && !haveMoved(); step += 1) await sim.runForAsync(10);
+    await sim.runForAsync(200);
+    const movedAtMs = sim.nowMs;
+    interrupt(peer, over);
+    expect((await settle(sim, endedAtMs)) - movedAtMs).toBeCloseTo(expectedMs, -3);
+  },
+);
 
-test("a sole holder hurries its shutdown for a member that takes work, but not for a starting one", async () => {
+test("a sole holder hurries its shutdown if another member takes work, but not while that member starts", async () => {
   const optionsOf = (index) => (index === 1 ? { ready: "manual" } : undefined);
   const { sim, olds, next, start } = await holders(1, { optionsOf });
   const { stores } = olds[0].peer.runtime.features;
@@ -101,7 +104,7 @@ test("a sole holder hurries its shutdown for a member that takes work, but not f
   expect(stores.dependOnLeave).toBe(true);
 });
 
-test("a holder that becomes the last one after its shutdown's wait, waits in its leave", async () => {
+test("a holder that becomes the last holder late in its shutdown still waits for a successor", async () => {
   const { sim, olds, next, start, keptCount } = await holders(2);
   const [first, second] = olds.map(({ peer }) => peer);
   second.uncordon();

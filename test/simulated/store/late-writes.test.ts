@@ -73,7 +73,10 @@ test("a write that only its holder's stall has delayed runs at once", () => {
   expect(write.result?.outcome).toBe("done");
 });
 
-/** Leaves a write waiting at a holder that has not heard from the caller for seconds, and has asked it for an answer. */
+/**
+ * Leaves a write pending at a holder. The holder has not heard from the caller for seconds, and has asked it for an
+ * acknowledgement.
+ */
 function writeOfUnreachableCaller(beforeAsking = () => {}) {
   const net = netWithDelays();
   const { holder, caller } = net;
@@ -86,7 +89,7 @@ function writeOfUnreachableCaller(beforeAsking = () => {}) {
   return { net, holder, caller };
 }
 
-test("one old frame of a caller that was out of reach does not release its withdrawn write", () => {
+test("a stale frame from a caller that was unreachable does not let its withdrawn write run", () => {
   const { net, holder, caller } = writeOfUnreachableCaller((each) => each.call("get", "other"));
   net.runFor(200, (_, { from, to }) => from !== caller && to !== caller);
   turnAway(net, caller);
@@ -96,7 +99,7 @@ test("one old frame of a caller that was out of reach does not release its withd
   expect(holder.run("get", "k")).toBeUndefined();
 });
 
-test("a delayed acknowledgement that arrives just before the withdrawal does not release the write", () => {
+test("a delayed acknowledgement that arrives just before the withdrawal does not let the write run", () => {
   const { net, holder, caller } = writeOfUnreachableCaller();
   net.runFor(3_000, (_, { from }) => from !== caller);
   turnAway(net, caller);
@@ -148,16 +151,19 @@ test.each([
     ({ claim }, each) => vi.spyOn(each, "claimOf").mockReturnValue(claim),
   ],
   ["has closed the shard itself", 0, () => {}],
-])("a caller that turns away from a holder that %s sends it %i withdrawals", (_, count, change) => {
-  const net = netWithDelays();
-  const { holder, caller } = net;
-  for (const key of ["a", "b"]) caller.call("set", key, { value: 1 });
-  change(holder, caller.directory);
-  caller.follow({ address: "elsewhere:1", id: 99, state: "open" });
-  net.update();
-  const { frames } = net.ways.find(({ from, to }) => from === caller && to === holder);
-  expect(frames.flatMap(({ releases = [] }) => releases)).toHaveLength(count);
-});
+])(
+  "if a caller switches holders and the old holder %s, the caller sends it %i withdrawals",
+  (_, count, change) => {
+    const net = netWithDelays();
+    const { holder, caller } = net;
+    for (const key of ["a", "b"]) caller.call("set", key, { value: 1 });
+    change(holder, caller.directory);
+    caller.follow({ address: "elsewhere:1", id: 99, state: "open" });
+    net.update();
+    const { frames } = net.ways.find(({ from, to }) => from === caller && to === holder);
+    expect(frames.flatMap(({ releases = [] }) => releases)).toHaveLength(count);
+  },
+);
 
 test("a caller neither withdraws nor repeats a call while its holder stays the same", () => {
   const net = netWithDelays();

@@ -11,7 +11,7 @@ const PEERS = 4;
 const LENGTH = 40;
 
 testEach(firstQuick(SEEDS, 2))(
-  "with seed %i, every reader ends with a prefix of what was produced, and without an error only with all of it",
+  "with seed %i, every reader gets a prefix of the produced chunks, and gets an error unless it has them all",
   async (seed) => {
     const { sim, all, counting } = await start({ seed, peers: PEERS });
     const random = seededRandom(seed);
@@ -27,7 +27,7 @@ testEach(firstQuick(SEEDS, 2))(
       (victim) => [() => sim.pause(sim.peer(victim)), () => sim.resume(sim.peer(victim))],
       (victim) => [() => void sim.peer(victim).peer.leave(), () => restart(victim)],
     ];
-    // Ids repeat, so that a stream may take the id of a crashed one. Each run has its own tokens.
+    // Ids are reused, so that a new stream may take the id of a crashed stream. Each run produces distinct tokens.
     let runCount = 0;
     const work = async (steps, absent?) => {
       for (let step = 0; step < steps; step += 1) {

@@ -40,7 +40,7 @@ test("a chunk may be larger than a message and than a value of the store", async
   expect(await run(readAll(all[2].read("a")))).toEqual({ chunks });
 });
 
-test("a silent stream outlasts ttlMs and its claim, and a stop at another member ends it normally", async () => {
+test("an idle stream outlives ttlMs and its claim, and ends normally when another member stops it", async () => {
   const { sim, all, run } = await start({ optionsOf: () => ({ ttlMs: 1_000 }) });
   const [cancel, onAbort] = [vi.fn(), vi.fn()];
   const produce = ({ signal }) => {
@@ -75,7 +75,7 @@ test.each([
   expect(logger.messages.join()).toContain('a stream of "streams" failed');
 });
 
-test("the running streams of a peer share one bound, and free it at their end", async () => {
+test("the running streams of a peer share one memory limit, and release their bytes when they end", async () => {
   const { sim, all, run } = await start();
   const { usage } = sim.peer(0).peer.runtime[Symbol.for("gossip.streams")].own;
   const others = 256 * MIB - 100;
@@ -125,7 +125,7 @@ test("a slow reader of a crashed producer fails, and does not continue with the 
   expect(await run(readAll(stream))).toEqual({ chunks: [], failure });
 });
 
-test("a resume that names its run fails once another run has taken the id", async () => {
+test("resuming a specific run fails once a newer run has taken the stream's id", async () => {
   const { sim, all, run } = await start();
   await run(all[0].start("a", () => thenSilent("old")));
   const old = await run(all[1].read("a"));
@@ -151,7 +151,7 @@ test("a cancelled reader stops waiting for a silent producer", async () => {
   expect(onNews.size).toBe(0);
 });
 
-test("two sets of one peer keep their running streams with the same id apart", async () => {
+test("two differently named stream sets of one peer can each run a stream with the same id", async () => {
   const { sim, all, run } = await start({ peers: 1 });
   const other = resumableStreams(sim.peer(0).peer, { name: "other" });
   await run(all[0].start("a", () => thenSilent("first")));
@@ -175,24 +175,27 @@ test("a paused producer that returns does not overwrite the stream that has take
 test.each([
   ["two members", 2],
   ["the producer alone", 1],
-])("streams that end while a split cuts off %s are whole after it", async (_, sideSize) => {
-  const { sim, all, run } = await start({ peers: 4 });
-  const ids = tokens(0, 20);
-  await sim.runForAsync(15_000);
-  await run(Promise.all(ids.map((id) => all[0].start(id, () => thenSilent(id)))));
-  sim.partition(sim.peers.slice(0, sideSize), sim.peers.slice(sideSize));
-  await sim.runForAsync(12_000);
-  for (const id of ids) void all[0].stop(id);
-  // The writes of a member that is alone time out meanwhile.
-  await sim.runForAsync(28_000);
-  sim.heal();
-  await sim.runForAsync(15_000);
-  sim.crash(sim.peer(0));
-  const reads = await run(Promise.all(ids.map((id) => readAll(all[3].read(id)))));
-  expect(reads).toEqual(ids.map((id) => ({ chunks: [id] })));
-});
+])(
+  "streams that end while a split cuts off %s can be read in full after the split heals",
+  async (_, sideSize) => {
+    const { sim, all, run } = await start({ peers: 4 });
+    const ids = tokens(0, 20);
+    await sim.runForAsync(15_000);
+    await run(Promise.all(ids.map((id) => all[0].start(id, () => thenSilent(id)))));
+    sim.partition(sim.peers.slice(0, sideSize), sim.peers.slice(sideSize));
+    await sim.runForAsync(12_000);
+    for (const id of ids) void all[0].stop(id);
+    // The writes of a member that is alone time out meanwhile.
+    await sim.runForAsync(28_000);
+    sim.heal();
+    await sim.runForAsync(15_000);
+    sim.crash(sim.peer(0));
+    const reads = await run(Promise.all(ids.map((id) => readAll(all[3].read(id)))));
+    expect(reads).toEqual(ids.map((id) => ({ chunks: [id] })));
+  },
+);
 
-test("an ending does not overwrite a take-over that comes just before its write", async () => {
+test("a stream's final write does not overwrite a new stream that has just taken its id", async () => {
   const { sim, all, run } = await start();
   await run(all[0].start("a", () => thenSilent("old")));
   const prototype = Object.getPrototypeOf(sim.peer(0).peer.store("other"));
@@ -209,7 +212,7 @@ test("an ending does not overwrite a take-over that comes just before its write"
   expect(await run(readAll(all[2].read("a")))).toEqual({ chunks: ["anew"] });
 });
 
-test("a full store drops the oldest streams, keeps a running one, and never gives a part as the whole", async () => {
+test("a full store evicts the oldest streams but not a running stream, and truncated reads fail", async () => {
   const { sim, all, run } = await start({ optionsOf: () => ({ maxBytes: 8 * MIB }) });
   const chunks = tokens(0, 3, "x".repeat(200_000));
   await run(all[0].start("running", () => thenSilent("one")));
@@ -235,7 +238,7 @@ test("a live reader gets all of a stream that its store cannot keep", async () =
   expect([got.length, failure]).toEqual([chunks.length, undefined]);
 });
 
-test("a second call, as after a reload, and a call with the promise of a peer share the running streams", async () => {
+test("a second resumableStreams call, even with a promise of the peer, shares the running streams", async () => {
   const { sim, all, run } = await start();
   await run(all[0].start("a", () => thenSilent("one")));
   const reloaded = resumableStreams(Promise.resolve(sim.peer(0).peer));
@@ -243,7 +246,7 @@ test("a second call, as after a reload, and a call with the promise of a peer sh
   expect(await run(readAll(reloaded.read("a")))).toEqual({ chunks: ["one"] });
 });
 
-test("the readers of one member's streams share requests that fit the payload limit", async () => {
+test("reads of many streams at one member are batched into requests that fit the payload limit", async () => {
   const { sim, all, run, counting } = await start({ limits: { maxPayloadBytes: 1_024 } });
   const ids = tokens(0, 50);
   await run(Promise.all(ids.map((id) => all[0].start(id, counting(20)))));
@@ -264,7 +267,7 @@ test("a large chunk travels without pauses between its pieces", async () => {
   expect(onChunk).toHaveBeenCalled();
 });
 
-test("the readers in one poll share its answer equally, and a large backlog gets the unused room", async () => {
+test("readers get equal shares of a poll's response, and unused space goes to large backlogs", async () => {
   const { sim, all, run } = await start({ peers: 2, limits: { maxPayloadBytes: 2_000 } });
   const positions = [];
   for (const [id, size] of Object.entries({ a: 5_000, b: 5_000, c: 96 })) {

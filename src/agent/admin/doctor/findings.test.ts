@@ -104,7 +104,7 @@ test.each([
   ["a warning that is marked harmless", false, detailed({ problem: "any", isHarmless: true })],
   ["an unmarked warning, whatever its words,", true, detailed({ problem: REFUSED })],
   ["a refused write at release 0.10.0", false, { report: { warnings: [`${REFUSED}: raise`] } }],
-])("%s counts against gossip check: %s", (_, counts, fault) => {
+])("%s fails gossip check: %s", (_, counts, fault) => {
   expect(findingsFor(fault).map(({ harmless }) => !harmless)).toEqual([counts]);
 });
 

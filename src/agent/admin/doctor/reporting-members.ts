@@ -1,4 +1,4 @@
-// The members that have given a report, as the findings about the set-up see them.
+// The members that have sent the doctor a report, and the facts about them that the set-up findings need.
 
 import { type MemberDetail, type SetupReport, SHUTDOWN_REASON } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -16,7 +16,7 @@ export function holdersOf({ holders }: StoreSummary, members: Members): Reportin
 }
 
 export function isAgent({ setup, ownsKeys }: ReportingMember): boolean {
-  // An agent of release 0.8.0 or earlier reports no set-up, but `ownsKeys: "auto"` is the default only at agents.
+  // Releases up to 0.8.0 report no set-up. Recognise their agents by `ownsKeys: "auto"`, which only agents default to.
   return setup?.isAgent ?? ownsKeys === "auto";
 }
 

@@ -43,7 +43,7 @@ test.each([
   ["only memory", ["no-grace-period"], GUESSING],
   ["volumes", [], { ...GUESSING, ...VOLUME }],
 ])(
-  "if the examiner ignores both checks, holders with %s have the risks %j",
+  "if the examining peer ignores no-grace-period and one-machine, holders with %s have the risks %j",
   (_, expected, setup) => {
     const ignored = ["no-grace-period", "one-machine"];
     const holders = [on("a", setup), on("a", VOLUME)];
@@ -51,7 +51,7 @@ test.each([
   },
 );
 
-test("the remedy advises ignoring no-grace-period only if the store survives a stop of all", () => {
+test("the remedy advises ignoring no-grace-period only if the store survives a stop of all its holders", () => {
   expect(notes([on("a", GUESSING)])[0].remedy).toMatch(/start, keep the data on a volume/);
   expect(notes([on("a", { ...GUESSING, ...VOLUME })])[0].remedy).toContain("IGNORE_CHECKS");
 });
@@ -60,7 +60,7 @@ test("a store that evicts has no risks", () => {
   expect(risks([on("a", GUESSING), on("a")], true)).toEqual([]);
 });
 
-test("a store that members call but nobody holds is one risk", () => {
+test("a store that has no holder is reported once, however many members call it", () => {
   const caller = on("a", { calledStores: ["s", "unheld"] });
   expect(risks([caller, caller], true)).toEqual(["store"]);
 });

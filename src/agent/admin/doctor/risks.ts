@@ -1,5 +1,5 @@
-// Finds the risks to stores for which only `gossip check` fails. The exit codes of `gossip doctor` are older than these
-// findings, and must not change.
+// Finds the risks to stores that fail `gossip check`, but not `gossip doctor`. The doctor's exit codes predate these
+// findings, and must stay compatible.
 
 import { NO_GRACE_PERIOD, ONE_MACHINE } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -43,7 +43,7 @@ export function risksOf(
 function* unheldStores(members: Members, stores: readonly StoreSummary[]): Generator<Note> {
   const seen = new Set(stores.filter(({ holders }) => holders.length > 0).map(({ name }) => name));
   for (const member of members.values()) {
-    // An agent opens any store that an operator asks it for.
+    // Skip agents. An agent opens any store that an operator names, so the application may not use that store.
     if (isAgent(member)) continue;
     for (const name of member.setup?.calledStores ?? []) {
       if (seen.has(name)) continue;

@@ -28,7 +28,7 @@ test.each([
   expect(setupNotes(byAddress(members), [STORE]).map(({ check }) => check)).toEqual(checks);
 });
 
-test("the remedy for an older holder's missing checks is an upgrade", () => {
+test("a holder whose release is too old to report its set-up is advised to upgrade", () => {
   expect(setupNotes(byAddress([{ info: {} }]), [STORE])[0].remedy).toBe("upgrade it");
 });
 

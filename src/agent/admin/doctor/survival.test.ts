@@ -23,13 +23,13 @@ test.each([
   ["a disk but no journal", false, true, { hasDataDir: true }, {}],
   ["a backing store", true, true, BACKED, {}],
 ])(
-  "a store with %s survives one crash: %s, and a stop of all: %s",
+  "a store with %s survives one crash: %s, and a stop of all its holders: %s",
   (_, oneCrash, stopOfAll, setup, facts) => {
     expect(survival([member(setup)], facts)).toMatchObject({ store: "s", oneCrash, stopOfAll });
   },
 );
 
-test("a store without a holder does not survive a stop of all", () => {
+test("a store without a holder is not reported to survive a stop of all its holders", () => {
   expect(survival([]).stopOfAll).toBe(false);
 });
 
@@ -37,7 +37,7 @@ test.each([
   ["one of two replicas", true, [member(BACKED), member()]],
   ["only the replica that a deploy replaces", false, [stopping(BACKED), member()]],
   ["a replica that stops beside an agent", true, [stopping(BACKED), member({ isAgent: true })]],
-])("a backing store at %s counts: %s", (_, backed, holders) => {
+])("if %s has a backing store, the store counts as backed: %s", (_, backed, holders) => {
   expect(survival(holders)).toMatchObject({ backed, stopOfAll: backed });
 });
 

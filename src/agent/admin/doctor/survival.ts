@@ -14,7 +14,9 @@ export interface Survival {
   readonly stopOfReplicas: boolean;
   /** Whether the application reloads lost keys from a backing store. */
   readonly backed: boolean;
-  /** Whether the application does without the cluster's copies: the store has a backing store, or it evicts. */
+  /**
+   * Whether the application tolerates the loss of the cluster's copies: the store has a backing store, or it evicts.
+   */
   readonly isExpendable: boolean;
   /** Whether the only holder is set up as a single process with a disk, and so is not meant to have a backup. */
   readonly isSingleProcess: boolean;

@@ -48,7 +48,10 @@ export function workFindings(
   return findings;
 }
 
-/** Only a command with `--join` excuses a single process's missing backup. Monitors rely on an agent's warning. */
+/**
+ * Whether to omit the finding that a single process has no backup. Only a command with `--join` omits it. An agent
+ * still reports it, because existing monitors rely on that warning.
+ */
 function isExcused(peer: Peer, survival: Survival | undefined): boolean {
   return survival?.isSingleProcess === true && peer.runtime.setup.options.isOneOff;
 }

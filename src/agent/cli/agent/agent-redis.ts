@@ -34,7 +34,7 @@ export async function probeRedisPort({ address }: RedisOptions): Promise<void> {
   await checkRedisPort(address).catch(namingTheFlag);
 }
 
-/** Opens the store `redis`, and listens once it is ready. So a probe of the port also tells a deploy when to go on. */
+/** Opens the store `redis`, and listens only once the store is ready. So the port can serve as a readiness probe. */
 export async function startRedis(
   peer: Peer,
   options: RedisOptions,

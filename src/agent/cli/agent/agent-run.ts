@@ -193,7 +193,7 @@ function leaveTimeoutMsOf(settings: FullSettings): number {
   return resolveOptions(peerOptionsOf(settings)).timing.leaveTimeoutMs;
 }
 
-/** Returns when a shutdown kills the `--on` programs, and when it gives up and exits. */
+/** Returns a shutdown's deadlines: it kills the `--on` programs after `listenersMs`, and exits after `boundMs`. */
 function deadlinesOf(settings: FullSettings): { listenersMs: number; boundMs: number } {
   const { gracePeriod } = settings;
   if (gracePeriod !== undefined) {

@@ -22,9 +22,9 @@ import { takesLonger } from "./takes-longer.js";
 
 /** How long to wait for the members' registry entries, which list the stores, shards and handlers. */
 const REGISTRY_TIMEOUT_MS = 2_000;
-/** How often that wait is repeated while entries are still being transferred. */
+/** The maximum number of such waits. The wait is repeated only while entries are still being transferred. */
 const MAX_REGISTRY_WAITS = 30;
-/** How long the variables alone are tried, before the agent's config file is tried as well. */
+/** How long the command tries to join with only the `GOSSIP_` variables, before it also tries the config file. */
 const HEAD_START_MS = 2_000;
 
 interface TlsFlags {

@@ -49,7 +49,7 @@ async function examineUntilSettled(flags: ClientFlags): Promise<DiagnoseResponse
   }
 }
 
-/** Leaves in `findings` what fails the check, and in the notes everything else. */
+/** Rearranges `answer`, so that `findings` has everything that fails the check, and the notes have the rest. */
 export function keepWhatCounts(answer: DiagnoseResponse): void {
   const { findings, setup } = answer;
   const mistakes = [...(setup?.notes.splice(0) ?? []), ...(setup?.risks.splice(0) ?? [])];
@@ -60,8 +60,8 @@ export function keepWhatCounts(answer: DiagnoseResponse): void {
 }
 
 /**
- * Whether waiting could let the check pass. A mistake that only some members have may end with them, because the old
- * replicas of a deploy look like any others until they get their signal.
+ * Whether waiting could let the check pass. A set-up mistake that only some members have may disappear, because those
+ * members may be the old replicas of a deploy. Until they get their shutdown signal, they look like any other replica.
  */
 export function maySettle({ findings, members }: DiagnoseResponse): boolean {
   const countOf = (check: string): number => findings.filter((each) => each.check === check).length;

@@ -31,7 +31,7 @@ export function showSurvival(survival: StoreSurvival): void {
 }
 
 function survivalText({ oneCrash, stopOfAll, backed }: StoreSurvival): string {
-  // No peer can see whether its directory is deleted with its container.
+  // State the condition, because a peer cannot tell whether its data directory is deleted with its container.
   const ifKept = backed ? "" : " if their data directories outlive them (an emptyDir does not)";
   if (oneCrash && stopOfAll) return `one crash, and a stop of all its holders${ifKept}`;
   if (oneCrash) return "one crash, but not a stop of all its holders";

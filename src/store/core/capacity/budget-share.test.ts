@@ -2,7 +2,10 @@ import { expect, test } from "vitest";
 import { QUIET_MS } from "../placement/balance-clock.js";
 import { BudgetShare } from "./budget-share.js";
 
-/** Returns the share of the holder `own` in a roomy store of 64 shards. The lists describe the holders. */
+/**
+ * Returns the share of the holder `own` in a mostly empty store of 64 shards. `counts` and `weights` give each holder's
+ * number of shards and its weight.
+ */
 function shareOf(own, counts, weights = counts.map(() => 1)) {
   const holders = counts.flatMap((count, holder) => Array(count).fill(holder));
   const directory = {
@@ -36,7 +39,7 @@ test("a store that fills up stays levelled until the pause in rebalancing ends",
   expect(share.factor).toBe(1);
 });
 
-test("a tight store that has been balanced is not levelled again", () => {
+test("once a store that has filled up is balanced, a new imbalance does not level its shares again", () => {
   const { share, room, holders } = shareOf(1, [32, 32]);
   room.isRoomy = false;
   share.update(1);

@@ -32,7 +32,7 @@ export class CallerCheck {
   #heardAtTick = 0;
   #lateAtMs = Number.NEGATIVE_INFINITY;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
-  /** Only an acknowledgement resets this. Any other frame may be old, and have a withdrawal behind it. */
+  /** Only an acknowledgement resets this. Any other frame may be stale, and a withdrawal may still follow it. */
   #isOutOfReach = false;
   #isAsking = false;
   #isLateSinceAsking = false;

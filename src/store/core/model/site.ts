@@ -20,8 +20,8 @@ export interface Site {
   /** Whether this holder has stopped answering the member that plans the placement of shards. */
   readonly isSilent: boolean;
   /**
-   * The addresses of the members that are not answering this holder. Empty for the member that plans, whose view is in
-   * `isSilent`.
+   * The addresses of the members that are not answering this holder. Empty for the member that plans the placement,
+   * because its own observations are in each site's `isSilent`.
    */
   readonly unreachable: readonly string[];
   /** Whether the holder has started within the last three minutes. */

@@ -176,7 +176,7 @@ export interface CallsFrame {
  */
 export type Release = Receipt;
 
-/** A `withdrawal` also cancels the calls to the shard that its link has carried so far. */
+/** A `withdrawal` is a release that also cancels all earlier calls to the shard on the same link. */
 export const RELEASE_OUTCOMES = { plain: "done", withdrawal: "absent" } as const;
 
 export function isWithdrawal({ answer }: Release): boolean {

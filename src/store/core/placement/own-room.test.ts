@@ -49,7 +49,7 @@ test.each([
   ["copies that suggest over a quarter of maxBytes", false, [[3]]],
   ["no copies", false, [[]]],
   ["no copies any more", false, [[1], []]],
-])("a member with %s knows that the store has room: %s", (_, isRoomy, measurements) => {
+])("a member with %s concludes that the store is mostly empty: %s", (_, isRoomy, measurements) => {
   const shortage = { allowance: { roomBytes: Infinity } };
   const room = new OwnRoom({ shardCount: 64, rules: { maxBytes: 640 }, shortage });
   for (const sizes of measurements) room.measure(sizes, 0);

@@ -70,7 +70,7 @@ export function surveyOf(context: Context, now: number): Survey {
       status,
       mayHold: status === "working" && takers.has(address),
       isSilent: isSilent && address !== own,
-      // This member's own notice repeats its previous plan, and would hold an ended silence against a member's copies.
+      // Ignore this member's own notice. It dates from the previous plan, and may list members that answer again.
       unreachable: address === own ? [] : silent,
       isNew,
       isOnProbation: isNew && isLate(ageMs),
