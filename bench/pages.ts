@@ -1,6 +1,7 @@
 // An Express page with a rate limit, a session and three cached values, on Gossip and on Redis. Needs redis-server.
-// Users ask three replicas at random. The contenders warm up together, until their rates are steady. Lone pages go to all
-// contenders in turn, and for rates and CPU time the contenders take turns. Ratios are over the first contender.
+// Each request goes to one of three replicas at random. The contenders warm up together until their rates are steady,
+// and are then measured in turn. The part "lone" requests one page at a time. Ratios are relative to the first
+// contender.
 //   --contender redis,gossip,gossip:relaxed
 //                              ":relaxed" sets tolerance and touchAfterMs; Redis counts exactly and always touches
 //                              ":callers" sets hold: false, and three further processes hold the stores
@@ -13,7 +14,7 @@
 //                              also parallel: as wide, but a page reads its three items at once
 //   --only rate,lone,rested,flood
 //                              rate: with the CPU time; flood: one client that is over its limit
-//                              rested: bursts of three seconds between rests, which leave the code cold for later parts
+//                              rested: 3 s bursts between idle periods, after which later parts run on cold code
 //                              also queries: those to PostgreSQL, for --contender postgres,postgres:backing
 //                              also busy: 200 pages a second; and quiet: a page every 400 ms at each replica
 //   --round-trip-ms 0          between all replicas, holders and servers, such as 1,4. The relay that adds the delay
@@ -125,7 +126,10 @@ function saturateInTurns(next: () => string): Promise<Turn[][]> {
   return inRounds(0, (team) => saturate(team, next, inFlight, turnMs));
 }
 
-/** The order never changes, so that all teams rest equally long. A longer rest can cost a team its optimised code. */
+/**
+ * Contenders run in a fixed order, so that all are idle equally long. V8 may discard optimised code after a longer
+ * pause.
+ */
 async function inRounds(restMs: number, measure: (team: Team) => Promise<Turn>): Promise<Turn[][]> {
   const turns = teams.map((): Turn[] => []);
   for (let round = 0; round < roundCount; round += 1) {

@@ -1,5 +1,5 @@
-// Commands a second through ioredis: three agents with --redis beside one Redis. Needs redis-server.
-//   --rounds 5   turns of each system, after two to warm up
+// Compares the commands per second of three agents with --redis and of one Redis, through ioredis. Needs redis-server.
+//   --rounds 5   measurements of each system, after two warm-up rounds
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";

@@ -18,7 +18,7 @@ import { type Figures, medians, printColumns } from "./support/report.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
 
 const REPLICAS = 3;
-/** More answers begin in parallel, so that the last begins long before the first ends. */
+/** Each loop starts this many answers in sequence. The loops run in parallel, so that all answers overlap. */
 const STARTS_IN_A_ROW = 60;
 const CPU = "CPU time of a token, µs";
 

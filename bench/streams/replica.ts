@@ -9,7 +9,7 @@ import { importBuilt } from "../support/builds.js";
 interface Contender {
   readonly address: string;
   ready(): unknown;
-  /** Resolves with the stream for a reader at the producer, unless the answer is read elsewhere. */
+  /** Starts an answer. Unless `isRemote`, resolves with a stream that reads the answer at this replica. */
   start(id: string, tokens: AsyncIterable<string>, isRemote: boolean): Promise<unknown>;
   read(id: string): Promise<unknown>;
 }

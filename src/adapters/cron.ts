@@ -72,8 +72,9 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
         const claim = (): boolean | Promise<boolean> =>
           witness?.grant(run, owner) !== false && claimAsOwner(peer, run, witnesses);
         if (witness?.takeEarlyRun?.(job) !== true) return claim();
-        // Stand-ins with this due time take the run during the wait. Otherwise they have made it already, and the claim
-        // only tells them that this owner has the job.
+        // A stand-in ran this job recently. If the stand-ins share this due time, they claim this run during the wait.
+        // Otherwise their earlier run replaces it. The owner skips the run in both cases, and claims it only to show
+        // the stand-ins that it has the job.
         return staysOpen(peer, PROBED_WITHIN_MS)
           .then((isOpen) => isOpen && claim())
           .then(() => false);

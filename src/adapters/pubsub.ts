@@ -121,7 +121,10 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     onStopped: () => this.#end(),
   };
   readonly #listeners = { channels: new ChannelListeners(), globs: new ChannelListeners() };
-  /** True from a subscription with a completion callback until the next message shows whether anything listens. */
+  /**
+   * Set by a subscription with a completion callback, which the caller may have meant as a listener. The next message
+   * clears the flag, and causes a warning if it reaches no listener.
+   */
   readonly #mayMistakeCallback = { channels: false, globs: false };
   #published: Promise<number> | undefined;
   #quitting: Promise<"OK"> | undefined;

@@ -219,7 +219,10 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
     return (this.#sessions ?? Adapter.prototype).restoreSession(pid, offset);
   }
 
-  /** Waits for the calls that `disconnect` listeners have made, so that the peer does not leave before their answers. */
+  /**
+   * Waits for pending calls, such as `fetchSockets` in a `disconnect` listener, so that the peer does not leave too
+   * early.
+   */
   override async close(): Promise<void> {
     this.#servers.remove(this.nsp.name, this);
     await Promise.all(this.#gatherings);

@@ -16,7 +16,7 @@ export type { Chunk } from "./streams/chunk-log.js";
 export type { ChunkSource, Producer } from "./streams/production.js";
 export type { RunStream } from "./streams/stream-set.js";
 
-/** Not among the agents' default stores, because an agent may already hold an application's own store of this name. */
+/** Agents do not hold this store by default, because an application may already use the name for a store of its own. */
 const STORE = { name: "streams", whenFull: "evict", ttlMs: 300_000, nearCacheBytes: 0 } as const;
 const MAX_STREAM_BYTES = 16 * 2 ** 20;
 const MAX_ID_BYTES = 1_000;
@@ -27,9 +27,11 @@ export interface StreamsOptions extends Pick<StoreAdapterOptions, "hold" | "jour
   readonly name?: string | undefined;
   /** How long a stream is kept after its end, in milliseconds. Default 300,000. */
   readonly ttlMs?: number | undefined;
-  /** The size of the store at one member. A full store drops the streams that were used longest ago. Default 256 MiB. */
+  /** The store's size limit at each member. A full store evicts the least recently used streams. Default 256 MiB. */
   readonly maxBytes?: number | undefined;
-  /** The size of one stream's chunks, up to 256 MiB. Default 16 MiB, or `maxBytes` if that is less. */
+  /**
+   * The limit on the total size of one stream's chunks, up to 256 MiB. Default 16 MiB, or `maxBytes` if that is less.
+   */
   readonly maxStreamBytes?: number | undefined;
 }
 
@@ -37,7 +39,7 @@ export interface StreamsOptions extends Pick<StoreAdapterOptions, "hold" | "jour
 export interface ReadOptions {
   /** The number of chunks to skip. Default 0. */
   readonly after?: number | undefined;
-  /** The `run` of the stream that gave those chunks. If the id has been started again, the stream fails with `member-failed`. */
+  /** The `run` of the stream to resume. If the id has since been started again, the read fails with `member-failed`. */
   readonly run?: string | undefined;
 }
 
@@ -49,14 +51,14 @@ export interface ResumableStreams {
   /** Resolves when the store is ready, as its own `ready` does. */
   ready(options?: WaitOptions): Promise<void>;
   /**
-   * Starts a stream, which runs to its end with or without readers. Resolves with false, and does not call `produce`, if
-   * a stream with this id runs or is kept.
+   * Starts a stream, which runs to its end with or without readers. Resolves with false, and does not call `produce`,
+   * if a stream with this id is running or still stored.
    */
   start(id: string, produce: Producer): Promise<boolean>;
   /**
-   * Resolves with a stream's chunks, or with undefined if it neither runs nor is kept. An incomplete stream fails after
-   * its chunks with REQUEST_FAILED. The `reason` is `handler-failed` if the producer threw, `member-failed` or
-   * `member-left` if its member is gone, and `refused` if the stream met a limit.
+   * Resolves with a stream's chunks, or with undefined if the stream is neither running nor stored. An incomplete
+   * stream fails after its chunks with REQUEST_FAILED. The `reason` is `handler-failed` if the producer threw,
+   * `member-failed` or `member-left` if the producer's member is gone, and `refused` if the stream exceeded a limit.
    */
   read<Read extends Chunk = Chunk>(
     id: string,

@@ -8,7 +8,9 @@ import type { PeerRuntime } from "./peer-runtime.js";
 
 const DRAINS = Symbol.for("gossip.shutdown.drains");
 
-/** Resolves when an adapter's work has ended. At `deadline` it cuts that work, and warns with the `cure`. */
+/**
+ * Resolves when an adapter's work has ended. At `deadline` it aborts the work, and logs a warning that advises `cure`.
+ */
 export type AdapterDrain = (deadline: AbortSignal, cure: string) => Promise<void>;
 
 /** One table of the registry. Each member writes its own entries, and reads the entries of all members. */
@@ -62,12 +64,12 @@ export class AdapterHost {
     return this.#runtime.shutdown.aborted || this.#runtime.isStopping;
   }
 
-  /** Whether a graceful shutdown has begun. A plain leave is none. */
+  /** Whether a graceful shutdown has begun. A plain `leave()` does not count. */
   get isShuttingDown(): boolean {
     return this.#runtime.isShuttingDown;
   }
 
-  /** The adapters' waits for work that a graceful shutdown lets finish, as it does with requests. */
+  /** The callbacks that a graceful shutdown awaits, so that adapters can finish their running work. */
   get drains(): Set<AdapterDrain> {
     const drains = this.getShared<Set<AdapterDrain>>(DRAINS) ?? new Set();
     this.setShared(DRAINS, drains);
@@ -92,17 +94,20 @@ export class AdapterHost {
     return this.#runtime.features.stores.dependOnLeave;
   }
 
-  /** The option `gracePeriodMs`. A peer of release 0.9.0 or earlier has none. */
+  /** The option `gracePeriodMs`. Always undefined for a peer of release 0.9.0 or earlier. */
   get gracePeriodMs(): number | undefined {
     return this.#runtime.setup.options.gracePeriodMs;
   }
 
-  /** Waits while the peer is a store's last holder, until `over` is aborted. Its leave then waits in the same way. */
+  /**
+   * If this peer is a store's last holder, waits until a successor serves the keys, or `over` is aborted. A later leave
+   * also waits for a successor.
+   */
   awaitSuccessor(over: AbortController): Promise<void> {
     return this.#runtime.awaitSuccessor(over);
   }
 
-  /** Lets a last holder go on without a successor. Returns false if it is not waiting for one. */
+  /** Ends a last holder's wait for a successor. Returns false if the peer is not waiting. */
   endSuccessorWait(): boolean {
     return this.gracePeriodMs !== undefined && this.#runtime.features.stores.endSuccessorWait();
   }

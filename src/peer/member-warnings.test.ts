@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Warnings } from "../membership/core/table/warnings.js";
 import { memberWarnings } from "./member-warnings.js";
 
-test("a member's report marks an unreachable member and refused writes with fields", () => {
+test("a member's warnings carry structured fields for an unreachable member and for refused writes", () => {
   const table = new Warnings(() => {});
   table.raise("member-unreachable", "b:1", "no route: open it", 0);
   table.raise("clock-wrong", "c:1", "a wrong clock", 0);

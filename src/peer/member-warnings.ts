@@ -5,7 +5,7 @@ import type { Features } from "./features.js";
 
 const MAX_WORK_WARNINGS = 100;
 
-/** A problem that a member reports about itself. The doctor judges it by its fields, and never by its words. */
+/** A problem that a member reports about itself. The doctor classifies it by its fields, and never parses its text. */
 export interface MemberWarning {
   readonly problem: string;
   readonly remedy: string;

@@ -7,6 +7,6 @@ export interface RedisFigures {
   readonly refusals: ReadonlyMap<string, number>;
   readonly openConnections: number;
   readonly acceptedConnections: number;
-  /** The kinds of refusal of the last hour. */
+  /** The kinds of refusal that occurred in the last hour. */
   recentRefusals(): string[];
 }

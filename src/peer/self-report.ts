@@ -95,7 +95,7 @@ export function serveSelfReport(peer: Reporter, requests: Requests): void {
   });
 }
 
-/** A report in the making. It is cut short only if all its requesters have given up. */
+/** A report in progress, shared by concurrent requests. It is aborted only when all those requests are aborted. */
 class SharedReport {
   readonly #over = new AbortController();
   readonly #report: Promise<Omit<SelfReport, "askedAt">>;

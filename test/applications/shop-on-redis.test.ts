@@ -23,7 +23,7 @@ async function startShop(peerPort, seedPort) {
   return Object.assign(shop, { url: `http://127.0.0.1:${port}` });
 }
 
-test("two replicas share sessions, the rate limit and news, and a stop keeps the cart", async () => {
+test("two replicas share sessions, the rate limit and news, and a cart survives a replica's shutdown", async () => {
   const ports = await freePorts(2);
   const [first, second] = await Promise.all(ports.map((port) => startShop(port, ports[0])));
   const login = await fetch(`${first.url}/login/ann`, { method: "POST" });

@@ -29,7 +29,7 @@ test("no dependency that ships to users has an install script, and the install s
 });
 
 test("every shipped dependency supports the lowest Node versions that the package allows", () => {
-  // Only the WebAssembly file of lua-redis-wasm ships, and its `engines` describe its JavaScript.
+  // Skip lua-redis-wasm: we ship only its WebAssembly file, and its `engines` field applies to its JavaScript.
   const scripts = shipped.filter(({ name }) => name !== "lua-redis-wasm");
   for (const range of GOSSIP.engines.node.split("||")) {
     const lowest = minVersion(range);

@@ -5,7 +5,8 @@ import { SET_UPS } from "./set-ups.js";
 
 export const RELEASE_PLANS: readonly string[] = [
   "dns: check, pipeline, bad-release, scale 5, scale 2, check, scale 3, drain-each, check, crash, replace, check",
-  // These two differ in their order, because two clusters that replace all pods at once would starve each other of CPU.
+  // The next two plans order their steps differently, because two clusters that replace all their pods at the same time
+  // would starve each other of CPU.
   "dns: crowd, vanish, pull 25, delete-all, scale 1, drain",
   "k8s: scale 1, pull 25, drain, scale 3, crowd, vanish, delete-all",
   "run: crash, check, pull 25, delete-all, check",

@@ -27,7 +27,7 @@ async function judge({ text, mayFailRequests, run }: Step): Promise<boolean> {
   await run();
   const seconds = Math.round((Date.now() - beganAtMs) / 1000);
   const hasPods = (await replicas()) > 0;
-  // Without pods nobody can answer, so a loss shows in the next step that has pods.
+  // Without pods no request is answered, so a lost session is detected only in the next step that has pods.
   if (hasUsers && hasPods) await awaitAnswers();
 
   const { requests, failures, lostSessions, lostWrites, longestMs } = takeTally();

@@ -123,7 +123,7 @@ async function rolledOut(): Promise<void> {
   await settled();
 }
 
-/** Gives the nodes back once the evicted pods run elsewhere, or are found to fit nowhere. */
+/** Drains the nodes, and uncordons them once every evicted pod runs elsewhere or is unschedulable. */
 async function drain(nodes: readonly string[]): Promise<void> {
   await kubectl(`drain ${nodes.join(" ")} --delete-emptydir-data --timeout=200s`);
   await settled({ mayPend: true });

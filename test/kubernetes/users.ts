@@ -35,14 +35,14 @@ function emptyTally() {
   return { requests: 0, failures: [] as string[], lostSessions: 0, lostWrites: 0, longestMs: 0 };
 }
 
-/** Returns what the users have met since the previous call. */
+/** Returns the counts of requests, failures and losses since the previous call, and resets them. */
 export function takeTally() {
   const taken = tally;
   tally = emptyTally();
   return taken;
 }
 
-/** A session counts as kept only once its user has had another answer. */
+/** Waits until a new request of every user has found its session, so that any lost session has been counted. */
 export async function awaitAnswers(): Promise<void> {
   const sinceMs = Date.now();
   await until("an answer for every user", ANSWERS_BOUND_MS, () =>
@@ -68,7 +68,7 @@ async function visit(user: User, host: string | undefined, item: string): Promis
   user.isWaiting = true;
   try {
     if (host === undefined) throw new Error("no endpoint");
-    // Until Kubernetes notices a lost node, these requests fail with any application.
+    // Until Kubernetes notices a lost node, requests to its pods fail whatever the application does.
     if (isPoweredOff(host)) throw new Error("sent to the lost node");
     if (await shop(user, host, item)) user.confirmedAtMs = sentAtMs;
   } catch (error) {

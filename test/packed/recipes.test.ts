@@ -38,7 +38,7 @@ test("the recipes on stores pass their checks with two peers and the real librar
   expect(await node(FOLDER, "--test-reporter=tap", "checks.js")).toContain("# pass 5\n");
 });
 
-test("an MCP notification reaches both replicas, and a shutdown ends a subscription but finishes a tool call", async () => {
+test("MCP notifications reach both replicas, and a shutdown closes subscriptions but awaits tool calls", async () => {
   const { urls, children } = await startTwo("mcp-app.js");
   const both = await Promise.all(urls.map(clients.mcpClient));
   const onChange = vi.fn();
@@ -57,7 +57,7 @@ test("an MCP notification reaches both replicas, and a shutdown ends a subscript
   expect(await children[0].ended).toMatchObject({ signal: "SIGTERM", stderr: "" });
 });
 
-test("Apollo Servers share persisted queries and subscriptions, and a replica shuts down in order", async () => {
+test("Apollo Servers share persisted queries and subscriptions, and a replica shuts down gracefully", async () => {
   const replicas = await startTwo("apollo-app.js");
   const sha256Hash = createHash("sha256").update("{ say }").digest("hex");
   const ask = async (index: number, query?: string) => {

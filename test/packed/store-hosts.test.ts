@@ -175,7 +175,7 @@ describe.each(["lowest", "newest"])(
         const app = load("express")().use(load("express-session")(settings));
         app.get("/:step", async (request, response) => {
           const body = await sessionStep(request, store);
-          // connect-redis keeps a changed `maxAge` only after an explicit save, and our adapter needs none.
+          // connect-redis stores a changed `maxAge` only after an explicit save. Our adapter does not need that save.
           if (!isOurs && request.params.step === "remember")
             await new Promise((resolve) => request.session.save(resolve));
           response.json(body);

@@ -18,11 +18,11 @@ import { Replicas } from "./replicas.js";
 const NODE_RELEASE = "24.24.0";
 const PACKAGES = ["ai@7.1.21", "express@5.3.0", "eventsource@4.1.1"];
 const PATIENCE = { timeout: 30_000 };
-/** A shutdown that waits for a forgotten reader outlasts the test's patience. */
+/** The grace period exceeds the test's timeout, so the test fails if a shutdown waits for an abandoned reader. */
 const VARIABLES = { MODEL: "fake", GOSSIP_GRACE_PERIOD: "600s" };
 
 const FOLDER = projectOf("streams", {
-  // The model says each line of its standard input, and finishes at a full stop.
+  // The fake model emits each line of its standard input as a token, and finishes at the line ".".
   "model.mjs": `
     import { createInterface } from "node:readline";
     import { MockLanguageModelV4 } from "ai/test";
@@ -101,7 +101,7 @@ async function askAndResume({ urls, children }: Replicas) {
   return { asker, resumer };
 }
 
-test("an answer arrives whole through reloads and a rolling deploy, and a client that has left delays no shutdown", async () => {
+test("an answer survives page reloads and a rolling deploy, and a disconnected client delays no shutdown", async () => {
   const replicas = await startReplicas(3);
   const [producer, relay] = replicas.children;
   const { asker, resumer } = await askAndResume(replicas);
@@ -125,7 +125,7 @@ test("an answer arrives whole through reloads and a rolling deploy, and a client
   await expectChat(slowPage, "ready", "Count", "One, two.");
 });
 
-test("a reload keeps the first half of a message that a second request continues", async () => {
+test("when a second request continues a message, a page reload still shows the message's first part", async () => {
   const { urls, children } = await startReplicas(1);
   const asker = client.openChat(urls[0]);
   say(children[0], "One\n.");
@@ -144,7 +144,7 @@ test("a reload keeps the first half of a message that a second request continues
   await expectChat(after.chat, "ready", "Count", "One.Two.");
 });
 
-test("another replica stops an answer, and the next answer fails visibly when its producer crashes", async () => {
+test("an answer can be stopped from another replica, and clients get an error if the producer crashes", async () => {
   const replicas = await startReplicas(2);
   expect((await replicas.fetch(1, "/api/chat/chat/stream")).status).toBe(204);
   const stopped = await askAndResume(replicas);

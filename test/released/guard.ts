@@ -1,7 +1,7 @@
 // `npm run test:released` checks that everything that worked with a release still works with the packed checkout.
 // It checks the recorded names and programs of all releases, and builds only the latest release, to run beside it.
 //
-// - `-- --release` runs the remaining checks instead: the long ones, and those beside the earlier releases.
+// - `-- --release` runs the remaining checks instead: the slow checks, and those against earlier releases.
 // - `-- --only TEXT` runs the checks whose title contains TEXT, out of all.
 // - `-- --record COMMIT` records the names, program output and files of a release that was added to releases.ts.
 

@@ -43,11 +43,14 @@ test.each([
   ["backing", ["sessions"]],
   ["both", ["sessions"]],
   ["cluster", []],
-])('with readFrom: "%s", the stores that count as backed are %j', async (readFrom, expected) => {
-  const { peer } = await start();
-  await sessionStore(peer, { backing: new session.MemoryStore(), readFrom }).ready();
-  expect(peer.runtime.checks.report().backedStores).toEqual(expected);
-});
+])(
+  'with readFrom: "%s", the peer reports %j as its stores with a backing store',
+  async (readFrom, expected) => {
+    const { peer } = await start();
+    await sessionStore(peer, { backing: new session.MemoryStore(), readFrom }).ready();
+    expect(peer.runtime.checks.report().backedStores).toEqual(expected);
+  },
+);
 
 test("the only holder warns once for each store without a backing store, and a one-off member neither counts nor runs checks", async () => {
   const variables = { GOSSIP_IGNORE_CHECKS: "no-seeds,no-shutdown,lost-signal" };

@@ -32,7 +32,7 @@ test("a silent stream sends its headers at once, and a comment every 15 s until 
   await eventually(() => expect(vi.getTimerCount()).toBe(0));
 });
 
-test("an event's id resumes its own run, and no other", async () => {
+test("Last-Event-ID resumes a stream after that event, and an id from another run ends it as interrupted", async () => {
   const request = await serve(() => ReadableStream.from(["one", "two"]));
   const textAfter = async (id) => await (await request({ "last-event-id": id })).text();
   const [, firstId] = /^id: (.*)/.exec(await textAfter("0"));

@@ -53,9 +53,9 @@ interface StandIn {
   isNeeded(): boolean;
   /** Whether the owner has let a whole period of the job pass. */
   readonly isOverdue: boolean;
-  /** Called if the run is granted although the owner has finished starting. */
+  /** Called if this stand-in wins the run although the owner has finished starting, and so probably lacks the job. */
   onOwnerLacksJob(): void;
-  /** Called if the run is left to the owner, which may have the job at another due time. */
+  /** Called if this stand-in skips the run, because the owner may have scheduled the job for another time. */
   onLeftToOwner(): void;
 }
 
@@ -78,8 +78,8 @@ export async function claimAsStandIn(
   if (verdicts.includes("unknown")) return false;
   // Leave the job to its latest runner if that member may still run it. Only it knows whether its last run has ended.
   if (verdicts.slice(0, WITNESSES).includes(LATEST_RUNNER)) return false;
-  // An owner that has finished starting may have the job at another due time, such as a random minute. That is
-  // unlikely if it has let a whole period pass, or if both stand-ins have the same due time.
+  // An owner that has finished starting may have scheduled the job for another time, such as a random minute. That is
+  // unlikely if the owner has claimed no run for a whole period, or if both stand-ins have the same due time.
   const isOwnerStarting = verdicts[0] === "absent" || verdicts[0] === STARTING;
   const [owner = ""] = witnesses;
   if (!isOwnerStarting && !isOverdue && !(await isDueElsewhere(peer, owner, key, timeoutMs))) {
@@ -95,8 +95,8 @@ export async function claimAsStandIn(
 }
 
 /**
- * Records at the owner that the run is due here, and returns whether another stand-in has recorded that first. The
- * record is an ordinary claim under another key, so an owner of any release keeps it.
+ * Records this stand-in's due time at the owner, and returns whether another stand-in has already recorded the same
+ * time. The record is an ordinary claim under a special key, so that owners on older releases store it too.
  */
 async function isDueElsewhere(
   peer: Peer,

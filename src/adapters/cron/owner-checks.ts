@@ -14,7 +14,9 @@ import { probe, staysOpen } from "./claims.js";
  * still be starting.
  */
 const GRACE_MS = { older: 3_000, newer: 60_000 };
-/** How long an owner may take to claim a job that was left to it. It may have picked any minute of the hour. */
+/**
+ * How long a stand-in waits for the owner's claim before it warns. The owner may run the job at any minute of the hour.
+ */
 const OTHER_DUE_TIME_MS = 3_600_000;
 const MAX_CONFIRMED = 1_024;
 const MAX_LEFT_JOBS = 1_024;
@@ -71,8 +73,8 @@ export class OwnerChecks {
   }
 
   /**
-   * Warns if a run that this member has left to the owner stays unclaimed. A shutdown ends the wait, because frequent
-   * deploys would otherwise hide every skipped run.
+   * Warns if the owner does not claim the job in time after this stand-in has skipped a run. A shutdown triggers the
+   * check early, because frequent deploys would otherwise suppress the warning.
    */
   onLeftToOwner(job: string, owner: string, awaitsOwner: () => boolean): void {
     if (this.#leftJobs.has(job) || this.#leftJobs.size >= MAX_LEFT_JOBS) return;

@@ -12,7 +12,9 @@ export const LATEST_RUNNER = "latest-runner";
 export const STARTING = "starting";
 /** A member counts as starting for this long after its first call of `runCoordinator`. */
 const STARTING_MS = 5_000;
-/** A stand-in's run replaces the owner's next run only within this time, so that it never replaces another day's run. */
+/**
+ * An owner skips its next run only if a stand-in ran the job within this time, so that no later day's run is skipped.
+ */
 const EARLY_RUN_MS = 12 * 3_600_000;
 /** Matches the due time that node-cron appends to the job's name in a key. */
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/;
@@ -46,7 +48,7 @@ interface AwaitedRun {
   readonly isOverdue: boolean;
 }
 
-/** A witness that a bundle with an earlier release has created may lack these methods. */
+/** The witness may come from an older copy of this package in the same process, which lacks these methods. */
 type SharedWitness = Omit<Witness, "noteDue" | "awaitsOwner" | "takeEarlyRun"> & Partial<Witness>;
 
 /** The runs that one peer has granted. */
@@ -56,9 +58,12 @@ export class Witness {
   readonly #runners = new Map<string, string>();
   /** For each job, the process that was granted its latest run. */
   readonly #latestRunners = new Map<string, string>();
-  /** The awaited run of each job. It is kept when the owner changes, so that frequent deploys cannot starve a job. */
+  /**
+   * For each job, the latest run that was due here without a claim by the owner. The entry survives a change of owner,
+   * so that frequent deploys cannot starve a job.
+   */
   readonly #awaited = new Map<string, AwaitedRun>();
-  /** When a stand-in ran each job in this owner's place, only because both stand-ins had the same due time. */
+  /** For each job that this member owns, when a stand-in ran it because both stand-ins had the same due time. */
   readonly #earlyRuns = new Map<string, number>();
   readonly #createdAtMs: number;
 
@@ -125,12 +130,14 @@ export class Witness {
     return isOverdue;
   }
 
-  /** Whether no owner has claimed the run's job since the run was due here. */
+  /** Whether this member is still waiting for an owner to claim the run's job. */
   awaitsOwner(key: Uint8Array): boolean {
     return this.#awaited.has(jobOf(runOf(key)));
   }
 
-  /** Whether this owner must leave its first run to the stand-ins, because they may have made it at an earlier due time. */
+  /**
+   * Whether this owner must skip its next run, because a stand-in ran the job recently. Clears the record of that run.
+   */
   takeEarlyRun(job: string): boolean {
     const ranAtMs = this.#earlyRuns.get(job) ?? Number.NEGATIVE_INFINITY;
     this.#earlyRuns.delete(job);

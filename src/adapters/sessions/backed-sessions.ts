@@ -44,7 +44,8 @@ export class BackedSessions implements SessionStorage {
 
   constructor(options: BackedSessionsOptions) {
     const { peer, store, readFrom, timeoutMs } = options;
-    // With `readFrom: "cluster"` no session is ever loaded from the backing store, so its rows protect no session.
+    // With `readFrom: "cluster"`, lost sessions are never reloaded from the backing store, so it does not count as a
+    // backup.
     if (readFrom !== "cluster") {
       void kept(
         started(peer).then((running) => new AdapterHost(running).noteBackingStore(store.name)),

@@ -37,7 +37,9 @@ export class BackedTouches {
     if (stored) await this.#write(id, stored, session?.cookie);
   }
 
-  /** Gives the row the session's cookie. Most stores' `touch` would keep the row's earlier `maxAge`. */
+  /**
+   * Rewrites the stored row with the session's current cookie, because `touch` in most stores keeps the old `maxAge`.
+   */
   async saveCookie(id: string, session: HostObject): Promise<void> {
     const stored = await this.#read(id);
     if (stored) await this.#write(id, stored, session.cookie, false);

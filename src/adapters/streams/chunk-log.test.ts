@@ -11,7 +11,7 @@ const CHUNKS = [
 ];
 
 test.each([1, 3, 5_000])(
-  "a log that is copied in slices of %i bytes gives each chunk as it was given",
+  "a log that is copied in slices of %i bytes returns every chunk unchanged",
   (size) => {
     const [source, copy, read] = [new ChunkLog(), new ChunkLog(), []];
     for (const chunk of CHUNKS) source.append(chunk);

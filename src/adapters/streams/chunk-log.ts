@@ -1,11 +1,12 @@
-// A stream's chunks as one sequence of bytes. Answers and stored parts can cut it anywhere, so a chunk may have any size.
+// Encodes a stream's chunks as one sequence of bytes. Poll responses and stored parts may split the sequence at any
+// offset, so a chunk may have any size.
 
 /** One piece of a stream, as its producer gave it. */
 export type Chunk = string | Uint8Array;
 
 /** A chunk's header holds its size, and its kind in the two lowest bits. */
 const HEADER_BYTES = 4;
-/** UTF-16 keeps a string that ends in the middle of a character, which UTF-8 would change. */
+/** A string with a lone surrogate is stored as UTF-16, because UTF-8 would replace the surrogate. */
 const KINDS = ["utf8", "utf16le", "buffer", "bytes"] as const;
 
 type Kind = (typeof KINDS)[number];

@@ -1,17 +1,19 @@
-// What producers tell readers, in answers and through the store.
+// The requests and responses between a stream's readers and its producer, and their encoding.
 
 import { type FailureReason, GossipError } from "../../base/core/errors.js";
 
 /** Takes a list of {@link Position}, and answers with a packet of one {@link Reply} for each. */
 export const READ = "gossip/stream-read";
-/** Takes a {@link Control}, and answers with the run's {@link RunState} before it. */
+/** Takes a {@link Control}, and answers with the {@link RunState} that the run had before the request. */
 export const CONTROL = "gossip/stream-control";
 
 export const MAX_PIECE_BYTES = 262_144;
 
 /** A run is one start of a stream. Its random number keeps a reader from mixing two streams with the same id. */
 export type Position = readonly [run: number, offset: number];
-/** The length of the bytes for one position. Null if the member does not have the run. */
+/**
+ * How many bytes the response carries for one position, and the ending if they are the last. Null for an unknown run.
+ */
 export type Reply = readonly [length: number, ending?: Ending] | null;
 export type RunState = "running" | "ending" | "unknown";
 
@@ -34,7 +36,7 @@ export interface Ending {
 export interface Piece {
   readonly bytes: Uint8Array;
   readonly ending?: Ending | undefined;
-  /** Whether the piece was probably cut to fit into an answer, so that more bytes are waiting. */
+  /** Whether the piece was probably truncated to fit into a response, so that the producer has more bytes. */
   readonly isCut?: boolean;
 }
 
@@ -42,7 +44,7 @@ export interface Piece {
 export interface Wait {
   /** Whether the reader's last piece was cut. */
   isBehind: boolean;
-  /** Ends the wait for a producer of this peer early. A wait for another member ends with its poll. */
+  /** Cancels a wait for a local producer. A wait for a remote producer ends only when its poll returns. */
   interrupt?: () => void;
 }
 
@@ -66,7 +68,9 @@ export const REPLACED: Failure = {
   message: "the stream is incomplete, because its id was started again: read it from the beginning",
 };
 
-/** The room for chunks and endings in one answer. The other half of the payload is left for the replies. */
+/**
+ * The byte limit for chunks and endings in one response. Half of the payload is reserved for the {@link Reply} list.
+ */
 export function answerBytesOf({ maxPayloadBytes }: { readonly maxPayloadBytes: number }): number {
   return Math.min(MAX_PIECE_BYTES, Math.floor(maxPayloadBytes / 2));
 }

@@ -1,5 +1,5 @@
-// What all stream sets of one peer share, including those of reloaded modules: the handlers, the polls, and the wait of
-// the shutdown.
+// The state that all stream sets of one peer share, even across module reloads: the request handlers, the polls, and
+// the draining at shutdown.
 
 import { pause } from "../../base/time/timeouts.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
@@ -11,8 +11,8 @@ import { RemoteProducers } from "./remote-producers.js";
 const SHARED = Symbol.for("gossip.streams");
 const DRAIN_PERIOD_MS = 50;
 /**
- * How long after the latest read a shutdown goes on. An open reader may be slow or abandoned, and the consumer of a
- * closed one may still be sending the last chunk.
+ * How long a shutdown waits after the latest read. An open reader may be slow or abandoned. After a reader has closed,
+ * its consumer may still be sending the last chunk.
  */
 const QUIET_MS = { open: 5_000, closed: 200 };
 

@@ -1,4 +1,4 @@
-// The running streams of one peer: answers their readers, and ends them when the peer goes.
+// Tracks the running streams of one peer, serves their readers, and aborts the streams when the peer leaves or stops.
 
 import { kept } from "../../base/callbacks.js";
 import { warnOnce } from "../../base/logger.js";
@@ -23,7 +23,7 @@ import {
 } from "./messages.js";
 import type { Producer, Production } from "./production.js";
 
-/** A poll without news is answered after this long, so that a silent producer does not time out. */
+/** A long poll returns empty after this time, so that the request does not time out while the producer is silent. */
 const POLL_MS = 2_000;
 const RENEWAL_MS = 2_000;
 const NOTHING: Piece = { bytes: new Uint8Array() };
@@ -37,9 +37,9 @@ interface Asked {
 export class Producers {
   readonly usage = { bytes: 0 };
   readonly #peer: Peer;
-  /** By run. A run is here before its head is in the store, so that no member takes it for crashed. */
+  /** Keyed by run number. A run is added before its head is stored, so that no member mistakes it for a crashed run. */
   readonly #runs = new Map<number, Production>();
-  /** The runs that have their id, by the name of their store and that id. */
+  /** The runs that have claimed their stream id, keyed by store name and id. */
   readonly #claimed = new Map<string, Production>();
   #stopRenewals: (() => void) | undefined;
 
@@ -49,7 +49,7 @@ export class Producers {
     peer.handle(CONTROL, { codec: json<Control>() }, (task) => this.#control(task));
     const host = new AdapterHost(peer);
     host.beforeClosing.add(() => {
-      // The streams outlast the beginning of a shutdown, but not a plain leave or a stop.
+      // A graceful shutdown lets running streams continue at first. A plain leave or a stop aborts them at once.
       if (host.isShuttingDown && !host.isClosing) return;
       this.cutAll("end the process with shutDownOnSignal or shutDown, which wait for streams");
       this.#stopRenewals?.();
@@ -64,7 +64,7 @@ export class Producers {
     return this.#claimed.get(key);
   }
 
-  /** Runs the stream if `claim` gets its id. */
+  /** Runs the stream if `claim` acquires the stream's id, and returns whether it did. */
   async start(
     key: string,
     production: Production,
@@ -79,7 +79,7 @@ export class Producers {
     } finally {
       if (isClaimed) void kept(this.#run(key, production, produce));
       else this.#runs.delete(run);
-      // A claim that has timed out may still have been written, and have a waiting reader.
+      // A claim that timed out may still have been written. Wake any reader that found it and is waiting for chunks.
       for (const tell of production.onNews) tell();
     }
     return isClaimed;
@@ -109,7 +109,7 @@ export class Producers {
     this.#scheduleRenewals();
     await production.run(produce);
     if (this.#claimed.get(key) === production) this.#claimed.delete(key);
-    // Serve the present readers to their end, because the store may have failed or be full.
+    // Keep serving the current readers from memory, because the store may have failed or be full.
     while ((production.hasReaders || production.needsRetry) && !this.#peer.isEnding) {
       production.hasReaders = false;
       await pause(this.#peer.environment, POLL_MS);

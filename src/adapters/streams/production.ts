@@ -11,15 +11,15 @@ import { type Chunk, ChunkLog, sizeOf } from "./chunk-log.js";
 import { type Ending, errorOf, type Failure, MEMBER_FAILED, type Piece } from "./messages.js";
 import type { Head, StreamStore } from "./stream-store.js";
 
-/** The most that the running streams of one peer hold together. */
+/** The limit on the total size of one peer's running streams. */
 export const MAX_RUNNING_BYTES = 256 * 2 ** 20;
 /** After this many chunks the event loop gets a turn, because a producer may never wait by itself. */
 const CHUNKS_PER_TURN = 1_024;
 const MAX_MESSAGE_LENGTH = 1_000;
-/** The codes of a store that does not answer, as while this member is cut off. */
+/** The error codes of an unavailable store, for example while this member is cut off. */
 const UNAVAILABLE_CODES = ["NOT_OWNER", "REQUEST_FAILED"];
 
-/** Returns the chunks of a stream. Its `signal` is aborted if the stream ends before they do. */
+/** Returns the chunks of a stream. `signal` is aborted if the stream is stopped or fails before the last chunk. */
 export type Producer = (context: {
   readonly signal: AbortSignal;
 }) => ChunkSource | PromiseLike<ChunkSource>;
@@ -42,7 +42,9 @@ export class Production {
   readonly head: Head;
   /** Callbacks that run at each new chunk, and when the readers may see the ending. */
   readonly onNews = new Set<() => void>();
-  /** Set by each read that leaves more to read. */
+  /**
+   * Set by every read that does not reach the stream's end. `Producers` clears it periodically to detect idle streams.
+   */
   hasReaders = false;
   readonly #context: ProductionContext;
   readonly #log = new ChunkLog();
@@ -51,10 +53,12 @@ export class Production {
   #periodCount = 0;
   #ending: Ending | undefined;
   #isOver = false;
-  /** Until this time, the stream is written again, because its store has not answered. */
+  /** The deadline for retrying the final write, which failed because the store was unavailable. */
   #retryUntilMs = Number.NEGATIVE_INFINITY;
   #onEnded = (): void => {};
-  /** The running renewal of the head. The ending is written after it, so that it cannot be undone. */
+  /**
+   * The renewal of the head that is in flight. The final write waits for it, so that it cannot overwrite the ending.
+   */
   #renewal: Promise<void> | undefined;
 
   constructor(id: string, head: Head, context: ProductionContext) {
@@ -67,7 +71,7 @@ export class Production {
     return this.#ending === undefined;
   }
 
-  /** Whether the stream has ended, and its write to the store has too. */
+  /** Whether the stream has ended, and the first attempt to store it has completed. */
   get isOver(): boolean {
     return this.#isOver;
   }
@@ -115,14 +119,16 @@ export class Production {
     this.#aborter.abort(failure && errorOf(failure));
   }
 
-  /** Called periodically. The first call does nothing, because the claim is still fresh. */
+  /**
+   * Extends the lifetime of the stream's head. The first periodic call does nothing, because the claim is still fresh.
+   */
   renew(): void {
     this.#periodCount += 1;
     if (!this.isRunning || this.#periodCount === 1) return;
     const { store, clock } = this.#context;
     const onAnswer = (isOurs: boolean): void => {
       this.#renewal = undefined;
-      // This member was declared failed, and another has started the id anew.
+      // This member was declared failed, and another member has started a stream with the same id.
       if (!isOurs) this.abort(MEMBER_FAILED);
     };
     this.#renewal ??= store
@@ -212,7 +218,7 @@ function failureOf(error: unknown): Failure {
 
 function iteratorOf(source: ChunkSource): AsyncIterator<unknown> {
   if ("getReader" in Object(source)) {
-    // Unlike a stream's iterator, its reader can cancel it during a read.
+    // Use a reader, because a `ReadableStream`'s async iterator cannot cancel the stream while a read is pending.
     const reader = (source as ReadableStream<Chunk>).getReader();
     const cancel = () => reader.cancel().then(() => ({ done: true, value: undefined }));
     return { next: () => reader.read(), return: cancel } as AsyncIterator<unknown>;

@@ -24,12 +24,12 @@ import {
  * chunks travel together.
  */
 const POLL_SPACING_MS = 60;
-/** A generous size of one position in a request, and of its reply. */
+/** An upper estimate of the bytes that one position takes in a request, or that its reply takes in a response. */
 const POSITION_BYTES = 64;
-/** With more readers, the tokens of one period would not fit into one answer of the default size. */
+/** The limit on readers in one poll. The tokens for more readers would not fit into a response of the default size. */
 const MAX_POSITIONS = 128;
 const RETRY_MS = 100;
-/** How long to repeat a failed request to a live member, and to an unlisted member, which may have just joined. */
+/** How long to retry a failed request. An unlisted member is retried briefly, because it may have just joined. */
 const PATIENCE_MS = { live: 20_000, unlisted: 2_000 };
 
 interface Waiting {
@@ -108,7 +108,7 @@ export class RemoteProducers {
     try {
       const answer = await this.ask(address, READ, pack(readers.map(({ position }) => position)));
       const { header: replies, body } = unpack<Reply[]>(answer);
-      // In a full answer, the pieces that were cut are the longest.
+      // The producer divides a full response fairly, so a piece of at least the average size was probably truncated.
       const isFull = (answer as Uint8Array).length >= answerBytesOf(this.#peer.limits);
       const cutBytes = isFull ? Math.floor(body.length / readers.length) : Infinity;
       let offset = 0;

@@ -11,7 +11,7 @@ import type { Head } from "./stream-store.js";
 
 /** The chunks of one run of a stream. */
 export interface RunStream<Read extends Chunk = Chunk> extends ReadableStream<Read> {
-  /** Names this start of the stream's id. `read` always sets it. */
+  /** Identifies this run among the streams that were started with the same id. `read` always sets it. */
   readonly run?: string;
 }
 
@@ -46,7 +46,7 @@ export class StreamSet {
     const source = isReplaced
       ? { pull: () => Promise.reject(errorOf(REPLACED)) }
       : new Reader(this.#shared, this.#context.store, id, head, after);
-    // A queue would lose its chunks at an error.
+    // Disable read-ahead, because a `ReadableStream` discards its queued chunks when it fails.
     const stream = new ReadableStream<Chunk>(source, { highWaterMark: 0 });
     return Object.assign(stream, { run: run ?? String(head.run) });
   }

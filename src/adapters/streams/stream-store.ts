@@ -6,7 +6,7 @@ import type { ChunkLog } from "./chunk-log.js";
 import { type Ending, errorOf, type Failure, type Piece, pack, unpack } from "./messages.js";
 
 const PART_BYTES = 262_144;
-/** A running stream's head lives this much longer than `ttlMs`, so that its crash is remembered for `ttlMs` too. */
+/** A running stream's head expires this much later than `ttlMs`, so that readers see a crash for at least `ttlMs`. */
 const CLAIM_MS = 60_000;
 
 export const DROPPED: Failure = {
@@ -30,7 +30,7 @@ export interface StoredHead extends Head {
 export class StreamStore {
   readonly ttlMs: number;
   readonly #store: Store;
-  /** The heads of running streams that the store has lacked at some time, as on one side of a split. */
+  /** The heads that were found missing from the store while their streams ran, for example on one side of a split. */
   readonly #missed = new WeakSet<Head>();
 
   constructor(store: Store, ttlMs: number) {

@@ -9,7 +9,7 @@ test.each([
   ["it came with its age", false, 0, { writtenAtMs: 0 }],
   ["the table has kept another write", false, 0, { ms: 1 }],
 ])(
-  "if %s, a fetched entry's age is corrected with the clock: %s",
+  "when %s, a correction of the clock also changes a fetched entry's age: %s",
   (_, isCorrected, wallMs, change) => {
     const saved = { entries: [{ key: "saved", ms: HOUR_MS }] };
     const correction = new StartupClockCorrection([saved], wallMs, 0);

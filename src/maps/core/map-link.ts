@@ -120,8 +120,8 @@ export class MapLink extends ReplicaLink<Fetch> {
 
   /**
    * Whether this peer has received all maps that the remote peer had when this method was first called. Also returns
-   * true while fetching is paused because the size limit for maps was exceeded. With a `name`, it is enough that
-   * no map of that name remains to be fetched.
+   * true while fetching is paused because the size limit for maps was exceeded. With a `name`, only the maps of
+   * that name must have been fetched.
    */
   hasSupplied(now: number, name?: string): boolean {
     if (this.#awaitedOffers === undefined) {

@@ -249,7 +249,7 @@ export class NodeView {
     return [...warnings.messages(now), ...control.congestion.warnings];
   }
 
-  /** For each of the warnings that is about a member that this peer cannot reach, the address of that member. */
+  /** Maps each warning about an unreachable member to that member's address. */
   unreachableByWarning(): Map<string, string> {
     return this.#parts.warnings.subjectsOf("member-unreachable");
   }

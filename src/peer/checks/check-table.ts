@@ -122,7 +122,7 @@ export const LOST_INTERRUPT: FailedCheck = {
   remedy: 'pass signals: ["SIGTERM", "SIGINT"] to shutDownOnSignal',
 };
 
-// Only an examination of the cluster runs the next three checks. The peer never warns of them.
+// Only `gossip doctor` and `gossip check` run the next three checks. A peer never logs warnings for them.
 export const SHARED_MACHINE = "shared-machine";
 export const ONE_MACHINE = "one-machine";
 export const NO_GRACE_PERIOD = "no-grace-period";

@@ -12,7 +12,7 @@ const STORE = {
   directory: { holders: new Set([OWN]) },
 };
 
-/** Returns the checks of a correctly configured peer, to which the arguments make changes. */
+/** Returns the checks of a correctly configured peer, with the given overrides. */
 function checksOf({
   options = {},
   store,
@@ -51,10 +51,13 @@ test.each([
 test.each([
   [0, true],
   [1, false],
-])("with %i listeners for SIGTERM, a holder fails no-shutdown: %s", (count, isFailing) => {
-  using _ = vi.spyOn(process, "listenerCount").mockReturnValue(count);
-  expect(checksOf({ store: {} }).failed().includes("no-shutdown")).toBe(isFailing);
-});
+])(
+  "with %i SIGTERM listeners, the check no-shutdown fails for a store's holder: %s",
+  (count, isFailing) => {
+    using _ = vi.spyOn(process, "listenerCount").mockReturnValue(count);
+    expect(checksOf({ store: {} }).failed().includes("no-shutdown")).toBe(isFailing);
+  },
+);
 
 test.each([
   [[], 1],
@@ -65,7 +68,7 @@ test.each([
   expect([failed().length, warn.mock.calls.length]).toEqual([count, count]);
 });
 
-test("a peer that ignores shared-machine does not report its machine", () => {
+test("a peer that ignores the check shared-machine omits its machine id from its report", () => {
   expect(checksOf({ ignored: ["shared-machine"] }).checks.report().machineId).toBeUndefined();
 });
 

@@ -202,7 +202,7 @@ export abstract class Engine {
     return this.native?.crashLoops(this.now) ?? [];
   }
 
-  /** For each of the `warnings` that is about a member that this peer cannot reach, the address of that member. */
+  /** Maps each entry of `warnings` about an unreachable member to that member's address. */
   unreachableByWarning(): ReadonlyMap<string, string> {
     return this.native?.unreachableByWarning() ?? new Map();
   }

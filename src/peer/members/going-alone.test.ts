@@ -15,7 +15,7 @@ test.each([
     { ...STRANDED, mayBeFound: true },
   ],
   ["it is joining live members", false, { others: "present", isSeeking: false }],
-])("after aloneAfterMs, a peer goes on alone if %s: %s", (_, goesAlone, facts) => {
+])("when %s, a peer continues alone after aloneAfterMs: %s", (_, goesAlone, facts) => {
   const { others, areAllTried = true, ...join } = facts;
   const [goAlone, warn] = [vi.fn(), vi.fn()];
   let now = 0;

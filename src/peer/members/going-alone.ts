@@ -60,8 +60,8 @@ export class GoingAlone {
     const { options, environment, join, seeds, members } = this.#context;
     const { aloneAfterMs, minMembers, logger } = options;
     if (aloneAfterMs === undefined || minMembers > 1 || this.#isStopped) return;
-    // Keep counting if the members failed during the join, even once the join is over. Otherwise the peer would never
-    // go on alone.
+    // If the other members failed during the join, keep the timeout running after the join has ended. Otherwise the
+    // peer would never continue alone.
     const isWaiting = this.#absentSinceMs !== undefined;
     const isStranded = members.others === "failed" && (isWaiting || this.#context.isJoining());
     if (!join.isSeeking && !isStranded) {

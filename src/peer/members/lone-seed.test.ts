@@ -27,9 +27,12 @@ test.each([
   ["unanswered", true],
   ["closed", true],
   ["other", false],
-])("an ending address whose dial is %s leaves a restarted peer alone: %s", (finding, isLone) => {
-  const seed = new LoneSeed(true);
-  for (const now of [0, 3_000])
-    seed.onAttempt(found({ "a:1": "self", "b:1": finding }), ["a:1", "b:1"], now, ["b:1"]);
-  expect(seed.isLone).toBe(isLone);
-});
+])(
+  'when the dial of a terminating pod has the result "%s", a restarted peer counts as the only replica: %s',
+  (finding, isLone) => {
+    const seed = new LoneSeed(true);
+    for (const now of [0, 3_000])
+      seed.onAttempt(found({ "a:1": "self", "b:1": finding }), ["a:1", "b:1"], now, ["b:1"]);
+    expect(seed.isLone).toBe(isLone);
+  },
+);

@@ -58,8 +58,8 @@ export class LoneSeed {
 
   /**
    * Updates the dial results after an attempt to reach the seed. For a seed source, `listed` holds all addresses that
-   * it returned, and `ending` those that are being stopped. A silent ending address does not count, because the pod of a
-   * lost node stays listed as terminating.
+   * it returned, and `ending` those of terminating pods. A terminating pod is ignored unless a peer answers there,
+   * because the pod of a lost node stays listed as terminating.
    */
   onAttempt(
     found: ReadonlyMap<string, SeedFinding>,

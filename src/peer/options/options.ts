@@ -52,7 +52,7 @@ export interface PeerOptions extends DeprecatedOptions {
   readonly address: string;
   /**
    * The address that other peers dial, and this peer's identity. Default: `address`; on 0.0.0.0 or [::], the local
-   * address of the route to the seeds, or else the only private address, or else loopback if all seeds are there.
+   * address of the route to the seeds, or else the only private address, or else loopback if all seeds are loopback.
    * If the port is 0, the port that the peer listens on is used.
    */
   readonly advertiseAddress?: string | undefined;

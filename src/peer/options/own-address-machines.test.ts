@@ -54,7 +54,7 @@ test.each([[[]], [["127.0.0.1:7946"]]])(
 );
 
 test.each([[["203.0.113.5"]], [["10.0.0.5", "172.17.0.1"]]])(
-  "a machine with the addresses %j advertises loopback only if all its seeds are written as loopback",
+  "a machine with the addresses %j advertises loopback for a loopback seed, but not if the seed is a host name",
   async (ips) => {
     setIps(...ips);
     expect(await detect({ seeds: ["127.0.0.1:7946"] })).toBe("127.0.0.1:0");

@@ -174,13 +174,13 @@ it("a late subscriber receives the retained messages of two publishers interleav
   expect(heardBy(net.subscribe(0, "retained"))).toEqual(values);
 });
 
-it("a late subscriber gets the retained messages of a publisher that restarted with its clock behind in order, and the gap", () => {
+it("a late subscriber gets retained messages and the gap in order if the publisher restarts with a slow clock", () => {
   const net = new MessagesNet(2, "overlay", { seed: 1 });
   for (const text of texts("a", 2)) net.publish(0, text);
   net.run(100);
   net.restart(0);
   net.nodes[0].skewMs = -30_000;
-  // It publishes before it has seen its earlier messages, which would advance its hybrid clock.
+  // The restarted node publishes before it receives its earlier messages, which would advance its hybrid clock.
   for (const text of texts("b", 2)) net.publish(0, text);
   net.run(1_000);
   expect(heardBy(net.subscribe(1, "retained"))).toEqual(["a1", "a2", "n0!0", "b1", "b2"]);

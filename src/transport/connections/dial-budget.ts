@@ -75,7 +75,7 @@ export class DialBudget {
    * those limits.
    *
    * The dial of a seed neither waits for the port's backoff nor lengthens it. The user chose that address, and
-   * `SeedSchedule` paces its dials so that a restarted seed is found before it continues alone.
+   * `SeedSchedule` paces its dials so that a restarted seed is reached before that seed continues alone.
    */
   take({ host, port }: Endpoint, isSeed = false): boolean {
     const now = this.#now();

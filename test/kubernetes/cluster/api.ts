@@ -41,7 +41,9 @@ export async function isServed(path: string): Promise<boolean> {
   return response?.resume().statusCode === 200;
 }
 
-/** Reports every object of a collection, and each later change. Rejects if the watch ends, which ends the cluster. */
+/**
+ * Reports every object of a collection, and each later change. Rejects if the watch ends, which aborts the test run.
+ */
 export async function watch(
   path: string,
   onChange: (object, isDeleted: boolean) => void,

@@ -23,7 +23,7 @@ const KUBECONFIG = {
   "current-context": "test",
 };
 
-/** Records live and are cached for 30 s, as with kubeadm. Names outside the cluster do not exist. */
+/** DNS records have a TTL of 30 s and are cached as long, as with kubeadm. Names outside the cluster do not resolve. */
 const COREFILE = `
 cluster.local {
   bind ${DNS_ADDRESS}

@@ -3,7 +3,7 @@
 import { watch } from "./api.js";
 
 const SLICES = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices";
-/** A proxy learns of a change this much later. */
+/** The simulated delay until kube-proxy sees a change of the endpoints. */
 const LAG_MS = 1_000;
 
 /** Returns a function that picks the address of a ready pod, or else of a terminating pod that still serves. */

@@ -30,7 +30,7 @@ export function livePods(): Pod[] {
   return [...pods.values()].filter((pod) => !pod.isGone);
 }
 
-/** The node's pods fall silent, and its kubelet reports nothing more. */
+/** Simulates a power cut: the node's pods stop without closing their connections, and its kubelet stops reporting. */
 export function powerOff(node: string): void {
   log(`${node} loses power`);
   lostNodes.add(node);

@@ -65,7 +65,7 @@ export class Pod {
     this.isGone = true;
   }
 
-  /** The network goes first, so that no peer learns of the end from a closed connection. */
+  /** Disconnects the network before the kill, so that no peer detects the failure from a closed connection. */
   powerOff(): void {
     this.isGone = true;
     this.#ending.abort();
@@ -125,7 +125,7 @@ export class Pod {
       podIPs: [{ ip: this.ip }],
       startTime: this.#startTime,
     };
-    // The uid keeps a late report from a StatefulSet's next pod, which has the same name.
+    // The uid prevents a late report from updating a StatefulSet's replacement pod, which has the same name.
     const patch = { metadata: { uid: this.#uid }, status };
     const send = () => api("PATCH", `${CORE}/pods/${this.name}/status`, patch);
     this.#reports = this.#reports.then(send);

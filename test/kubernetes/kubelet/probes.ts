@@ -21,7 +21,7 @@ interface Probed {
   readonly signal: AbortSignal;
 }
 
-/** Repeats a probe, if there is one. Reports each success, and each failure from the probe's threshold on. */
+/** Repeats a probe, if the pod defines it. Reports every success, and every failure once the threshold is reached. */
 export async function runProbe(
   probe,
   { ip, ports, signal }: Probed,

@@ -30,7 +30,7 @@ async function replicas(machines, changes = {}) {
   return { peers, env: variables[0] };
 }
 
-test("after a crash, `gossip check` passes with a note, also four times at once, while the doctor fails", async () => {
+test("after a crash, four concurrent runs of `gossip check` pass with a note, but `gossip doctor` fails", async () => {
   const { peers, env } = await replicas(["a", "b", "c"]);
   await peers[2].stop();
   await eventually(() => expect(peers[0].members().size).toBe(2));
@@ -42,7 +42,7 @@ test("after a crash, `gossip check` passes with a note, also four times at once,
   expect(await gossip(["doctor", "--join"], { env })).toMatchObject({ code: 1 });
 });
 
-test("`gossip check` fails on one machine and without a grace period, which are only notes in the doctor", async () => {
+test("`gossip check` fails for a shared machine or a missing grace period, which the doctor only notes", async () => {
   const { env } = await replicas(["a", "a"], { GOSSIP_GRACE_PERIOD: undefined });
   const risks = ["one-machine", "no-grace-period", "no-grace-period"].map((check) => ({ check }));
   const check = await gossip(["check", "--json"], { env });
@@ -70,7 +70,7 @@ test("`gossip check` waits for a store's backups", async () => {
   expect(await waiting).toMatchObject({ code: 0 });
 });
 
-test("examinations at the same time share one report of a member", async () => {
+test("concurrent diagnosis requests share one report, even if one request is aborted", async () => {
   const peer = await startPeer();
   using reports = vi.spyOn(peer.runtime.checks, "report");
   const quitter = new AbortController();

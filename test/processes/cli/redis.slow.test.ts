@@ -57,7 +57,7 @@ test("keys survive a kill with a data directory, and an export carries them to a
   expect(replies).toEqual([expect.stringMatching(/^:\d{3,4}$/), "$\xff", "+OK", ":2"]);
 });
 
-test("the config file gives the password and the store's options, and a taken port is reported at once", async () => {
+test("an agent reads the password and store options from its config, and exits if its port is in use", async () => {
   const folder = testFolder();
   const [config, password] = [join(folder, "agent.yaml"), join(folder, "password")];
   writeFileSync(password, "secret\n");

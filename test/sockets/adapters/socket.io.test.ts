@@ -119,7 +119,7 @@ test("fetchSockets does not fail if its own peer stops before the answers arrive
   expect((await fetched).map(({ id }) => id)).toContain(sockets[0].id);
 });
 
-test("a second socket.io server with the same adapter causes a warning, and outlasts the first", async () => {
+test("a second socket.io server with the same adapter warns, and still works after the first closes", async () => {
   const emitWarning = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   const warn = vi.spyOn(peers[0].logger, "warn");
   servers[0].adapter(servers[0].adapter());

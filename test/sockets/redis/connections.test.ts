@@ -21,7 +21,7 @@ test("with a password, no other command runs before AUTH or HELLO has given it",
   expect((await (await connect()).pipeline(["HELLO 3 AUTH default secret", "GET a"]))[1]).toBe("_");
 });
 
-test("without a password, AUTH accepts any, and only loopback may be served", async () => {
+test("if no password is set, AUTH accepts any password, and the server may listen only on loopback", async () => {
   const { client } = await startRedisServers(1);
   expect(await client.call("AUTH", "old")).toBe("+OK");
   expect(() => checkRedisOptions({ address: "0.0.0.0:6379" })).toThrow("--redis-password-file");
@@ -44,7 +44,7 @@ test("commands that a client has sent still run after it has closed its side", a
   expect(await (await connect(1)).call("LLEN", "a")).toBe(":500");
 });
 
-test("a client that does not read its replies stops its own commands, and gets all replies when it reads", async () => {
+test("the server pauses the commands of a client that is not reading its replies, until it reads again", async () => {
   const { client, connect, peers } = await startRedisServers(1);
   await client.call("SET", "large", "x".repeat(100_000));
   const slow = await connect();
@@ -58,7 +58,7 @@ test("a client that does not read its replies stops its own commands, and gets a
   for (const _ of range(600)) expect((await slow.next()).length).toBe(100_001);
 });
 
-test("a subscriber that never reads is closed at the limit, and the publisher goes on", {
+test("a subscriber that never reads is disconnected at the buffer limit, and the publisher is not blocked", {
   tags: "slow",
 }, async () => {
   const { client, connect, logger } = await startRedisServers(1);
@@ -96,7 +96,7 @@ test("a closing server answers the commands that it has started, and runs no oth
   expect(await (await connect(1)).call("GET", "a")).toBe(last.replace(":", "$"));
 });
 
-test("a message follows the earlier writes of its connection, which nobody has awaited", async () => {
+test("a pipelined PUBLISH is delivered only after the earlier writes of its connection are visible", async () => {
   const { client, connect } = await startRedisServers(3);
   const [listener, reader] = [await connect(1), await connect(2)];
   await listener.call("SUBSCRIBE", "changed");
@@ -117,7 +117,7 @@ test.each(["SET a 1", "EXPIRE a 100", "DEL a"])(
   },
 );
 
-test("SCAN lists each key once, with each cursor sent to another agent", async () => {
+test("SCAN lists each key once, even if successive calls go to different agents", async () => {
   const { client, connect } = await startRedisServers(2);
   const clients = [client, await connect(1)];
   const keys = range(300).map((index) => `key:${index}`);

@@ -7,7 +7,7 @@ const REFUSED = expect.stringMatching(/^-.*gossip refuses/);
 const LARGE = "x".repeat(2 ** 20 + 1);
 const HALF = "x".repeat(600_000);
 
-test("an unknown command gets an error with its replacement, and the log names it once", async () => {
+test("an unsupported command gets an error that suggests an alternative, and is logged once", async () => {
   const { client, logger } = await startRedisServers(1);
   expect(
     await client.pipeline(["BLPOP jobs 0", "blpop jobs 0", "CLIENT SETINFO a b", "PING"]),
@@ -44,13 +44,13 @@ test.each([
   expect(await client.pipeline([...scripts, "EXISTS b"])).toEqual([REFUSED, ":1", ":0"]);
 });
 
-test("a stopped script is not run again at once, so a flood of it blocks the agent only once", async () => {
+test("a script that timed out is refused for a while, so repeating it blocks the agent only once", async () => {
   const { client } = await startRedisServers(1);
   const flood = Array.from({ length: 1_000 }, () => ["EVAL", "while true do end", 1, "a"]);
   expect(await client.pipeline(flood)).toEqual(flood.map(() => REFUSED));
 });
 
-test("a script may declare other keys than the one that it touches", async () => {
+test("a script may access a single key even if it declares other keys, or none", async () => {
   const { client } = await startRedisServers(1);
   const replies = await client.pipeline([
     ["EVAL", "return redis.call('INCR', KEYS[2])", 2, "a", "b"],
@@ -101,7 +101,7 @@ test("a value of 1 MiB fits, and a larger one refuses its whole command or trans
   expect(replies).toEqual(["+OK", REFUSED, "+OK", "+QUEUED", REFUSED, aborted, ":1"]);
 });
 
-test("a refused write leaves no trace in a large collection that the agent keeps decoded", async () => {
+test("a refused write does not change the agent's cached copy of a large collection", async () => {
   const { client } = await startRedisServers(1);
   await client.call("SADD", "set", HALF);
   expect(await client.call("SADD", "set", `${HALF}y`)).toEqual(REFUSED);

@@ -23,7 +23,7 @@ import { MemoryGuard } from "../../../src/store/core/memory/memory-guard.js";
 import { clockAt, hashOf } from "../../../src/store/core/model/store-frames.js";
 import { StoreCore } from "../../../src/store/core/store-core.js";
 
-/** A move queue in which no move waits. */
+/** A stub of the move queue that never delays a shard's move. */
 const NO_QUEUE = { onCall() {}, add() {}, delete() {}, beginAllBy() {}, isWaiting: () => false };
 
 const WRITER = new ByteWriter();

@@ -253,7 +253,7 @@ export class Detector implements Module {
     if (entry.record.status === "left")
       this.#context.control.sendRecord(link, entry.record, entry.isDoubted);
     const suspicion = this.#suspicions.get(address);
-    // Leave the decision to the asker only if it can declare the failure.
+    // Defer to the member that requested the probe only if that member may declare failures.
     if (table.isWitness(link.address)) {
       remember(this.#askedAtMs, address, COORDINATOR_PATIENCE_MS, now);
       suspicion?.onIndirectProbe(now);

@@ -31,7 +31,7 @@ export interface ProberContext extends ModuleContext<"table" | "peerStatistics" 
 
 /** Probes other members, and records whether and how fast they answer. */
 export class Prober implements Module {
-  /** How many of our exchanges have found the same list at a witness. */
+  /** The number of exchanges in which a witness had the same member list as this peer. */
   matchCount = 0;
   readonly pending = new PendingProbes();
   readonly #context: ProberContext;
@@ -137,7 +137,7 @@ export class Prober implements Module {
     // live, because its list would otherwise show them as failed. Clear those marks.
     if (isExchange && answer.comparison.type === "same" && table.isWitness(address)) {
       if (isTimely) this.matchCount += 1;
-      // A one-off peer does not clear them, because its list may have matched that of a replica that is cut off too.
+      // A one-off peer keeps the marks, because the matching list may come from a replica that is also cut off.
       if (table.isWitness(table.own.address)) table.setAllReachable();
       newcomers.onAgreed(now);
     }

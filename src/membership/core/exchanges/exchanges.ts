@@ -184,8 +184,8 @@ export class Exchanges implements Module {
     }
     const { table } = this.#context;
     const records = this.#find(hashes);
-    // A record that has changed since the probe no longer has the requested hash. If that is our own, a joining peer
-    // would list no member with which to repeat the exchange.
+    // A record that has changed since the probe no longer matches the requested hash. So send our own record to a
+    // joining peer anyway. It might otherwise know no member with which to repeat the exchange.
     const isJoining = table.get(link.address ?? "")?.record.generation !== link.generation;
     if (isJoining && records.length < hashes.length && !records.includes(table.own))
       records.push(table.own);

@@ -112,7 +112,7 @@ export class LinkControl implements Module {
    * - any link, while this peer has no cluster id, if it started from such a snapshot or has met only old releases that
    *   have no cluster ids.
    *
-   * A one-off peer that is in a cluster dials an address from its table as a member, even if the address is a seed.
+   * A one-off peer that has joined a cluster never merges through an address in its table, even if it is a seed.
    */
   #mergesBy(purpose: LinkPurpose, address: string): boolean {
     const { identity, former, table, seedSchedule } = this.#context;

@@ -264,7 +264,7 @@ export class MembershipTable {
     this.#onListed(own, wasListed, own.record, reason);
   }
 
-  /** Relists a member that has answered. A one-off peer takes this as the end of an outage, and relists all members. */
+  /** Relists a member that has answered. A one-off peer assumes that an outage has ended, and relists all members. */
   onReached(address: string): void {
     if (!this.#unreachable.has(address)) return;
     if (this.isWitness(this.#own)) this.setUnreachable(address, false);

@@ -9,7 +9,7 @@ import type { MemberEvent } from "./member.js";
  */
 export const ONE_OFF_NAME = "gossip/one-off";
 
-/** How the warning of a one-off peer whose seeds lead to two clusters begins. */
+/** The prefix of the warning that a one-off peer's seeds lead to two clusters. */
 export const TWO_CLUSTERS = "this one-off process met two clusters";
 
 /** Whether a member's info or record belongs to a one-off member, live or dead. */
