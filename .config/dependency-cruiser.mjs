@@ -1,4 +1,4 @@
-// The import rules of the source. Imports run one way, types included.
+// The import rules of the source and the dashboard. Imports run one way, types included.
 
 import { readdirSync } from "node:fs";
 
@@ -24,13 +24,13 @@ const ORDER = {
     "common stores sessions limiters shutdown next balancing sockets pubsub leases cron streams .",
   "src/simulator": "world checkers .",
   "src/verification": "checkers faults workloads experiments .",
-  "src/agent": "gen admin dashboard cli",
+  "src/agent": "gen admin cli",
   "src/agent/admin": "common http cluster messaging stores doctor protocols .",
   "src/agent/cli": "output common agent run client certs commands demo simulate .",
-  "src/agent/dashboard": "public styles model parts views .",
-  "src/agent/dashboard/model": "common connection members member-table graph figures .",
-  "src/agent/dashboard/parts": "hooks . members actions layout",
-  "src/agent/dashboard/views": "members graph reach owners stores .",
+  dashboard: "public styles model parts views .",
+  "dashboard/model": "common connection members member-table graph figures .",
+  "dashboard/parts": "hooks . members actions layout",
+  "dashboard/views": "members graph reach owners stores .",
 };
 
 /** The modules that adapters may import, besides `base/` and the other adapters. */
@@ -56,7 +56,7 @@ const FOR_ADAPTERS = [
 
 const tests = "[.]test[.]tsx?$";
 const sources = "^src/(?:agent/|(?!agent/))";
-const published = { path: sources, pathNot: tests };
+const published = { path: "^(src|dashboard)/", pathNot: tests };
 const sockets = "^(node:)?(dgram|dns|http|http2|https|net|timers|tls)(/|$)";
 
 /** The pattern of one part of a folder. */
@@ -91,6 +91,14 @@ function orderRules(folder) {
 export default {
   forbidden: [
     ...orderRules("src"),
+    ...orderRules("dashboard"),
+    {
+      name: "dashboard-uses-the-admin-api",
+      comment: "The dashboard runs in a browser, and shares only the admin API's generated code.",
+      severity: "error",
+      from: { path: "^dashboard/" },
+      to: { path: "^src/(?!agent/gen/)" },
+    },
     {
       name: "packages-by-name",
       comment:
@@ -153,7 +161,7 @@ export default {
         "Sockets, DNS and timers belong in transport/, peer/, adapters/, redis/ and the agent.",
       severity: "error",
       from: {
-        path: sources,
+        path: published.path,
         pathNot: [tests, "platform-timers", `${sources}(peer|transport|adapters|redis|admin|cli)/`],
       },
       to: { path: [sockets, "(^|/)node_modules/@grpc/"] },
@@ -166,12 +174,19 @@ export default {
       to: { path: [tests, "^(test|examples|scripts|bench)/"] },
     },
     {
+      name: "source-does-not-import-the-dashboard",
+      comment: "The agent serves the dashboard's built files, and imports none of its code.",
+      severity: "error",
+      from: { path: "^src/" },
+      to: { path: "^dashboard/" },
+    },
+    {
       name: "library-bundles-only-valibot",
       comment:
         "The build bundles every development dependency that the source imports. The agent may have " +
         "any; the library has to stay quick to import.",
       severity: "error",
-      from: { ...published, pathNot: [tests, "^src/agent/"] },
+      from: { path: "^src/(?!agent/)", pathNot: tests },
       to: {
         pathNot: "(^|/)node_modules/valibot/",
         dependencyTypes: ["npm-dev", "npm-no-pkg", "npm-unknown"],

@@ -8,7 +8,7 @@ export default {
     "src/agent/cli/main.ts",
     "src/agent/cli/demo/demo-member.ts",
     "src/agent/cli/simulate/run-worker.ts",
-    "src/agent/dashboard/main.tsx",
+    "dashboard/main.tsx",
     "test/**/*.test.ts",
     "test/faults/support/table-reporter.ts",
     "test/engines/support/runner.ts",
@@ -24,7 +24,13 @@ export default {
     "bench/**/*.ts",
     "scripts/screenshots.ts",
   ],
-  project: ["src/**/*.{ts,tsx}", "test/**/*.ts", "examples/**/*.{ts,js}", "scripts/**/*.ts"],
+  project: [
+    "src/**/*.ts",
+    "dashboard/**/*.{ts,tsx}",
+    "test/**/*.ts",
+    "examples/**/*.{ts,js}",
+    "scripts/**/*.ts",
+  ],
   paths: {
     "gossip/internal/*.js": ["./src/internal/*.ts"],
   },

@@ -14,7 +14,9 @@ await whenChanged({
   name: "dist",
   inputs: [
     "LICENSE",
-    ...["src", "scripts"].flatMap(filesIn).filter((path) => !path.endsWith(".test.ts")),
+    ...["src", "dashboard", "scripts"]
+      .flatMap(filesIn)
+      .filter((path) => !path.endsWith(".test.ts")),
     ...readdirSync(".").filter((name) => /^(package|tsconfig).*\.json$/.test(name)),
   ],
   output: "dist",

@@ -5,7 +5,7 @@ import { basename } from "node:path";
 import type { Plugin } from "esbuild";
 import { type Bundle, bundle } from "./dist.js";
 
-const SOURCE = "src/agent/dashboard";
+const SOURCE = "dashboard";
 const PAGE = "dist/dashboard";
 
 /** The Content-Security-Policy forbids the style elements that these libraries add. Their rules are in styles/graph.css. */

@@ -142,6 +142,7 @@ describe("deploy/Containerfile", () => {
       "tsconfig.base.json",
       "src/tsconfig.json",
       "src/agent/cli/main.ts",
+      "dashboard/main.tsx",
     ];
     expect(needed.filter((path) => !sent.has(path))).toEqual([]);
   });

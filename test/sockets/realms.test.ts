@@ -191,10 +191,10 @@ const BRANDED_ERRORS: readonly string[] = [
   "WrongNameError",
 ];
 
-test("no source file outside the dashboard and the generated code uses instanceof with a built-in class that differs between JavaScript realms", () => {
+test("no source file outside the generated code uses instanceof with a built-in class that differs between JavaScript realms", () => {
   const root = fileURLToPath(new URL("../../src", import.meta.url));
   const files = readdirSync(root, { recursive: true, encoding: "utf8" }).filter((name) => {
-    return /^(?!agent.dashboard|agent.gen|gen).*[.]ts$/.test(name) && !/[.]test[.]ts$/.test(name);
+    return /^(?!agent.gen|gen).*[.]ts$/.test(name) && !/[.]test[.]ts$/.test(name);
   });
   const found = files.flatMap((name) => {
     const text = readFileSync(join(root, name), "utf8");

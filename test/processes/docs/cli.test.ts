@@ -30,7 +30,7 @@ describe("docs/reference/command.md", () => {
 
 test("no document, deployment file or message runs the command in a form that may download another package", () => {
   const mayDownload = /\b(npx|bunx|dlx|npm exec)(?! --no )( -[-\w]+)* gossip\b/;
-  const files = [...DOCUMENTS, ...filesBelow("deploy"), ...filesBelow("src")];
+  const files = [...DOCUMENTS, ...["deploy", "src", "dashboard"].flatMap(filesBelow)];
   expect(files.filter((path) => mayDownload.test(read(path)))).toEqual([]);
 });
 

@@ -23,7 +23,7 @@ describe.each(DOCUMENTS)("%s", (document) => {
 
   test("a documentation page mentions only repository paths that exist", () => {
     const paths = read(document).match(
-      /(?<=[`\s])(?:docs|src|test|scripts|deploy|proto|examples)\/[\w./-]*[\w/]/g,
+      /(?<=[`\s])(?:docs|src|dashboard|test|scripts|deploy|proto|examples)\/[\w./-]*[\w/]/g,
     );
     expect((paths ?? []).filter((path) => !exists(path))).toEqual([]);
   });
@@ -45,7 +45,9 @@ test("docs/README.md or the API index links to every page of the manual", () => 
 });
 
 test("every manual page and heading that the code mentions exists", () => {
-  const files = ["src", "proto", "deploy", "examples", "scripts", "bench"].flatMap(filesBelow);
+  const files = ["src", "dashboard", "proto", "deploy", "examples", "scripts", "bench"].flatMap(
+    filesBelow,
+  );
   const named = files.flatMap((file) => read(file).match(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g) ?? []);
   expect(named).not.toEqual([]);
   const dead = named.filter((name) => {
