@@ -4,36 +4,23 @@ import { Callbacks } from "../../base/callbacks.js";
 import { thrownText } from "../../base/core/thrown.js";
 import { knownOptions } from "../../base/input/call-options.js";
 import { type Logger, SILENT_LOGGER, warnOnce } from "../../base/logger.js";
-import { pause } from "../../base/platform-timers.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import { areOthersObservers } from "../../routing/core/owner-candidates.js";
 import { DEFAULT_NOTICE_MS, SHUTDOWN_REASON } from "../../routing/core/working-members.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
-import { type Deadlines, waitAtMost } from "./deadlines.js";
+import { type Deadlines, type Drain, waitAtMost } from "./deadlines.js";
 import { checkOptions, OPTIONS, type ShutdownOptions } from "./options.js";
 import type { RunningRequests } from "./running-requests.js";
 import { type AnyServer, ServerCloser } from "./server-closer.js";
-
-// The next three waits apply only if the grace period is unknown. They fit into the platforms' defaults of 5 and 10 s.
-
-/** A last holder hurries to save its keys: it waits only this long for other calls, and for requests without `servers`. */
-export const URGENT_MS = 2_500;
-/** How long `onShutdown` waits for requests that may be long polls, which some programs end only there. */
-const LONG_POLLS_MS = 6_000;
-/** How long `onShutdown` waits for event streams of `servers` that may end by themselves. */
-const STREAMS_MS = 3_000;
+import { hurriedDrain } from "./without-grace-period.js";
 
 type Hook = "onDrain" | "onShutdown";
 
-/** The parts of one call's drain, named by the step that waits for each. */
-export interface Drain {
-  readonly handOver: Promise<unknown>;
-  readonly ownOnShutdown: Promise<unknown>;
-  readonly everyOnShutdown: Promise<unknown>;
-  readonly leave: Promise<unknown>;
-}
-
+/**
+ * A call may join the `Shutdown` of another release's copy of the package, and get its `Deadlines`. So the public
+ * members of these classes must stay compatible: see process-wide.ts.
+ */
 export class ShutdownCall {
   /** Undefined until the peer has started. */
   peer: Peer | undefined;
@@ -133,29 +120,9 @@ export class ShutdownCall {
       const ended = Promise.all([closed, this.#awaitRequests(leftMs)]);
       return { handOver: ended, ownOnShutdown: ended, everyOnShutdown: ended, leave: ended };
     }
-
-    // The platform may kill the process soon, so the hand-over does not wait for requests outside the servers. That wait
-    // is limited even if `timeoutMs` is infinite, because some programs end their requests only in `onShutdown`.
-    const usualMs = timeoutMs === Infinity ? deadlines.leftMs("drain") : leftMs;
-    const requestsMs = this.host?.storesDependOnLeave ? Math.min(usualMs, URGENT_MS) : usualMs;
-    const pollsMs = timeoutMs === undefined ? LONG_POLLS_MS : Infinity;
-    const everyOnShutdown = Promise.all([
-      this.#awaitRequests(requestsMs, pollsMs),
-      this.#awaitStreams(drained),
-    ]);
-    // Another call's `onShutdown` may end the long polls at these servers. It waits longer for them under `timeoutMs`.
-    const cleaners = others.filter(({ options }) => options.onShutdown);
-    const timeouts = [this, ...cleaners].map(({ options }) => options.timeoutMs ?? 0);
-    const closedExceptPolls = async (signal: AbortSignal): Promise<void> => {
-      await Promise.race([closed, pause(Math.max(LONG_POLLS_MS, ...timeouts), signal)]);
-      await Promise.all([...prepared, ...this.#closers.map((each) => each.onlyPollsRun(signal))]);
-    };
-    return {
-      handOver: cleaners.length > 0 ? waitAtMost(leftMs, closedExceptPolls) : closed,
-      ownOnShutdown: Promise.all([closed, everyOnShutdown]),
-      everyOnShutdown,
-      leave: this.#awaitRequests(requestsMs),
-    };
+    const awaitRequests = this.#awaitRequests.bind(this);
+    const begun = { closers: this.#closers, leftMs, prepared, drained, closed, awaitRequests };
+    return hurriedDrain(this, begun, deadlines, others);
   }
 
   /** Warns of the awaited requests outside the servers, and of the hooks, that the exit is about to cut. */
@@ -185,15 +152,6 @@ export class ShutdownCall {
     if (requests === undefined) return;
     this.#countRunning = requests.watch();
     await waitAtMost(waitMs, (signal) => requests.finished(signal, longPollsMs));
-  }
-
-  async #awaitStreams(drained: Promise<unknown>): Promise<void> {
-    await waitAtMost(Math.min(STREAMS_MS, this.options.timeoutMs ?? Infinity), async (signal) => {
-      // Until the servers have drained, any running request may still become an event stream.
-      await drained;
-      if (this.host?.isDev || this.host?.storesDependOnLeave) return;
-      await Promise.all(this.#closers.map((closer) => closer.streamsFinished(signal)));
-    });
   }
 
   /** `count` is undefined for a server that does not show its connections. */

@@ -21,6 +21,14 @@ const STEPS = {
 
 export type Step = keyof typeof STEPS;
 
+/** The parts of one call's drain, named by the step that waits for each. */
+export interface Drain {
+  readonly handOver: Promise<unknown>;
+  readonly ownOnShutdown: Promise<unknown>;
+  readonly everyOnShutdown: Promise<unknown>;
+  readonly leave: Promise<unknown>;
+}
+
 /** The option `timeoutMs` of each call that waits for a step. */
 type Timeouts = readonly (number | undefined)[];
 

@@ -1,19 +1,19 @@
-// The steps of a graceful shutdown.
+// The steps of a graceful shutdown. without-grace-period.ts shortens their waits if the grace period is unknown.
 
-import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
 import { monotonicMs, nextTurn, pause } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
 import type { PeerOrPromise } from "../common/starting-peer.js";
-import { type Drain, ShutdownCall, URGENT_MS } from "./call.js";
-import { Deadlines, type Step, waitAtMost } from "./deadlines.js";
+import { ShutdownCall } from "./call.js";
+import { Deadlines, type Drain, type Step, waitAtMost } from "./deadlines.js";
 import { exitWatch } from "./early-exit.js";
 import type { AnyServerOptions, ShutdownOptions } from "./options.js";
 import type { AnyServer } from "./server-closer.js";
+import { Urgency } from "./without-grace-period.js";
 
 /** The fraction of `timeoutMs` for which the hand-over of shards waits for running handlers before it abandons them. */
 const HANDLERS_SHARE = 0.75;
-/** How often a call that waits for other calls checks whether the shutdown has become urgent. */
-const URGENCY_PERIOD_MS = 50;
+/** How long the adapters may take to store what their deadline has cut. */
+const STORE_CUT_MS = 2_500;
 /** When the peer's first shutdown began. A later one, as from `shutDown` in a hook, has the same grace period. */
 const BEGAN_AT = Symbol.for("gossip.shutdown.beganAt");
 
@@ -65,9 +65,11 @@ export class Shutdown {
   readonly #calls: ShutdownCall[] = [];
   readonly #beganAtMs = monotonicMs();
   readonly #successorWait = new AbortController();
+  readonly #urgency: Urgency;
 
   constructor(first: ShutdownCall) {
     this.#first = first;
+    this.#urgency = new Urgency(first, this.#calls, this.#beganAtMs);
     this.add(first);
     exitWatch.add(this);
     this.ended = this.#run().finally(() => {
@@ -122,41 +124,16 @@ export class Shutdown {
     return new Deadlines(beganAtMs, host.gracePeriodMs);
   }
 
-  /**
-   * Whether only the leave saves a store's keys, while the process may be killed soon. This can change at any time,
-   * because other holders may begin to shut down too.
-   */
-  get #isUrgent(): boolean {
-    const { host } = this.#first;
-    return host !== undefined && host.gracePeriodMs === undefined && host.storesDependOnLeave;
-  }
-
-  /** Waits until all calls have finished a step, unless the shutdown is or becomes urgent. */
-  async #awaitAllCalls(finished: Promise<unknown>): Promise<void> {
-    let hasFinished = false;
-    while (!hasFinished && !this.#isUrgent)
-      hasFinished = await waitAtMost(URGENCY_PERIOD_MS, () => finished);
-  }
-
-  /** The option `timeoutMs` of each call for which `call` waits. */
-  #timeoutsOf(call: ShutdownCall): (number | undefined)[] {
-    return (this.#isUrgent ? [call] : this.#calls).map(({ options }) => options.timeoutMs);
-  }
-
   async #awaitNotice(noticeMs: number, stated: Deadlines | undefined): Promise<void> {
-    const leftMs = Math.min(this.#leftMs(noticeMs), stated?.leftMs("successor") ?? Infinity);
+    const noticeLeftMs = this.#beganAtMs + noticeMs - monotonicMs();
+    const leftMs = Math.min(noticeLeftMs, stated?.leftMs("successor") ?? Infinity);
     if (leftMs > 0) await pause(leftMs);
-  }
-
-  /** How much is left of a duration that has begun with the shutdown. */
-  #leftMs(durationMs: number): number {
-    return this.#beganAtMs + durationMs - monotonicMs();
   }
 
   async #awaitSuccessor(stated: Deadlines | undefined): Promise<void> {
     if (stated === undefined) return;
     const wait = this.#successorWait;
-    const waitMs = stated.leftMs("successor", this.#timeoutsOf(this.#first));
+    const waitMs = stated.leftMs("successor", this.#urgency.timeoutsOf(this.#first));
     void pause(waitMs, wait.signal).then(() => wait.abort());
     await this.#first.host?.awaitSuccessor(wait);
   }
@@ -167,7 +144,7 @@ export class Shutdown {
     stated: Deadlines | undefined,
   ): Promise<DrainingCall> {
     await this.#awaitNotice(call.noticeMs, stated);
-    await this.#awaitAllCalls(mayDrain);
+    await this.#urgency.awaitAllCalls(mayDrain);
     const deadlines = stated ?? new Deadlines(monotonicMs());
     const others = this.#calls.filter((other) => other !== call);
     return { call, deadlines, ...call.drain(deadlines, others) };
@@ -178,12 +155,12 @@ export class Shutdown {
     const { call, deadlines } = own;
     const { timeoutMs } = call.options;
     const awaitAll = (part: keyof Drain): Promise<void> =>
-      this.#awaitAllCalls(Promise.all(all.map(async (each) => await (await each)[part])));
+      this.#urgency.awaitAllCalls(Promise.all(all.map(async (each) => await (await each)[part])));
     // A call's `timeoutMs` also limits its wait for the other calls' requests, which may be polls that it ends.
     const answered = waitAtMost(timeoutMs ?? Infinity, () => awaitAll("everyOnShutdown"));
     await own.handOver;
     await awaitAll("handOver");
-    const timeouts = this.#timeoutsOf(call);
+    const timeouts = this.#urgency.timeoutsOf(call);
     const drainBeganAtMs = monotonicMs();
     await this.#drainAdapters(deadlines, timeouts);
     const spentMs = monotonicMs() - drainBeganAtMs;
@@ -207,7 +184,7 @@ export class Shutdown {
   ): Promise<void> {
     const { host, cure } = this.#first;
     if (!host?.drains.size) return;
-    const urgentMs = this.#isUrgent ? URGENT_MS - spentMs : Infinity;
+    const urgentMs = this.#urgency.limitMs - spentMs;
     const unspent = timeouts.map((ms) => (ms === undefined ? undefined : ms - spentMs));
     const leftMs = Math.min(deadlines.leftMs("drain", unspent), urgentMs);
     let drained: Promise<unknown> = Promise.resolve();
@@ -216,7 +193,7 @@ export class Shutdown {
       return drained;
     });
     // The adapters store what they have cut.
-    await waitAtMost(Math.min(URGENT_MS, deadlines.leftMs("handOver", timeouts)), () => drained);
+    await waitAtMost(Math.min(STORE_CUT_MS, deadlines.leftMs("handOver", timeouts)), () => drained);
   }
 
   async #handOver(deadlines: Deadlines, timeouts: (number | undefined)[]): Promise<void> {
@@ -235,13 +212,8 @@ export class Shutdown {
   }
 
   async #leave({ call, deadlines }: DrainingCall, prepared: Promise<unknown>): Promise<void> {
-    await this.#awaitAllCalls(prepared);
-    if (!(await waitAtMost(this.#leftMs(call.noticeMs + URGENT_MS), () => prepared))) {
-      const message =
-        "a store's last holder leaves now to save its keys, although another shutDownOnSignal call still runs: give all options in one call";
-      warnOnce(this.peer?.logger ?? SILENT_LOGGER, message);
-    }
-    const timeouts = this.#timeoutsOf(call);
+    await this.#urgency.awaitBeforeLeave(call, prepared);
+    const timeouts = this.#urgency.timeoutsOf(call);
     deadlines.onStepEnded("onShutdown", timeouts);
     // `timeoutMs` does not bound the leave, and lifts its default deadline.
     const lifted = timeouts.map((ms) => (ms === undefined ? undefined : Infinity));
