@@ -7,7 +7,7 @@ import { readText } from "../common/file-text.js";
 import type { FullSettings } from "./agent-settings.js";
 
 /** The path is relative to this file's place in the build output; see scripts/build/code.ts. */
-const LUA_ENGINE = new URL("../redis/lua.wasm", import.meta.url);
+export const LUA_ENGINE = new URL("../redis/lua.wasm", import.meta.url);
 
 export interface AgentRedis {
   /** Resolves with the port's address once the store is ready and the port listens. */

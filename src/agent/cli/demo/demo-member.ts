@@ -4,8 +4,10 @@ import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Peer } from "gossip";
 import { thrownText } from "gossip/internal/peer.js";
+import { RedisServer } from "gossip/internal/redis.js";
 import * as v from "valibot";
 import { startAdmin } from "../../admin/start-admin.js";
+import { LUA_ENGINE } from "../agent/agent-redis.js";
 
 const ANY_FREE_PORT = "127.0.0.1:0";
 const MAX_POLL_PERIOD_MS = 100;
@@ -56,9 +58,16 @@ const admin = await startAdmin(peer, { address: setup.admin ?? ANY_FREE_PORT }).
 );
 
 const text = { schema: v.string() };
-// Ignore the store's errors. At the end of the demo all processes leave together, and the store then reports that its
+// Ignore the stores' errors. At the end of the demo all processes leave together, and each store then reports that its
 // data is lost.
-const sessions = peer.store("sessions", { ...text, ...PATIENCE, onError: () => {} });
+const storeOptions = { ...PATIENCE, onError: (): void => {} };
+const sessions = peer.store("sessions", { ...text, ...storeOptions });
+const redis = new RedisServer(peer, {
+  address: ANY_FREE_PORT,
+  store: storeOptions,
+  enginePath: LUA_ENGINE,
+});
+let redisAddress: Promise<string> | undefined;
 const deploys = peer.topic("deploys", text);
 const flags = peer.map("flags", text);
 const billing = setup.isCandidate ? peer.singleton("billing", () => {}) : undefined;
@@ -103,6 +112,11 @@ const actions = {
   async countSessions(users: readonly string[]): Promise<number> {
     const found = await Promise.all(users.map((user) => sessions.get(user)));
     return users.filter((user, index) => found[index] === `cart of ${user}`).length;
+  },
+  /** Opens this process's Redis port once its store is ready, and returns the port's address. */
+  serveRedis(): Promise<string> {
+    redisAddress ??= redis.store.ready(PATIENCE).then(() => redis.listen());
+    return redisAddress;
   },
   runsSingleton: () => billing?.isRunning === true,
   async leave(): Promise<void> {

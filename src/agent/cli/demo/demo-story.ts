@@ -74,12 +74,38 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
     await everyone((agent) => agent.call("readsFlag", release));
   });
 
+  const name = await playCrash(stage, round);
+
+  await scene(`${name} starts again at the same address.`);
+  await step("return", `${name} is back on every list`, () => start([name]));
+
+  await scene("erin is told to leave.");
+  await step("leave", "those who stay know that she left, and did not crash", async () => {
+    await erin.end("leave");
+    await everyone((agent) => agent.call("seesStatus", erin.address, "left"));
+  });
+}
+
+/** Writes sessions and a Redis key, kills a process, and checks what survives. Returns the killed process's name. */
+async function playCrash(stage: Stage, round: number): Promise<string> {
+  const { cast } = stage;
+  const { scene, step } = narrator(stage, round);
+  const everyone = <T>(act: (agent: DemoAgent) => Promise<T>) => Promise.all(cast.running.map(act));
+  const alice = cast.get("alice");
   const users = Array.from({ length: SESSIONS }, (_, index) => `user-${round}-${index}`);
   await scene(`${SESSIONS} users log in at alice, who puts them into the store "sessions".`);
   await step("login", "each session is kept at two processes", () => alice.call("logIn", users));
 
   const victim = await withStepTimeout("the singleton runs", singletonHolder(cast));
   const { name, address } = victim;
+  // Load the client only now, so that the other commands start without it.
+  const { withRedisClient } = await import("./demo-redis.js");
+  const [key, greeting] = [`greeting:${round}`, `hello from ${name}`];
+  await scene(`The Redis client ioredis connects to ${name}, and sends SET ${key} "${greeting}".`);
+  await step("redis-write", `${name} has answered OK`, () =>
+    withRedisClient(victim, (client) => client.set(key, greeting)),
+  );
+
   await scene(`${name} holds sessions, runs the singleton "billing", and is killed (kill -9).`);
   await step("crash", `the other four have noticed that ${name} is dead`, async () => {
     await victim.end("kill");
@@ -90,15 +116,15 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
     const found = Math.min(...(await everyone((agent) => agent.call("countSessions", users))));
     if (found < SESSIONS) throw wrong(`only ${found} of ${SESSIONS} sessions are left`);
   });
-
-  await scene(`${name} starts again at the same address.`);
-  await step("return", `${name} is back on every list`, () => start([name]));
-
-  await scene("erin is told to leave.");
-  await step("leave", "those who stay know that she left, and did not crash", async () => {
-    await erin.end("leave");
-    await everyone((agent) => agent.call("seesStatus", erin.address, "left"));
-  });
+  await step(
+    "redis-read",
+    `ioredis sends GET ${key} to alice, and gets "${greeting}"`,
+    async () => {
+      const found = await withRedisClient(alice, (client) => client.get(key));
+      if (found !== greeting) throw wrong(`GET ${key} gave ${found}`);
+    },
+  );
+  return name;
 }
 
 /**

@@ -32,8 +32,9 @@ export function demoCommand(): Command {
       ["gossip demo --once", "does it work here?"],
       ["gossip demo --once --json | jq .afterMs", "how long each step took"],
     ],
-    text: `They join, share an update, a message and a flag, and store sessions. One is killed, and the
-sessions and a singleton survive. They listen on 127.0.0.1 only, and none is left when the demo ends.`,
+    text: `They join, share an update, a message and a flag, and store sessions. A Redis client writes a key
+at one of them, which is then killed. The sessions, the key and a singleton survive. The processes
+listen on 127.0.0.1 only, and none is left when the demo ends.`,
     failure: "a process could not start, or a step failed",
   });
 }
