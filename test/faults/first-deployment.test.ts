@@ -1,4 +1,4 @@
-// Runs the deploy guide's five-line program on hosts that have no advertise address configured. Also runs
+// Runs the checklist's program on hosts that have no advertise address configured. Also runs
 // `gossip doctor` on a cluster whose members are separated by firewalls.
 
 import { fileURLToPath } from "node:url";
@@ -11,9 +11,7 @@ import { type Host, Network } from "./support/network.js";
 import { runCommand } from "./support/run-command.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
-const PROGRAM = blocksOf("docs/operate/deploys.md", "ts").find((block) =>
-  block.includes("optionsFromEnv()"),
-);
+const [PROGRAM] = blocksOf("docs/operate/checklist.md", "js");
 const REPORT = `console.log([...(await peer.waitFor((members) => members.size === 3)).keys()].sort().join());`;
 const CLI = `${ROOT}dist/cli/main.js`;
 
@@ -23,7 +21,7 @@ function run({ namespace }: Host, argv: string[], env: NodeJS.ProcessEnv = {}) {
   return child;
 }
 
-test("the deploy guide's five-line program detects its advertise address and forms an encrypted cluster", async () => {
+test("the checklist's program detects its advertise address and forms an encrypted cluster", async () => {
   await using network = await Network.build(4);
   const [first, second, third, outsider] = network.hosts as Host[];
   // Add a second private address, like the one that Docker's bridge adds.

@@ -7,9 +7,7 @@ import { withDeprecatedFlags } from "./deprecated.js";
 /** Creates the root command with the given subcommands. */
 export function rootCommand(commands: readonly Command[]): Command {
   const root = new Command("gossip")
-    .description(
-      "Shared sessions, rate limits, caches, messages and singleton jobs for Node.js processes, with no server to run.",
-    )
+    .description("A gossip library for Node.js that also replaces Redis, with no server to run.")
     .version(VERSION)
     .exitOverride()
     .configureOutput({ outputError: (text, write) => write(oneLine(text)) });

@@ -1,0 +1,96 @@
+// Runs the production recipes of the checklist and the README in a shell, as three replicas that must pass
+// `gossip check`. The replicas share one machine, so only the key, the hosts and the ports are replaced.
+
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { ROOT } from "../../../scripts/revision.js";
+import { start } from "../../support/child.js";
+import { gossip } from "../../support/command.js";
+import { eventually } from "../../support/eventually.js";
+import { testFolder } from "../../support/folder.js";
+import { freePorts } from "../../support/hosts.js";
+import { blocksOf } from "../../support/markdown.js";
+import { needsPosix } from "../../support/platform.js";
+
+const CHECKLIST = "docs/operate/checklist.md";
+const BOUND_MS = 60_000;
+
+/** An application that was written for Redis. It answers as the checklist's program does. */
+const REDIS_APPLICATION = `
+  const { createServer } = require("node:http");
+  const redis = new (require("ioredis"))(process.env.REDIS_URL);
+  createServer(async (_, response) => response.end("visit " + (await redis.incr("all")))).listen(process.env.PORT);
+`;
+
+function newProject() {
+  const cwd = testFolder();
+  mkdirSync(join(cwd, "node_modules/.bin"), { recursive: true });
+  symlinkSync(ROOT, join(cwd, "node_modules/gossip"));
+  symlinkSync(join(ROOT, "node_modules/ioredis"), join(cwd, "node_modules/ioredis"));
+  symlinkSync(join(ROOT, "dist/cli/main.js"), join(cwd, "node_modules/.bin/gossip"));
+  writeFileSync(join(cwd, "package.json"), "{}");
+  writeFileSync(join(cwd, "server.js"), REDIS_APPLICATION);
+  writeFileSync(join(cwd, "server.mjs"), blocksOf(CHECKLIST, "js")[0]);
+  return cwd;
+}
+
+/** Runs the lines in a shell. When the test ends, the shell is killed with all that it has started. */
+function shell(lines, cwd, env = {}) {
+  // Vitest sets NODE_ENV, which the recipe must set itself.
+  const options = { cwd, env: { NODE_ENV: undefined, ...env }, detached: true };
+  const child = start("/bin/sh", ["-c", lines.join("\n")], options);
+  onTestFinished(async () => {
+    if (!child.hasEnded) process.kill(-child.pid, "SIGKILL");
+    await child.ended;
+  });
+  return child;
+}
+
+test.each([
+  [CHECKLIST, "gossip run -- node server.js"],
+  [CHECKLIST, "node server.mjs"],
+  ["README.md", "gossip run -- node server.js"],
+])(
+  "three replicas of the recipe in %s for `%s` share a counter, and pass `gossip check`",
+  { timeout: 3 * BOUND_MS },
+  async (document, command) => {
+    needsPosix("a shell");
+    const cwd = newProject();
+    const blocks = blocksOf(document, "sh").map((block) => block.trim());
+    const recipe = blocks.find((block) => block.startsWith("export") && block.endsWith(command));
+    const check = blocks.find((block) => block.endsWith("gossip check"));
+    const key = (await gossip(["keys", "generate"])).stdout.trim();
+    const [peerPorts, httpPorts, redisPorts] = [
+      await freePorts(3),
+      await freePorts(3),
+      await freePorts(3),
+    ];
+    const linesOf = (replica) =>
+      recipe
+        .replace("=KEY", `=${key}`)
+        .replace("0.0.0.0:7946", `0.0.0.0:${peerPorts[replica]}`)
+        .replace(/host-(\d):7946/g, (_, host) => `127.0.0.1:${peerPorts[host - 1]}`)
+        .split("\n");
+
+    const replicas = httpPorts.map((port, replica) =>
+      shell(linesOf(replica), cwd, {
+        PORT: `${port}`,
+        GOSSIP_REDIS: `127.0.0.1:${redisPorts[replica]}`,
+      }),
+    );
+    const answers = [];
+    for (const [replica, port] of httpPorts.entries()) {
+      const visit = () =>
+        fetch(`http://127.0.0.1:${port}`).catch(() => expect.fail(replicas[replica].stderr));
+      answers.push(await (await eventually(visit, BOUND_MS)).text());
+    }
+    expect(answers).toEqual(["visit 1", "visit 2", "visit 3"]);
+
+    const variables = linesOf(0).slice(0, -1);
+    expect(await shell([...variables, check], cwd).ended).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^passed.*\nstore "\w+" survives one crash/),
+    });
+  },
+);
