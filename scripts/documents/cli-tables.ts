@@ -50,7 +50,8 @@ export function commandsOf(parent: Command, path: string): [string, Command][] {
 function ownFlags(command: Command): readonly Option[] {
   const asksAgent = command.options.some(({ long }) => long === "--timeout");
   const listed = asksAgent ? CLIENT.options.map(({ flags }) => flags) : [];
-  if (command.name() === "agent") listed.push(...SETTING_KEYS.map((key) => settingOf(key).flag));
+  if (["agent", "run"].includes(command.name()))
+    listed.push(...SETTING_KEYS.map((key) => settingOf(key).flag));
   return command.options.filter(({ flags, hidden }) => !hidden && !listed.includes(flags));
 }
 
