@@ -7,6 +7,7 @@ import { applicationTestsOf, runOwnTests, STORE_AND_ADAPTER_TESTS } from "./own-
 import { shareOwnership } from "./ownership.js";
 import { compiled, typeUsesOf } from "./programs.js";
 import { isSince, RELEASES } from "./releases.js";
+import { shareShutdown } from "./shared-shutdown.js";
 import { mixSocketServers } from "./socket-io.js";
 import { FAILED_JOURNAL, type Incident, mergeOldCopies, RESTORED_BACKUP } from "./store/disks.js";
 import { importExport, recoverJournals, reopenStore, rollStore } from "./store/upgrades.js";
@@ -59,6 +60,7 @@ const ALL_CHECKS: readonly LiveCheck[] = [
   { title: "snapshot, config file and certificates", run: openStored },
   OWNERSHIP,
   { title: "socket.io servers of both", run: mixSocketServers },
+  { title: "shutdown calls of both in one process", run: bothWays(shareShutdown) },
   UPGRADE,
   {
     title: "upgrade at new addresses",

@@ -15,8 +15,6 @@ import type { RunningRequests } from "./running-requests.js";
 import { type AnyServer, ServerCloser } from "./server-closer.js";
 import { hurriedDrain } from "./without-grace-period.js";
 
-type Hook = "onDrain" | "onShutdown";
-
 /**
  * A call may join the `Shutdown` of another release's copy of the package, and get its `Deadlines`. So the public
  * members of these classes must stay compatible: see process-wide.ts.
@@ -30,7 +28,8 @@ export class ShutdownCall {
   readonly #closers: readonly ServerCloser[];
   readonly #requests: RunningRequests | undefined;
   readonly #endsProcess: boolean;
-  readonly #runningHooks = new Set<Hook>();
+  /** The names of the application's callbacks that are running. */
+  readonly #running = new Set<string>();
   #isAloneInDev = false;
   #countRunning = (): number => 0;
 
@@ -75,6 +74,7 @@ export class ShutdownCall {
   /** Runs an application callback, and reports any error that it throws. */
   callOut<T>(what: string, call: () => T | Promise<T>): Promise<T | undefined> {
     const reported = async (): Promise<T> => {
+      this.#running.add(what);
       try {
         return await call();
       } catch (error) {
@@ -82,16 +82,11 @@ export class ShutdownCall {
         if (this.#logger === SILENT_LOGGER)
           warnOnce(SILENT_LOGGER, `${what} failed: ${thrownText(error)}`);
         throw error;
+      } finally {
+        this.#running.delete(what);
       }
     };
     return this.peer?.callOut(what, reported) ?? new Callbacks().run(what, reported, SILENT_LOGGER);
-  }
-
-  async runHook(name: Hook): Promise<void> {
-    const hook = this.options[name];
-    this.#runningHooks.add(name);
-    await this.callOut(name, () => hook?.());
-    this.#runningHooks.delete(name);
   }
 
   /** Tells members and clients that this process takes no more work. */
@@ -106,12 +101,15 @@ export class ShutdownCall {
     this.#requests?.endKeepAlive();
   }
 
-  /** Closes the servers and runs `onDrain`. `others` are the peer's other calls. */
-  drain(deadlines: Deadlines, others: readonly ShutdownCall[]): Drain {
-    const { timeoutMs } = this.options;
+  /**
+   * Closes the servers and runs `onDrain`. `mayEndPolls` says that another call's `onShutdown` may end long polls, and
+   * `othersTimeoutMs` is the longest `timeoutMs` of those calls.
+   */
+  drain(deadlines: Deadlines, mayEndPolls: boolean, othersTimeoutMs = 0): Drain {
+    const { timeoutMs, onDrain } = this.options;
     const leftMs = deadlines.leftMs("drain", [timeoutMs]);
     const closing = this.#closers.map((closer) => closer.drain(this.#isAloneInDev ? 0 : undefined));
-    const prepared = [this.#starting, this.runHook("onDrain")];
+    const prepared = [this.#starting, this.callOut("onDrain", () => onDrain?.())];
     const drained = Promise.all([...prepared, ...closing]);
     const closed = waitAtMost(leftMs, () => drained).then(() => {
       for (const closer of this.#closers) this.#warnOfCut(closer.cutRequests());
@@ -122,15 +120,15 @@ export class ShutdownCall {
     }
     const awaitRequests = this.#awaitRequests.bind(this);
     const begun = { closers: this.#closers, leftMs, prepared, drained, closed, awaitRequests };
-    return hurriedDrain(this, begun, deadlines, others);
+    return hurriedDrain(this, begun, deadlines, mayEndPolls ? othersTimeoutMs : undefined);
   }
 
   /** Warns of the awaited requests outside the servers, and of the hooks, that the exit is about to cut. */
   onLeft(): void {
     this.#warnOfCut(this.#countRunning());
     // A caller of `shutDown` can still await the work of its `onDrain`, as `gossip run` awaits its program.
-    if (!this.#endsProcess) this.#runningHooks.delete("onDrain");
-    for (const name of this.#runningHooks)
+    const hooks = this.#endsProcess ? ["onDrain", "onShutdown"] : ["onShutdown"];
+    for (const name of hooks.filter((each) => this.#running.has(each)))
       warnOnce(this.#logger, `the shutdown has cut ${name} at its deadline: ${this.cure}`);
   }
 

@@ -146,14 +146,15 @@ export class Shutdown {
     await this.#awaitNotice(call.noticeMs, stated);
     await this.#urgency.awaitAllCalls(mayDrain);
     const deadlines = stated ?? new Deadlines(monotonicMs());
-    const others = this.#calls.filter((other) => other !== call);
-    return { call, deadlines, ...call.drain(deadlines, others) };
+    const cleaners = this.#calls.filter((other) => other !== call && other.options.onShutdown);
+    const longestMs = Math.max(0, ...cleaners.map(({ options }) => options.timeoutMs ?? 0));
+    return { call, deadlines, ...call.drain(deadlines, cleaners.length > 0, longestMs) };
   }
 
   /** Takes one call's steps between its drain and the leave. */
   async #prepareLeave(own: DrainingCall, all: readonly Promise<DrainingCall>[]): Promise<void> {
     const { call, deadlines } = own;
-    const { timeoutMs } = call.options;
+    const { timeoutMs, onShutdown } = call.options;
     const awaitAll = (part: keyof Drain): Promise<void> =>
       this.#urgency.awaitAllCalls(Promise.all(all.map(async (each) => await (await each)[part])));
     // A call's `timeoutMs` also limits its wait for the other calls' requests, which may be polls that it ends.
@@ -172,7 +173,7 @@ export class Shutdown {
     // A request that outlasted the hand-over may have started a stream. Both waits are one step, with one timeout.
     await this.#drainAdapters(deadlines, timeouts, spentMs);
     deadlines.onStepEnded("handOver", timeouts);
-    const cleanUp = call.runHook("onShutdown");
+    const cleanUp = call.callOut("onShutdown", () => onShutdown?.());
     await waitAtMost(deadlines.leftMs("onShutdown", [timeoutMs]), () => cleanUp);
     await own.leave;
   }

@@ -43,12 +43,15 @@ interface BegunDrain {
   readonly awaitRequests: (waitMs: number, longPollsMs?: number) => Promise<void>;
 }
 
-/** Decides which requests each later step waits for. `others` are the peer's other calls. */
+/**
+ * Decides which requests each later step waits for. `othersTimeoutMs` is the longest `timeoutMs` of the peer's other
+ * calls that have an `onShutdown`. It is undefined if there is no such call.
+ */
 export function hurriedDrain(
   call: Call,
   begun: BegunDrain,
   deadlines: Deadlines,
-  others: readonly Call[],
+  othersTimeoutMs: number | undefined,
 ): Drain {
   const { closers, leftMs, prepared, closed, awaitRequests } = begun;
   const { timeoutMs } = call.options;
@@ -62,14 +65,13 @@ export function hurriedDrain(
     awaitStreams(call, begun),
   ]);
   // Another call's `onShutdown` may end the long polls at these servers. It waits longer for them under `timeoutMs`.
-  const cleaners = others.filter(({ options }) => options.onShutdown);
-  const timeouts = [call, ...cleaners].map(({ options }) => options.timeoutMs ?? 0);
+  const requestsEndMs = Math.max(LONG_POLLS_MS, timeoutMs ?? 0, othersTimeoutMs ?? 0);
   const closedExceptPolls = async (signal: AbortSignal): Promise<void> => {
-    await Promise.race([closed, pause(Math.max(LONG_POLLS_MS, ...timeouts), signal)]);
+    await Promise.race([closed, pause(requestsEndMs, signal)]);
     await Promise.all([...prepared, ...closers.map((each) => each.onlyPollsRun(signal))]);
   };
   return {
-    handOver: cleaners.length > 0 ? waitAtMost(leftMs, closedExceptPolls) : closed,
+    handOver: othersTimeoutMs === undefined ? closed : waitAtMost(leftMs, closedExceptPolls),
     ownOnShutdown: Promise.all([closed, everyOnShutdown]),
     everyOnShutdown,
     leave: awaitRequests(requestsMs),
