@@ -38,7 +38,8 @@ export interface Command {
   readonly order: (client: Client, words: Words) => Order;
   /** An upper bound on the number of keys. Default 1. */
   readonly keyCount?: (client: Client, words: Words) => number;
-  readonly isScript?: boolean;
+  /** Whether the command is a script that may well be refused, which only running it can show. */
+  readonly isDoubtful?: (client: Client, words: Words) => boolean;
   readonly run: (client: Client, words: Words) => Reply | Promise<Reply>;
   /** Splits the command into single-key parts, which a transaction groups by key. Only commands with keys have it. */
   readonly plan?: (client: Client, words: Words) => Plan;

@@ -56,7 +56,9 @@ const LISTING_COMMANDS: Commands = {
 function script(isSha: boolean): Command {
   const plan = ({ services, database }: Client, words: Words): Plan =>
     services.scripts.plan(database, words, isSha);
-  return { ...planned(-3, plan), isScript: true };
+  const isDoubtful = ({ services }: Client, words: Words): boolean =>
+    !services.scripts.isTrusted(words, isSha);
+  return { ...planned(-3, plan), isDoubtful };
 }
 
 const SCRIPT_COMMANDS: Commands = {

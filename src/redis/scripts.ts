@@ -64,7 +64,7 @@ export class Scripts {
 
   /** Remembers a script, and returns its SHA-1. */
   load(source: string): string {
-    const sha = createHash("sha1").update(source, "latin1").digest("hex");
+    const sha = shaOf(source);
     if (this.#scripts.has(sha)) return sha;
     checkValueSize(source.length);
     if (source.startsWith("#!")) throw new Refusal("a script with a #! line", "remove that line");
@@ -80,6 +80,12 @@ export class Scripts {
       this.#bytes -= SCRIPT_BYTES + old.source.length;
     }
     return sha;
+  }
+
+  /** Whether the call declares one key, and its script has run at this agent and was never refused. */
+  isTrusted([, given = "", count]: readonly string[], isSha: boolean): boolean {
+    const script = this.#scripts.get(isSha ? given.toLowerCase() : shaOf(given));
+    return count === "1" && script?.record === "accepted";
   }
 
   /** Plans EVAL, or with `isSha` EVALSHA. */
@@ -117,10 +123,19 @@ export class Scripts {
       place = trial.firstPlace;
       if (place === undefined) return { parts: [], combine: () => reply };
     }
-    const run: Run = (cell) => evaluate(new ScriptRun(database, cell, place));
+    const run: Run = (cell) => {
+      const reply = evaluate(new ScriptRun(database, cell, place));
+      if (script.record !== "refused")
+        script.record = reply instanceof Refusal ? "refused" : "accepted";
+      return reply;
+    };
     const command = { arity: 2, isRead: false, isScript: true, run };
     return planOf(partOf(place.database, place.key, command));
   }
+}
+
+function shaOf(source: string): string {
+  return createHash("sha1").update(source, "latin1").digest("hex");
 }
 
 function failUnknown(): never {

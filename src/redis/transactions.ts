@@ -39,13 +39,18 @@ export function enqueue(
   transaction.keyCount += command.keyCount?.(client, words) ?? 1;
 }
 
-/** Whether all commands name keys, and none is a script. Such a transaction starts all its work at once. */
-function isPlain(queued: readonly Queued[]): boolean {
-  return queued.every(({ command }) => command.plan !== undefined && !command.isScript);
+/** Whether all commands name keys, and none is a doubtful script. Such a transaction starts all its work at once. */
+function isPlain(client: Client, queued: readonly Queued[]): boolean {
+  return queued.every(({ command }) => command.plan) && !hasDoubtfulScript(client, queued);
 }
 
-function orderOfExec({ transaction, watched }: Client): Order {
-  return watched === undefined && isPlain(transaction?.queued ?? []) ? "keys" : "alone";
+function hasDoubtfulScript(client: Client, queued: readonly Queued[]): boolean {
+  return queued.some(({ command, words }) => command.isDoubtful?.(client, words));
+}
+
+function orderOfExec(client: Client): Order {
+  const { transaction, watched } = client;
+  return watched === undefined && isPlain(client, transaction?.queued ?? []) ? "keys" : "alone";
 }
 
 function exec(client: Client): Promise<Reply> {
@@ -119,8 +124,9 @@ async function runAtOnce(
   watched: Client["watched"],
 ): Promise<Reply> {
   const { database, name } = client;
+  const isDoubtful = hasDoubtfulScript(client, queued);
   const plans = queued.map((each) => planInTransaction(client, each));
-  const result = await runPlans(client, plans, watched);
+  const result = await runPlans(client, plans, watched, isDoubtful);
   if (!isList(result)) {
     // Undo any SELECT or CLIENT SETNAME. Skip this for a plain transaction: it has neither, and later commands may
     // already have changed the database or the name.
@@ -144,6 +150,7 @@ function runPlans(
   { services: { keyspace, figures } }: Client,
   plans: readonly (Plan | undefined)[],
   watched: Client["watched"],
+  isDoubtful: boolean,
 ): Reply | Promise<Reply> {
   const parts: Part[] = [];
   for (const plan of plans) {
@@ -159,12 +166,12 @@ function runPlans(
   if (watched && (watched.hasSecondKey || !isOneKey)) return secondKeyRefusal();
   if (isOneKey) return keyspace.run(joined(place, parts), watched?.watch);
   figures.warnOnce(KEY_BY_KEY);
-  return parts.some(isScript) ? runScriptsFirst(keyspace, parts) : runParts(keyspace, parts);
+  return isDoubtful ? runScriptsFirst(keyspace, parts) : runParts(keyspace, parts);
 }
 
 /**
- * Runs the keys that have scripts first. A script's refusal shows only when it runs, and the other keys must still be
- * unchanged then.
+ * Runs the keys of scripts first, so that the other keys are still unchanged if the scripts are refused. Trusted scripts
+ * skip this, because it delays a session's write behind a busy index, and that write could then undo a later logout.
  */
 async function runScriptsFirst(keyspace: Keyspace, parts: readonly Part[]): Promise<Reply> {
   const first = groupsOf(parts)

@@ -164,3 +164,21 @@ test.each([
     await run(flood);
   }
 });
+
+test("in a transaction, other keys wait for a script only if it is new or has been refused", async () => {
+  const { sim, stores, run } = await cluster(3);
+  const connect = agentOf(sim.peer(0).peer, stores[0]);
+  const [writer, reader] = [connect(), connect()];
+  const script = "redis.call('INCR', KEYS[1]) redis.call('INCR', ARGV[1])";
+  const readDuringExec = async (value, scriptKey) => {
+    await run(writer("MULTI", `SET session ${value}`, ["EVAL", script, "1", "index", scriptKey]));
+    const [, [found]] = await run(Promise.all([writer("EXEC"), reader("GET session")]));
+    return found;
+  };
+  await run(writer("SET session old"));
+  expect(await readDuringExec("first", "index")).toBe("$old");
+  expect(await readDuringExec("second", "index")).toBe("$second");
+  await run(writer(["EVAL", script, "1", "index", "other"]));
+  expect(await readDuringExec("third", "other")).toBe("$second");
+  expect(await run(reader("GET session"))).toEqual(["$second"]);
+});
