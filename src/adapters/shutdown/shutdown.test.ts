@@ -188,6 +188,12 @@ test.each([
     { options: { timeoutMs: 25_000 } },
     9,
   ],
+  [
+    "ends that long poll after 6 s even if timeoutMs is infinite",
+    { hasServers: true, timeoutMs: Infinity },
+    { endsPolls: true },
+    6,
+  ],
   ["waits for a POST at another call's server", { hasServers: true, method: "POST" }, {}, 13],
   ["waits for another call's requests", { method: "POST" }, {}, 13],
   [

@@ -65,7 +65,9 @@ export function hurriedDrain(
     awaitStreams(call, begun),
   ]);
   // Another call's `onShutdown` may end the long polls at these servers. It waits longer for them under `timeoutMs`.
-  const requestsEndMs = Math.max(LONG_POLLS_MS, timeoutMs ?? 0, othersTimeoutMs ?? 0);
+  // An infinite one does not count, because the polls would then never end.
+  const timeouts = [timeoutMs ?? 0, othersTimeoutMs ?? 0].filter(Number.isFinite);
+  const requestsEndMs = Math.max(LONG_POLLS_MS, ...timeouts);
   const closedExceptPolls = async (signal: AbortSignal): Promise<void> => {
     await Promise.race([closed, pause(requestsEndMs, signal)]);
     await Promise.all([...prepared, ...closers.map((each) => each.onlyPollsRun(signal))]);
