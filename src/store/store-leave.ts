@@ -34,9 +34,9 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
 
 /**
  * Whether keys of the store would be lost unless this member leaves gracefully. A graceful leave saves such keys by
- * writing them to disk, or by handing them to workers that have not opened the store. Always false for a store that
- * evicts. A member that is still starting does not count as such a worker. Otherwise every ordinary deploy would hurry
- * the shutdown, and cut running requests short.
+ * writing them to disk, or by handing them to members that have not opened the store. Always false for a store that
+ * evicts. A starting member that has opened the store does not count, because it gets its copies without the leave.
+ * Otherwise every ordinary deploy would hurry the shutdown, and cut running requests short.
  */
 export function dependsOnLeave(
   store: StoreState,
@@ -46,7 +46,7 @@ export function dependsOnLeave(
   if (rules.whenFull === "evict" || directory.hasTaker || copiesWithKeys(store).length === 0)
     return false;
   const isSavedByStop = context.storeFolder !== undefined && !rules.journal;
-  return isSavedByStop || youngestHeirsFirst(context, isWorker).length > 0;
+  return isSavedByStop || heirCandidates(context).some((heir) => !directory.holders.has(heir));
 }
 
 /**

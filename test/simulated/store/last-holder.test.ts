@@ -92,16 +92,16 @@ test.each([
   },
 );
 
-test("a sole holder hurries its shutdown if another member takes work, but not while that member starts", async () => {
+test("a sole holder hurries its shutdown for a starting member, until that member has opened the store", async () => {
   const optionsOf = (index) => (index === 1 ? { ready: "manual" } : undefined);
   const { sim, olds, next, start } = await holders(1, { optionsOf });
   const { stores } = olds[0].peer.runtime.features;
   start();
   await sim.runForAsync(3_000);
-  expect(stores.dependOnLeave).toBe(false);
-  next.peer.setReady();
-  await sim.runForAsync(1_000);
   expect(stores.dependOnLeave).toBe(true);
+  open(next);
+  await sim.runForAsync(1_000);
+  expect(stores.dependOnLeave).toBe(false);
 });
 
 test("a holder that becomes the last holder late in its shutdown still waits for a successor", async () => {
