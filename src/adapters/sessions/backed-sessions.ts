@@ -110,19 +110,13 @@ export class BackedSessions implements SessionStorage {
     this.#enqueue(id, "touch", () => this.#touches.extend(id, session)).catch(this.#onNotExtended);
   }
 
-  /**
-   * Sets a row's lifetime, and with `savesCookie` also its cookie. Resolves when the response may be sent, which is
-   * usually at once.
-   */
-  async touchRow(id: string, session: HostObject, savesCookie: boolean): Promise<void> {
-    // A later touch must not replace the queued save of a cookie.
-    const kind = savesCookie ? "cookie" : "touch";
-    const touch = (): Promise<void> =>
-      savesCookie ? this.#touches.saveCookie(id, session) : this.#touches.touch(id, session);
+  /** Sets a row's lifetime. Resolves when the response may be sent, which is usually at once. */
+  async touchRow(id: string, session: HostObject): Promise<void> {
+    const touch = (): Promise<void> => this.#touches.touch(id, session);
     // With `disableTouch`, only a touch that shortens the session gets here. It is a save, and fails like one.
-    if (this.backing.isTouchDisabled) return await this.#enqueue(id, kind, touch);
-    if (!this.backing.canTouch && !savesCookie) return;
-    const touched = this.#enqueue(id, kind, touch).catch(this.#onNotExtended);
+    if (this.backing.isTouchDisabled) return await this.#enqueue(id, "touch", touch);
+    if (!this.backing.canTouch) return;
+    const touched = this.#enqueue(id, "touch", touch).catch(this.#onNotExtended);
     // The user's next request may reach a process that uses only the backing store.
     if (!this.#copies.areRead) await touched;
   }

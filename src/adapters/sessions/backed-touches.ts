@@ -37,29 +37,15 @@ export class BackedTouches {
     if (stored) await this.#write(id, stored, session?.cookie);
   }
 
-  /**
-   * Rewrites the stored row with the session's current cookie, because `touch` in most stores keeps the old `maxAge`.
-   */
-  async saveCookie(id: string, session: HostObject): Promise<void> {
-    const stored = await this.#read(id);
-    if (stored) await this.#write(id, stored, session.cookie, false);
-  }
-
-  async #write(
-    id: string,
-    stored: HostObject,
-    cookie: HostObject,
-    usesTouch = this.#backing.canTouch,
-    attempt = 1,
-  ): Promise<void> {
+  async #write(id: string, stored: HostObject, cookie: HostObject, attempt = 1): Promise<void> {
     const session = { ...stored, cookie };
-    if (usesTouch) await this.#backing.touch(id, session);
+    if (this.#backing.canTouch) await this.#backing.touch(id, session);
     else await this.#backing.set(id, session);
     if (await this.#logouts.endIfMarked(id)) return;
     const copy = await this.#readCopy(id);
     if (copy === null || onlyExtends(stored, copy)) return;
     if (attempt === MAX_ATTEMPTS) throw tooManyConflicts();
-    await this.#write(id, copy, copy.cookie, usesTouch, attempt + 1);
+    await this.#write(id, copy, copy.cookie, attempt + 1);
   }
 
   async #read(id: string): Promise<HostObject> {

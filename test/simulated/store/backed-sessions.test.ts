@@ -22,8 +22,8 @@ test("with a backing database, `sessionStore` makes one database write for a log
   expect(database.calls).toEqual(["set"]);
 });
 
-test.each(["backing", "both", "cluster"])(
-  'with readFrom: "%s", a request that changes only maxAge stores it in the row too',
+test.each(["both", "cluster"])(
+  'with readFrom: "%s", a request that changes only maxAge stores it in the copy, and only touches the row',
   async (readFrom) => {
     const { sim, database, here, there, run, load } = await withLogin([readFrom, readFrom]);
     const loaded = await load();
@@ -31,7 +31,8 @@ test.each(["backing", "both", "cluster"])(
     await run(here.touch("id", loaded.touch(), () => {}));
     await sim.runForAsync(1_000);
     const expected = { user: "ada", cookie: { originalMaxAge: 720 * HOUR_MS } };
-    expect([await load(there), database.sessionOf("id")]).toMatchObject([expected, expected]);
+    expect(await load(there)).toMatchObject(expected);
+    expect(database.calls.slice(1)).not.toContain("set");
   },
 );
 
