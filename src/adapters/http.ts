@@ -41,10 +41,11 @@ export type HealthHandler = (
 
 /** Returns whether the peer takes work: it is part of the cluster, ready, serving and not cordoned. */
 export function readinessOf(peer: Peer): Readiness {
-  const { isJoined, isCutOff, reason } = peer.health();
+  const { isJoined, isCutOff, stage, reason } = peer.health();
   // A peer that has lost contact with all other members stays ready, because it may be the only survivor. A peer that
   // lost contact during its join is not ready, because it can serve no store or shard.
-  const isSurvivor = isCutOff === true && new AdapterHost(peer).hasJoined;
+  // The stage counts too, because a peer of the legacy protocol on a fixed port never completes its join.
+  const isSurvivor = isCutOff === true && (stage === "agreed" || new AdapterHost(peer).hasJoined);
   if (!isJoined && !isSurvivor)
     return { isReady: false, reason: reason ?? "it is not part of a cluster" };
   const own = peer.members().get(peer.address);

@@ -46,6 +46,17 @@ test("a peer whose seeds do not answer is not ready, and the reason mentions the
   });
 });
 
+test('the survivor of a cluster with failureDetection: "immediate" stays ready on a fixed port', async () => {
+  const options = { failureDetection: "immediate" } as const;
+  const [seed, former] = [await startPeer(options), await startPeer(options)];
+  await former.stop();
+  const peer = await startPeer({ ...options, address: former.address, seeds: [seed.address] });
+  await expect.poll(() => peer.health().stage).toBe("agreed");
+  await seed.stop();
+  await expect.poll(() => peer.health().isCutOff).toBe(true);
+  expect(readinessOf(peer)).toEqual({ isReady: true });
+});
+
 test("healthHandler passes requests for other paths to the next handler", async () => {
   const [peer] = await startCluster(2);
   const handler = healthHandler(peer, { readyPath: "/healthy" });
