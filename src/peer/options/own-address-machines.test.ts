@@ -43,6 +43,20 @@ test("a machine that gets no network starts on loopback after the wait, with a w
   expect(warn).toHaveBeenLastCalledWith({}, expect.stringContaining("advertises 127.0.0.1"));
 });
 
+test("a machine without a network stops waiting once its seed source answers", async () => {
+  setIps();
+  const source = vi.fn(async () => ["127.0.0.1:7947"]).mockRejectedValueOnce(new Error("starting"));
+  const warn = vi.fn();
+  expect(await detect({ seeds: [source], aloneAfterMs: 2_000 }, warn)).toBe("127.0.0.1:0");
+  expect(warn).toHaveBeenLastCalledWith({}, expect.stringContaining("the start waits"));
+});
+
+test("a start with a signal does not wait for the network, because the signal may be a timeout", async () => {
+  setIps();
+  const signal = AbortSignal.timeout(100);
+  expect(await detect({ seeds: ["host-2:7946"], signal })).toBe("127.0.0.1:0");
+});
+
 test.each([[[]], [["127.0.0.1:7946"]]])(
   "a machine without a network does not wait if its seeds are %j",
   async (seeds) => {

@@ -26,7 +26,7 @@ const MAX_TARGETS = 16;
 const NETWORK_WAIT_MS = 15_000;
 /** The same wait in production. After a power cut, a switch or a DHCP server may boot minutes later than the machine. */
 const PRODUCTION_NETWORK_WAIT_MS = 300_000;
-const NETWORK_POLL_MS = 250;
+const NETWORK_POLL_MS = 500;
 const NO_NETWORK = "this machine has no network address, and the seeds cannot be looked up";
 const PRIVATE_NETWORKS = [
   "10.0.0.0/8",
@@ -88,17 +88,20 @@ function hasOnlyLoopbackSeeds(options: ResolvedOptions): boolean {
   return seeds.every((seed) => isLoopback(parseListenAddress(seed)?.host ?? ""));
 }
 
-/** Resolves with true once the machine has an address to advertise. Warns and resolves with false if it gets none. */
+/**
+ * Resolves with true once the machine has an address to advertise, or the seeds can be looked up. Warns and resolves
+ * with false if neither happens in time.
+ */
 async function waitForNetwork(options: ResolvedOptions): Promise<boolean> {
   const { aloneAfterMs = Infinity, logger, signal } = options;
   const isProduction = process.env["NODE_ENV"] === "production";
-  const waitMs = Math.min(
-    aloneAfterMs,
-    isProduction ? PRODUCTION_NETWORK_WAIT_MS : NETWORK_WAIT_MS,
-  );
+  const usualMs = isProduction ? PRODUCTION_NETWORK_WAIT_MS : NETWORK_WAIT_MS;
+  // The signal may be a timeout, which the wait would turn into a failed start.
+  const waitMs = signal === undefined ? Math.min(aloneAfterMs, usualMs) : 0;
   const endAtMs = monotonicMs() + waitMs;
-  warnOnce(logger, `${NO_NETWORK}: the start waits up to ${waitMs} ms for the network`);
-  while (candidateIps(options).length === 0) {
+  if (waitMs > 0)
+    warnOnce(logger, `${NO_NETWORK}: the start waits up to ${waitMs} ms for the network`);
+  do {
     if (monotonicMs() >= endAtMs) {
       const remedy =
         "restart it once the network is up, or set advertiseAddress (GOSSIP_ADVERTISE)";
@@ -109,8 +112,7 @@ async function waitForNetwork(options: ResolvedOptions): Promise<boolean> {
       return false;
     }
     await new Promise<void>((resolve) => setTimer(resolve, NETWORK_POLL_MS));
-    signal?.throwIfAborted();
-  }
+  } while (candidateIps(options).length === 0 && (await routesToSeeds(options)).hasUnknownSeed);
   return true;
 }
 
