@@ -10,7 +10,7 @@ import {
   SessionAwareAdapter,
 } from "socket.io-adapter";
 import { knownOptions } from "../base/input/call-options.js";
-import { clearTimeout, setTimeout } from "../base/platform-timers.js";
+import { clearTimeout, pause, setTimeout } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";
 import { checkDuration } from "./common/option-checks.js";
@@ -21,6 +21,8 @@ import { type Receiver, SocketServers } from "./sockets/socket-servers.js";
  * receipt, because socket.io checks for them only at the sender.
  */
 const RESERVED_EVENTS: ReadonlySet<unknown> = new Set(["connect", "connection", "new_namespace"]);
+/** How long `close` waits for the responses to pending calls. */
+const CLOSE_WAIT_MS = 500;
 
 /** The part of a socket.io namespace that the adapter uses. */
 export interface SocketNamespace {
@@ -220,12 +222,14 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
   }
 
   /**
-   * Waits for pending calls, such as `fetchSockets` in a `disconnect` listener, so that the peer does not leave too
-   * early.
+   * Waits briefly for pending calls, such as `fetchSockets` in a `disconnect` listener, so that the peer does not leave
+   * too early. A silent server must not use up the shutdown's grace period.
    */
   override async close(): Promise<void> {
     this.#servers.remove(this.nsp.name, this);
-    await Promise.all(this.#gatherings);
+    const over = new AbortController();
+    await Promise.race([Promise.all(this.#gatherings), pause(CLOSE_WAIT_MS, over.signal)]);
+    over.abort();
   }
 
   protected override async doPublish({ type, ...message }: ClusterMessage): Promise<string> {

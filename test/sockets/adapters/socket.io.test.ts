@@ -113,6 +113,13 @@ test("fetchSockets at a closed socket.io server gets its answers even if the pee
   expect(await servers[0].fetchSockets()).toHaveLength(2);
 });
 
+test("io.close does not wait for the timeout of a call that no server answers", async () => {
+  const onEnded = vi.fn();
+  servers[0].serverSideEmit("unheard", onEnded);
+  await servers[0].close();
+  expect(onEnded).not.toHaveBeenCalled();
+});
+
 test("fetchSockets does not fail if its own peer stops before the answers arrive", async () => {
   const fetched = servers[0].timeout(100).fetchSockets();
   await peers[0].stop();
