@@ -79,5 +79,5 @@ function show(answer: DiagnoseResponse, { header }: ClientFlags): void {
   const { notes = [], survivals = [] } = header ? (answer.setup ?? {}) : {};
   if (header) console.log(verdictOf(answer));
   for (const survival of survivals) showSurvival(survival);
-  showFindings([...answer.findings, ...notes]);
+  showFindings([...answer.findings, ...notes], { header });
 }

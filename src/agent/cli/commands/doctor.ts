@@ -59,7 +59,7 @@ function show(
   hasStrictNotes: boolean,
 ): void {
   const { notes = [], survivals = [] } = setup ?? {};
-  showFindings(findings);
+  showFindings(findings, { header });
   if (!header) return;
   showFindings(notes);
   for (const survival of survivals) showSurvival(survival);

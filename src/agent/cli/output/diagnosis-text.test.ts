@@ -18,3 +18,11 @@ test("a finding that several members share is printed once, with all their addre
     "remedy: r",
   ]);
 });
+
+test("with --no-header, each member keeps its own line for scripts", () => {
+  using log = vi.spyOn(console, "log").mockReturnValue();
+  const shared = { severity: "warning", check: "no-keys", name: "", problem: "p", remedy: "r" };
+  const findings = ["a:1", "b:1"].map((address) => ({ ...shared, address }));
+  showFindings(findings, { header: false });
+  expect(log).toHaveBeenCalledWith("warning   no-keys  b:1: p");
+});

@@ -3,12 +3,15 @@
 import { printable } from "gossip/internal/peer.js";
 import type { Finding, StoreSurvival } from "../../gen/gossip/admin/v1/admin_pb.js";
 
-/** Prints the findings. A finding that several members share is printed once, and names all of them. */
-export function showFindings(findings: readonly Finding[]): void {
+/**
+ * Prints the findings. A finding that several members share is printed once, and names all of them. Without `header`,
+ * each member keeps its own line, because scripts read that output.
+ */
+export function showFindings(findings: readonly Finding[], { header = true } = {}): void {
   const groups = new Map<string, { readonly first: Finding; readonly others: Finding[] }>();
   for (const finding of findings) {
     const { severity, check, problem, remedy } = finding;
-    const key = JSON.stringify([severity, check, problem, remedy]);
+    const key = header ? JSON.stringify([severity, check, problem, remedy]) : String(groups.size);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, { first: finding, others: [] });
     else group.others.push(finding);
