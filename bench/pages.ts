@@ -5,6 +5,7 @@
 //   --contender redis,gossip,gossip:relaxed
 //                              ":relaxed" sets tolerance and touchAfterMs; Redis counts exactly and always touches
 //                              ":callers" sets hold: false, and three further processes hold the stores
+//                              protocol uses the libraries for Redis, with an agent beside each replica
 //                              also memory (which shares nothing), revisions, and folders with a build;
 //                              gossip,gossip shows how well two equal builds agree
 //                              postgres has its sessions in connect-pg-simple, and postgres:backing has that store as

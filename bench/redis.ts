@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 import { Redis } from "ioredis";
 import { median } from "../src/verification/experiments/statistics.js";
 import { startBroker } from "./messages/brokers.js";
-import { startAgent } from "./support/agent.js";
+import { startRedisAgents } from "./support/agent.js";
 import { residentMbOf } from "./support/process-figures.js";
 import { printTable } from "./support/report.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
@@ -34,17 +34,6 @@ const WORKLOADS = {
   "ZINCRBY among 10,000": [48, (redis) => redis.zincrby("scores", 1, any())],
 };
 
-async function startAgents() {
-  const agents = [];
-  for (const _ of range(3)) {
-    const seeds = agents.map(({ address }) => `--seed=${address}`);
-    const agent = await startAgent(".", "127.0.0.1:0", "--redis=127.0.0.1:0", ...seeds);
-    const { redis } = JSON.parse(await agent.lines.next((text) => text.includes("Redis protocol")));
-    agents.push(Object.assign(agent, { redis }));
-  }
-  return agents;
-}
-
 async function connect(addresses) {
   const scripts = { limit: { numberOfKeys: 1, lua: LIMITER } };
   const clients = addresses.map((address) => new Redis(`redis://${address}`, { scripts }));
@@ -64,7 +53,7 @@ async function rateOf(clients, [inFlight, command]) {
   return (1_000 * count) / (performance.now() - startMs);
 }
 
-const [broker, agents] = [await startBroker("redis"), await startAgents()];
+const [broker, agents] = [await startBroker("redis"), await startRedisAgents(3)];
 await sleep(IDLE_MS);
 const idleMb = median(agents.map(({ process }) => residentMbOf([process.pid])));
 const teams = [await connect(agents.map(({ redis }) => redis)), await connect([broker.address])];

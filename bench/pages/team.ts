@@ -4,19 +4,20 @@ import { PostgresServer } from "../../test/engines/support/postgres-server.js";
 import type { Child } from "../../test/support/child.js";
 import { callAll, ProcessCluster } from "../../test/support/process-cluster.js";
 import { freePort, startBroker } from "../messages/brokers.js";
+import { startRedisAgents } from "../support/agent.js";
 import { checkoutOf } from "../support/builds.js";
 import type { Network } from "./network.js";
 import type { Place } from "./stores.js";
 
 export const REPLICAS = 3;
 const HOLDERS = 3;
-const KINDS = ["redis", "memory", "postgres", "postgres:backing"];
+const KINDS = ["redis", "protocol", "memory", "postgres", "postgres:backing"];
 
 export interface Team {
   readonly name: string;
   readonly replicas: readonly Child[];
   readonly ports: readonly number[];
-  /** The processes of the replicas, and of their server or holders. */
+  /** The processes of the replicas, and of their server, agents or holders. */
   pids(): number[];
   stop(): Promise<void>;
 }
@@ -26,6 +27,7 @@ export async function startTeam(name: string, network: Network): Promise<Team> {
   const build = name.replace(/:(relaxed|callers)$/, "");
   const checkout = await checkoutOf(kind === "gossip" ? build : "gossip");
   const broker = await startBroker(name);
+  const agents = await startRedisAgents(kind === "protocol" ? REPLICAS : 0);
   const postgres = kind.startsWith("postgres") ? await PostgresServer.start() : undefined;
   await postgres?.createSessionTable();
   const databaseUrl = postgres && (await urlThrough(network, postgres.url));
@@ -45,15 +47,15 @@ export async function startTeam(name: string, network: Network): Promise<Team> {
       isRelaxed,
       hold,
       databaseUrl,
-      seed,
+      seed: agents[index]?.redis ?? seed,
       address,
       advertiseAddress,
     };
-    ports.push(await member.call("start", kind, place));
+    ports.push(await member.call("start", kind === "protocol" ? "redis" : kind, place));
     seed ??= advertiseAddress;
   }
   await callAll(members, "ready");
-  const children = broker ? [...members, broker.server] : members;
+  const children = [...members, ...agents, ...(broker ? [broker.server] : [])];
   return {
     name,
     replicas: members.slice(holderCount),

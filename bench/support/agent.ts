@@ -10,3 +10,15 @@ export async function startAgent(checkout: string, listen: string, ...flags: str
   const { address, admin } = JSON.parse(line);
   return Object.assign(child, { address, admin });
 }
+
+/** Starts a cluster of this checkout's agents with `--redis`. Each agent's `redis` is the address of that port. */
+export async function startRedisAgents(count: number) {
+  const agents = [];
+  while (agents.length < count) {
+    const seeds = agents.map(({ address }) => `--seed=${address}`);
+    const agent = await startAgent(".", "127.0.0.1:0", "--redis=127.0.0.1:0", ...seeds);
+    const { redis } = JSON.parse(await agent.lines.next((text) => text.includes("Redis protocol")));
+    agents.push(Object.assign(agent, { redis }));
+  }
+  return agents;
+}
