@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { gossip } from "../../support/command.js";
 import { testFolder } from "../../support/folder.js";
+import { freePorts } from "../../support/hosts.js";
 import { startPeer } from "../../support/peers.js";
 
 test("`store get --join` reads a replica's key", async () => {
@@ -26,7 +27,9 @@ test("--join reads the address, the cluster's name and the keys from the file in
   expect(stdout).toContain(address);
 });
 
-test("--join reaches the application in GOSSIP_LISTEN, although GOSSIP_CONFIG describes another cluster", async () => {
+test("--join reaches the application in GOSSIP_LISTEN, although GOSSIP_CONFIG describes another cluster", {
+  tags: "slow",
+}, async () => {
   const [application, agent] = [await startPeer(), await startPeer({ cluster: "infrastructure" })];
   const config = join(testFolder(), "gossip.json");
   writeFileSync(config, JSON.stringify({ cluster: "infrastructure", seeds: [agent.address] }));
@@ -35,13 +38,26 @@ test("--join reaches the application in GOSSIP_LISTEN, although GOSSIP_CONFIG de
   expect(stdout).toContain(application.address);
 });
 
-test("--join reaches an agent that has its address in GOSSIP_LISTEN, and its cluster's name in GOSSIP_CONFIG", {
+test("--join offers the keys in GOSSIP_CONFIG at once to the agent in GOSSIP_LISTEN", async () => {
+  const [key, folder] = [randomBytes(32).toString("base64"), testFolder()];
+  const agent = await startPeer({ keys: [key] });
+  const [config, keysFile] = [join(folder, "gossip.json"), join(folder, "keys")];
+  writeFileSync(keysFile, key, { mode: 0o600 });
+  writeFileSync(config, JSON.stringify({ keysFile }));
+  const env = { GOSSIP_LISTEN: agent.address, GOSSIP_CONFIG: config };
+  const { stdout } = await gossip(["members", "--join"], { env });
+  expect(stdout).toContain(agent.address);
+  expect(Object.values(agent.stats().tlsRefused).filter(Boolean)).toEqual([]);
+});
+
+test("--join uses the seeds in GOSSIP_CONFIG if nothing listens at GOSSIP_LISTEN", {
   tags: "slow",
 }, async () => {
   const { address } = await startPeer({ cluster: "shop" });
+  const [port] = await freePorts(1);
   const config = join(testFolder(), "gossip.json");
-  writeFileSync(config, JSON.stringify({ cluster: "shop" }));
-  const env = { GOSSIP_LISTEN: address, GOSSIP_CONFIG: config };
+  writeFileSync(config, JSON.stringify({ cluster: "shop", seeds: [address] }));
+  const env = { GOSSIP_LISTEN: `127.0.0.1:${port}`, GOSSIP_CONFIG: config };
   const { stdout } = await gossip(["members", "--join"], { env });
   expect(stdout).toContain(address);
 });

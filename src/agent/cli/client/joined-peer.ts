@@ -24,7 +24,7 @@ import { takesLonger } from "./takes-longer.js";
 const REGISTRY_TIMEOUT_MS = 2_000;
 /** The maximum number of such waits. The wait is repeated only while entries are still being transferred. */
 const MAX_REGISTRY_WAITS = 30;
-/** How long the command tries to join with only the `GOSSIP_` variables, before it also tries the config file. */
+/** How long the command tries to join with one set of options, before it also tries the next. */
 const HEAD_START_MS = 2_000;
 
 interface TlsFlags {
@@ -83,22 +83,30 @@ async function agentOptions(variables: Variables): Promise<PeerOptions | undefin
 }
 
 /**
- * `GOSSIP_LISTEN` may belong to an application, while the config file belongs to an unrelated agent on the same host. Or
- * both belong to one agent. Only an attempt shows which is true, and the application comes first.
+ * `GOSSIP_LISTEN` and the config file may belong to one agent. Or the variable belongs to an application, and the file
+ * to an unrelated agent on the same host. Only an attempt shows which is true. The file's seeds come last, because they
+ * may lead to the unrelated cluster.
  */
-async function startAsReplicaOrAgent(variables: Variables, asAgent: PeerOptions): Promise<Peer> {
+async function startAsAgentOrReplica(variables: Variables, asAgent: PeerOptions): Promise<Peer> {
   const over = new AbortController();
-  const { signal } = over;
-  const replica = (async () => await Peer.start({ ...optionsFromEnv(variables), signal }))();
-  if (!(await takesLonger(replica, HEAD_START_MS).catch(() => true))) return await replica;
-  const agent = Peer.start({ ...asAgent, signal });
-  const peer = await Promise.any([replica, agent]).catch(() => agent);
+  const withoutFileSeeds = variables["GOSSIP_SEEDS"] ? asAgent : { ...asAgent, seeds: [] };
+  const choices = [() => withoutFileSeeds, () => optionsFromEnv(variables), () => asAgent];
+  const start = async (choice: () => PeerOptions): Promise<Peer> =>
+    await Peer.start({ ...choice(), signal: over.signal });
+  const starts: Promise<Peer>[] = [];
+  for (const choice of choices) {
+    starts.push(start(choice));
+    if (!(await takesLonger(Promise.any(starts), HEAD_START_MS).catch(() => true))) break;
+  }
+  const peer = await Promise.any(starts).catch(({ errors }: AggregateError) => {
+    throw errors.at(-1);
+  });
   over.abort();
-  const leaveIfUnused = async (start: Promise<Peer>): Promise<void> => {
-    const started = await start;
+  const leaveIfUnused = async (starting: Promise<Peer>): Promise<void> => {
+    const started = await starting;
     if (started !== peer) await started.leave();
   };
-  void Promise.allSettled([replica, agent].map(leaveIfUnused));
+  void Promise.allSettled(starts.map(leaveIfUnused));
   return peer;
 }
 
@@ -113,7 +121,7 @@ async function startPeer({ tlsCa, tlsCert, tlsKey }: TlsFlags): Promise<Peer> {
   const asAgent = await agentOptions(variables);
   try {
     if (asAgent !== undefined && variables["GOSSIP_LISTEN"])
-      return await startAsReplicaOrAgent(variables, asAgent);
+      return await startAsAgentOrReplica(variables, asAgent);
     return await Peer.start(asAgent ?? optionsFromEnv(variables));
   } catch (cause) {
     if (thrownCode(cause) !== "SEED_UNREACHABLE") throw cause;
