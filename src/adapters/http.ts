@@ -44,7 +44,7 @@ export function readinessOf(peer: Peer): Readiness {
   const { isJoined, isCutOff, stage, reason } = peer.health();
   // A peer that has lost contact with all other members stays ready, because it may be the only survivor. A peer that
   // lost contact during its join is not ready, because it can serve no store or shard.
-  // The stage counts too, because a peer of the legacy protocol on a fixed port never completes its join.
+  // A legacy-protocol peer on a fixed port never completes its join, so the stage "agreed" also counts as joined.
   const isSurvivor = isCutOff === true && (stage === "agreed" || new AdapterHost(peer).hasJoined);
   if (!isJoined && !isSurvivor)
     return { isReady: false, reason: reason ?? "it is not part of a cluster" };

@@ -39,7 +39,10 @@ export interface Feature {
 export interface FeatureContext {
   readonly mesh: Mesh;
   readonly join: Join;
-  /** Whether the member at the address, live or dead, counts as evidence of a cluster. */
+  /**
+   * False if the member at the address, live or dead, is a one-off process. Reaching such a process does not prove that
+   * this peer is connected to the cluster.
+   */
   isWitnessAt(address: string): boolean;
   readonly address: string;
   readonly environment: Environment;

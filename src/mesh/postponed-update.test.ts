@@ -20,7 +20,7 @@ test.each([
   expect(update).toHaveNthReturnedWith(1, expectedMs);
 });
 
-test("requests share one update, unless the end of their iteration is never reported", () => {
+test("coalesces requests into one update, and schedules another if the first has not run after LONGEST_TURN_MS", () => {
   const setTimer = vi.fn();
   const postponed = new PostponedUpdate({ setTimer }, () => {});
   for (const now of [0, 1, LONGEST_TURN_MS - 1]) postponed.request(now);

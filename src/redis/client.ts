@@ -38,7 +38,9 @@ export interface Command {
   readonly order: (client: Client, words: Words) => Order;
   /** An upper bound on the number of keys. Default 1. */
   readonly keyCount?: (client: Client, words: Words) => number;
-  /** Whether the command is a script that may well be refused, which only running it can show. */
+  /**
+   * Whether the command is a script that the server may refuse while it runs, because it fails the `isTrusted` check.
+   */
   readonly isDoubtful?: (client: Client, words: Words) => boolean;
   readonly run: (client: Client, words: Words) => Reply | Promise<Reply>;
   /** Splits the command into single-key parts, which a transaction groups by key. Only commands with keys have it. */

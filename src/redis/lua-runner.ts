@@ -28,7 +28,7 @@ export class Script {
   readonly maySelect: boolean;
   /** Whether a trial run has shown that the script touches the one key that it declares. */
   usesFirstKey = false;
-  /** Whether the script's runs on a key have been accepted so far. One refusal is remembered for good. */
+  /** Whether the server has accepted or refused this script's runs on a key. The state "refused" is permanent. */
   record: "untried" | "accepted" | "refused" = "untried";
   hasFinished = false;
   bannedUntilMs = Number.NEGATIVE_INFINITY;

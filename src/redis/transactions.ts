@@ -39,7 +39,10 @@ export function enqueue(
   transaction.keyCount += command.keyCount?.(client, words) ?? 1;
 }
 
-/** Whether all commands name keys, and none is a doubtful script. Such a transaction starts all its work at once. */
+/**
+ * Whether every command has keys, and none is a script that may be refused. Such a transaction starts all its commands
+ * at once.
+ */
 function isPlain(client: Client, queued: readonly Queued[]): boolean {
   return queued.every(({ command }) => command.plan) && !hasDoubtfulScript(client, queued);
 }
@@ -170,8 +173,9 @@ function runPlans(
 }
 
 /**
- * Runs the keys of scripts first, so that the other keys are still unchanged if the scripts are refused. Trusted scripts
- * skip this, because it delays a session's write behind a busy index, and that write could then undo a later logout.
+ * Runs the commands on the scripts' keys first, so that the other keys are unchanged if the scripts are refused.
+ * Trusted scripts skip this ordering, because it delays the other writes. For example, a session's write could wait for
+ * a script on a busy index key, and then overwrite a later logout.
  */
 async function runScriptsFirst(keyspace: Keyspace, parts: readonly Part[]): Promise<Reply> {
   const first = groupsOf(parts)

@@ -17,7 +17,7 @@ test.each([
   ["shut down long ago", false, [announces], { now: 300_000 }],
   ["held other shards", false, [announces], { holder: "b:1" }],
 ])(
-  "a report of a loss blames the shutdown of a member that %s: %s",
+  "a data loss warning advises a longer grace period if the holder %s: %s",
   (_, isBlamed, steps, facts) => {
     const { before = "live", after = "failed", now = 1_000, holder = "a:1" } = facts;
     let status = before;

@@ -61,7 +61,7 @@ export class ShutdownCall {
     return this.peer && new AdapterHost(this.peer);
   }
 
-  /** What to do about work that the shutdown has cut. */
+  /** The advice that ends a warning about work that missed its shutdown deadline. */
   get cure(): string {
     const cure = this.host?.gracePeriodMs
       ? "raise your platform's grace period and GOSSIP_GRACE_PERIOD"
@@ -78,7 +78,8 @@ export class ShutdownCall {
       try {
         return await call();
       } catch (error) {
-        // The peer reports the error only to a logger, and nobody reads the metrics of a process that ends.
+        // Without a logger, the error would show only in the metrics, which are lost when the process exits. So emit a
+        // process warning.
         if (this.#logger === SILENT_LOGGER)
           warnOnce(SILENT_LOGGER, `${what} failed: ${thrownText(error)}`);
         throw error;
@@ -126,7 +127,8 @@ export class ShutdownCall {
   /** Warns of the awaited requests outside the servers, and of the hooks, that the exit is about to cut. */
   onLeft(): void {
     this.#warnOfCut(this.#countRunning());
-    // A caller of `shutDown` can still await the work of its `onDrain`, as `gossip run` awaits its program.
+    // `shutDown` does not exit the process, so an unfinished `onDrain` keeps running and needs no warning. For example,
+    // `gossip run` goes on waiting for its program.
     const hooks = this.#endsProcess ? ["onDrain", "onShutdown"] : ["onShutdown"];
     for (const name of hooks.filter((each) => this.#running.has(each)))
       warnOnce(this.#logger, `the shutdown has cut ${name} at its deadline: ${this.cure}`);

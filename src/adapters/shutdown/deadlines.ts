@@ -2,16 +2,23 @@
 
 import { monotonicMs, pause } from "../../base/platform-timers.js";
 
-/** The end of a shutdown is reserved for handing over and leaving. A short grace period reserves its second half. */
+/**
+ * The time at the end of a shutdown that is reserved for the hand-over, `onShutdown` and the leave. The reserve is at
+ * most half of the grace period.
+ */
 const RESERVE_MS = 15_000;
 /** Without a stated grace period, the reserve begins this long after the notice. Kubernetes kills a pod after 30 s. */
 const DEFAULT_DRAIN_MS = 13_000;
-/** The leave ends this long before the grace period, so that the process has ended a second before it. */
+/**
+ * The margin between the deadline of the leave and the end of the grace period. It lets the process exit a second
+ * before the platform would kill it.
+ */
 const EXIT_MS = 1_250;
 
 /** The steps in their order, each with its deadline as a fraction of the reserve. */
 const STEPS = {
-  // A last holder serves during this wait, so its latest requests still need time to finish.
+  // A last holder keeps serving while it waits for a successor. The wait ends before the drain's deadline, so that the
+  // requests accepted last have time to finish.
   successor: -2 / 15,
   drain: 0,
   handOver: 4 / 15,
@@ -21,7 +28,9 @@ const STEPS = {
 
 export type Step = keyof typeof STEPS;
 
-/** The parts of one call's drain, named by the step that waits for each. */
+/**
+ * The promises that later steps await while one call drains its requests. Each is named after the step that it blocks.
+ */
 export interface Drain {
   readonly handOver: Promise<unknown>;
   readonly ownOnShutdown: Promise<unknown>;
@@ -48,8 +57,9 @@ export class Deadlines {
   }
 
   /**
-   * Returns the time that is left for a step, for the most patient of the calls. A call's `timeoutMs` replaces the
-   * default deadline, but never extends a grace period. `share` is the fraction of `timeoutMs` that this wait may take.
+   * Returns the time that is left for a step. If the calls have different timeouts, the longest applies. A call's
+   * `timeoutMs` replaces the default deadline, but never extends a grace period. `share` is the fraction of `timeoutMs`
+   * that this wait may take.
    */
   leftMs(step: Step, timeouts: Timeouts = [undefined], share = 1): number {
     const leftMs = Math.max(0, this.#atMs(step) - monotonicMs());

@@ -34,8 +34,8 @@ export interface ShutdownOptions<Server extends AnyServer = ClosableServer> {
 }
 
 /**
- * Options with servers of both kinds. The second part makes them assignable to plain `ShutdownOptions`, so that a
- * program's wrapper that takes those still has the type `typeof shutDown`.
+ * Shutdown options that accept both Node's servers and servers with `stop`, such as Bun's. The intersection with
+ * `ShutdownOptions<any>` keeps a wrapper function that takes plain `ShutdownOptions` assignable to `typeof shutDown`.
  */
 // biome-ignore lint/suspicious/noExplicitAny: only `any` is assignable in both directions.
 export type AnyServerOptions = ShutdownOptions<AnyServer> & ShutdownOptions<any>;

@@ -10,7 +10,10 @@ export function processWide<Value>(name: string, create: () => Value): Value {
   return Reflect.get(globalThis, key);
 }
 
-/** The running shutdowns of a copy of release 0.9.0, if one is loaded. That copy exits the process when none is left. */
+/**
+ * If release 0.9.0 of this package is also loaded, returns its set of running shutdowns. That release exits the process
+ * when the set becomes empty.
+ */
 export function olderShutdowns():
   | (Pick<Set<object>, "add" | "delete"> & { isEmpty: boolean })
   | undefined {

@@ -39,7 +39,10 @@ function stubPeer(onStep, { isDev, dependOnLeave, gracePeriodMs, successorMs = 0
   };
 }
 
-/** Shuts down during one request. Returns the second after the notice in which each step began, and any warning. */
+/**
+ * Runs a shutdown while one request is in flight. Returns the start time of each step, in whole seconds since the
+ * notice ended, and the text of any warning.
+ */
 async function stepSeconds(setup) {
   const { hasServers, method, headers, respond, cleanUp, drain, timeoutMs, otherCall } = setup;
   const server = createServer();
@@ -210,7 +213,7 @@ test.each([
   ["timeoutMs", 4, { timeoutMs: 4_000 }],
   ["timeoutMs within a grace period", 4, { timeoutMs: 4_000, gracePeriodMs: 60_000 }],
   ["a last holder's 2.5 s", 2, { dependOnLeave: true }],
-])("an adapter that never finishes uses up %s only once", async (_, leave, setup) => {
+])("both waits for a stuck adapter share one timeout: %s", async (_, leave, setup) => {
   const adapterDrain = (deadline) => pause(99_000, deadline);
   const steps = await stepSeconds({ adapterDrain, drain: endsAfter(0), ...setup });
   expect(steps).toMatchObject({ leave });

@@ -12,9 +12,12 @@ import { Urgency } from "./without-grace-period.js";
 
 /** The fraction of `timeoutMs` for which the hand-over of shards waits for running handlers before it abandons them. */
 const HANDLERS_SHARE = 0.75;
-/** How long the adapters may take to store what their deadline has cut. */
+/** The extra time that adapters get after the drain's deadline, to save the partial results of aborted work. */
 const STORE_CUT_MS = 2_500;
-/** When the peer's first shutdown began. A later one, as from `shutDown` in a hook, has the same grace period. */
+/**
+ * The key of the start time of the peer's first shutdown. A later shutdown, such as a `shutDown` in a hook, counts its
+ * grace period from that time too.
+ */
 const BEGAN_AT = Symbol.for("gossip.shutdown.beganAt");
 
 /** A call whose servers have begun to drain. */
@@ -87,13 +90,13 @@ export class Shutdown {
     call.announce();
   }
 
-  /** Lets a last holder go on without a successor. Returns false if it is not waiting for one. */
+  /** Aborts a last holder's wait for a successor. Returns false if no such wait is running. */
   endSuccessorWait(): boolean {
     return this.#first.host?.endSuccessorWait() ?? false;
   }
 
   async #run(): Promise<void> {
-    // The signal's other listeners add their calls meanwhile.
+    // Yield, so that the signal's other listeners can add their calls first.
     await Promise.resolve();
     this.takesCalls = false;
     const calls = this.#calls;
@@ -151,13 +154,14 @@ export class Shutdown {
     return { call, deadlines, ...call.drain(deadlines, cleaners.length > 0, longestMs) };
   }
 
-  /** Takes one call's steps between its drain and the leave. */
+  /** Runs one call's steps before the leave: draining the adapters, handing over shards, and `onShutdown`. */
   async #prepareLeave(own: DrainingCall, all: readonly Promise<DrainingCall>[]): Promise<void> {
     const { call, deadlines } = own;
     const { timeoutMs, onShutdown } = call.options;
     const awaitAll = (part: keyof Drain): Promise<void> =>
       this.#urgency.awaitAllCalls(Promise.all(all.map(async (each) => await (await each)[part])));
-    // A call's `timeoutMs` also limits its wait for the other calls' requests, which may be polls that it ends.
+    // Limit the wait for the other calls' requests to this call's `timeoutMs`. Those requests may be long polls that
+    // only this call's `onShutdown` ends.
     const answered = waitAtMost(timeoutMs ?? Infinity, () => awaitAll("everyOnShutdown"));
     await own.handOver;
     await awaitAll("handOver");
@@ -193,7 +197,7 @@ export class Shutdown {
       drained = Promise.all(Array.from(host.drains, (drain) => drain(deadline, cure)));
       return drained;
     });
-    // The adapters store what they have cut.
+    // Give the adapters time to save the partial results of the work that the deadline has aborted.
     await waitAtMost(Math.min(STORE_CUT_MS, deadlines.leftMs("handOver", timeouts)), () => drained);
   }
 
@@ -216,7 +220,7 @@ export class Shutdown {
     await this.#urgency.awaitBeforeLeave(call, prepared);
     const timeouts = this.#urgency.timeoutsOf(call);
     deadlines.onStepEnded("onShutdown", timeouts);
-    // `timeoutMs` does not bound the leave, and lifts its default deadline.
+    // If a call sets `timeoutMs`, the leave has no timeout other than the grace period.
     const lifted = timeouts.map((ms) => (ms === undefined ? undefined : Infinity));
     await waitAtMost(deadlines.leftMs("leave", lifted), async () => await this.peer?.leave());
   }

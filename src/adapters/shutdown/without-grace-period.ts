@@ -11,7 +11,7 @@ import type { AnyServer, ServerCloser } from "./server-closer.js";
 /** How often a call that waits for other calls checks whether the shutdown has become urgent. */
 const URGENCY_PERIOD_MS = 50;
 
-// The next three waits fit into the platforms' defaults of 5 and 10 s.
+// Some platforms kill a process 5 or 10 s after the signal by default. The next three timeouts are chosen for that.
 
 /** A last holder hurries to save its keys: it waits only this long for other calls, and for requests without `servers`. */
 const URGENT_MS = 2_500;
@@ -33,7 +33,7 @@ interface BegunDrain {
   readonly closers: readonly ServerCloser[];
   /** The time until the drain's deadline. */
   readonly leftMs: number;
-  /** The peer's start and `onDrain`. */
+  /** The promises of the peer's start and of the `onDrain` callback. */
   readonly prepared: readonly (Promise<void> | undefined)[];
   /** Resolves after `prepared`, once the servers' requests have finished. */
   readonly drained: Promise<unknown>;
@@ -64,8 +64,9 @@ export function hurriedDrain(
     awaitRequests(requestsMs, pollsMs),
     awaitStreams(call, begun),
   ]);
-  // Another call's `onShutdown` may end the long polls at these servers. It waits longer for them under `timeoutMs`.
-  // An infinite one does not count, because the polls would then never end.
+  // Another call's `onShutdown` may be what ends the long polls on these servers, so the hand-over stops waiting for
+  // them after `LONG_POLLS_MS`, or after a longer `timeoutMs`. An infinite `timeoutMs` is ignored, because the
+  // hand-over and the polls would deadlock.
   const timeouts = [timeoutMs ?? 0, othersTimeoutMs ?? 0].filter(Number.isFinite);
   const requestsEndMs = Math.max(LONG_POLLS_MS, ...timeouts);
   const closedExceptPolls = async (signal: AbortSignal): Promise<void> => {
@@ -105,15 +106,15 @@ export class Urgency {
   }
 
   /**
-   * Whether only the leave saves a store's keys, while the process may be killed soon. This can change at any time,
-   * because other holders may begin to shut down too.
+   * Whether the grace period is unknown, and a store would lose keys if the process were killed before its leave. This
+   * can change at any time, because other holders may begin to shut down too.
    */
   get #isUrgent(): boolean {
     const { host } = this.#first;
     return host !== undefined && host.gracePeriodMs === undefined && host.storesDependOnLeave;
   }
 
-  /** Limits the drain of the adapters, which also ends at its deadline. */
+  /** The longest time for draining the adapters. The drain's own deadline applies as well. */
   get limitMs(): number {
     return this.#isUrgent ? URGENT_MS : Infinity;
   }

@@ -123,7 +123,7 @@ export class Join implements Service {
     });
   }
 
-  /** Re-evaluates the stage after a change of the facts that no membership event accompanies. */
+  /** Re-evaluates the join stage. Call this when {@link JoinFacts} change without a membership event. */
   onFactsChanged(): void {
     this.#context.run((now) => this.update(now));
   }

@@ -51,7 +51,7 @@ test("a machine without a network stops waiting once its seed source answers", a
   expect(warn).toHaveBeenLastCalledWith({}, expect.stringContaining("the start waits"));
 });
 
-test("a start with a signal does not wait for the network, because the signal may be a timeout", async () => {
+test("a start with an AbortSignal does not wait for the network, because the signal may time out", async () => {
   setIps();
   const signal = AbortSignal.timeout(100);
   expect(await detect({ seeds: ["host-2:7946"], signal })).toBe("127.0.0.1:0");

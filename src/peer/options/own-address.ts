@@ -96,7 +96,7 @@ async function waitForNetwork(options: ResolvedOptions): Promise<boolean> {
   const { aloneAfterMs = Infinity, logger, signal } = options;
   const isProduction = process.env["NODE_ENV"] === "production";
   const usualMs = isProduction ? PRODUCTION_NETWORK_WAIT_MS : NETWORK_WAIT_MS;
-  // The signal may be a timeout, which the wait would turn into a failed start.
+  // Do not wait if the caller passed an AbortSignal. It could time out during the wait, which would fail the start.
   const waitMs = signal === undefined ? Math.min(aloneAfterMs, usualMs) : 0;
   const endAtMs = monotonicMs() + waitMs;
   if (waitMs > 0)

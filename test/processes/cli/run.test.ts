@@ -89,7 +89,7 @@ test("Ctrl-C in a terminal reaches the program once", SLOW, async () => {
   await shows("started");
   terminal.write("\x03");
   await shows("SIGINT");
-  // The reply passes through the wrapper, so it follows any signal that the wrapper has repeated.
+  // `gossip run` itself answers the PING. So if it had forwarded a second SIGINT, that would arrive before the PONG.
   terminal.write("PING\n");
   await shows("PONG");
   const { code, stdout } = await terminal.exit();
@@ -174,7 +174,7 @@ test(
   },
 );
 
-test("gossip check judges it as a replica, without NODE_ENV", SLOW, async () => {
+test("gossip check inspects gossip run replicas, even without NODE_ENV", SLOW, async () => {
   needsLinux("/proc");
   const [first, second] = await replicaSetups(2, { GOSSIP_GRACE_PERIOD: "50s" });
   const [, third] = await replicaSetups(2, { GOSSIP_SEEDS: first.env.GOSSIP_LISTEN });

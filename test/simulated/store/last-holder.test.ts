@@ -92,7 +92,7 @@ test.each([
   },
 );
 
-test("a sole holder hurries its shutdown for a starting member, until that member has opened the store", async () => {
+test("a sole holder's keys depend on its graceful leave until a starting member has opened the store", async () => {
   const optionsOf = (index) => (index === 1 ? { ready: "manual" } : undefined);
   const { sim, olds, next, start } = await holders(1, { optionsOf });
   const { stores } = olds[0].peer.runtime.features;

@@ -83,9 +83,9 @@ async function agentOptions(variables: Variables): Promise<PeerOptions | undefin
 }
 
 /**
- * `GOSSIP_LISTEN` and the config file may belong to one agent. Or the variable belongs to an application, and the file
- * to an unrelated agent on the same host. Only an attempt shows which is true. The file's seeds come last, because they
- * may lead to the unrelated cluster.
+ * Tries several sets of options, because the environment is ambiguous. `GOSSIP_LISTEN` and the config file may describe
+ * the same agent. Or the variable may describe an application, and the file an unrelated agent on the same host. The
+ * file's seeds are tried last, because they may lead to the unrelated cluster.
  */
 async function startAsAgentOrReplica(variables: Variables, asAgent: PeerOptions): Promise<Peer> {
   const over = new AbortController();

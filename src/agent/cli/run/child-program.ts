@@ -15,7 +15,7 @@ import {
 /** An exit code, or the signal that has ended a process. */
 export type Ending = number | NodeJS.Signals;
 
-/** The codes that shells and `env` use. */
+/** The exit codes with which shells and `env` report that a program cannot be started. */
 const EXIT_NOT_EXECUTABLE = 126;
 const EXIT_NOT_FOUND = 127;
 
@@ -65,10 +65,13 @@ function reportFailedStart(file: string, error: unknown): Ending {
   return isMissing ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE;
 }
 
-/** Whether this process is a terminal's foreground job. Node does not reveal a signal's sender, so this stands in for it. */
+/**
+ * Whether this process is a terminal's foreground job. Node does not reveal a signal's sender, so a foreground job
+ * assumes that the terminal has sent the signal.
+ */
 function isInForeground(): boolean {
   if (![0, 1, 2].some((descriptor) => isatty(descriptor))) return false;
-  // Without /proc, both groups are undefined, and a terminal is evidence enough.
+  // Without /proc, both process groups are undefined, so any process with a terminal counts as the foreground job.
   const stat = readKernelFile("/proc/self/stat");
   const [, , ownGroup, , , foregroundGroup] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return ownGroup === foregroundGroup;

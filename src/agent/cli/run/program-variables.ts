@@ -28,7 +28,7 @@ export function redisVariables(address: string, password: string | undefined): V
  * variable.
  */
 export function peerVariables(settings: FullSettings, peerAddress: string): Variables {
-  // The settings of a one-off process claim nothing, and other members cannot join through it.
+  // A one-off process reserves no port or folder, and cannot act as a seed. So the program keeps the same settings.
   if (settings.oneOff) return {};
   const { listen, advertise, seeds, dataDir } = settings;
   return {

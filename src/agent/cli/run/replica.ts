@@ -21,7 +21,7 @@ import { ChildProgram, type Ending, endAs } from "./child-program.js";
 import { peerVariables, redisVariables } from "./program-variables.js";
 
 const STANDARD_ERROR = 2;
-/** A start that takes longer says what it is waiting for. */
+/** If the start takes longer than this, a warning says what the replica is waiting for. */
 const USUAL_START_MS = 4_000;
 const NEVER = new Promise<never>(() => {});
 
@@ -30,7 +30,10 @@ interface ReplicaSetup {
   readonly words: readonly string[];
   readonly settings: FullSettings;
   readonly isDev: boolean;
-  /** Whether nothing says that this is production, as on a laptop or in CI. Warnings about deploys would be noise. */
+  /**
+   * Whether the replica runs without production or deployment settings, as on a laptop or in CI. Warnings about deploys
+   * are then suppressed.
+   */
   readonly isTrial: boolean;
 }
 
@@ -60,7 +63,7 @@ class Replica {
     const { settings } = this.#setup;
     const redis = await prepareParts(settings).catch(withPortAdvice);
     const peer = await Promise.race([this.#startPeer(), this.#signals.first]);
-    // No member knows the peer yet, so there is no need to leave.
+    // A signal arrived before the peer had started. No member knows the peer yet, so there is no need to leave.
     if (typeof peer === "string") return peer;
     this.#peer = peer;
     try {
@@ -86,7 +89,8 @@ class Replica {
       return await Peer.start(options);
     } catch (error) {
       if (!isTrial || thrownCode(error) !== "ADDRESS_IN_USE") throw error;
-      // The user has not chosen the peer's port, which another project on this machine may have.
+      // Another project on this machine may be using the default port. The user did not ask for it, so take a free
+      // port.
       return await Peer.start({ ...options, address: "127.0.0.1:0" });
     }
   }
@@ -106,7 +110,7 @@ class Replica {
 
     const program = this.#startProgram(started, address, redis?.password);
     const first = await Promise.race([stopped, program.ended]);
-    // The keys of a trial are meant to end with it, so its leave does not warn of their loss.
+    // A run without deployment settings is expected to lose its keys on exit, so suppress the warning about that.
     if (this.#setup.isTrial && parts.logger.level === "warn") parts.logger.level = "error";
     await stopParts(parts, () =>
       typeof first === "object" ? shutDownWith(program, first.signal, parts) : leaveAtOnce(parts),
@@ -134,7 +138,10 @@ class Replica {
     return this.#program;
   }
 
-  /** A further stop signal ends a last holder's wait. Otherwise the program decides what it means. */
+  /**
+   * A repeated stop signal aborts a last holder's wait for a successor. Without such a wait, the signal is forwarded to
+   * the program, or ends this process if the program has not started.
+   */
   #onRepeatedSignal(signal: NodeJS.Signals): void {
     if (this.#peer?.runtime.features.stores.endSuccessorWait()) return;
     if (this.#program === undefined) endAs(signal);
@@ -142,7 +149,10 @@ class Replica {
   }
 }
 
-/** The platform starts no successor until this command has ended, so the peer waits for none. */
+/**
+ * Leaves after the program has exited by itself. The peer does not wait for a successor, because the platform starts a
+ * replacement only after `gossip run` has exited.
+ */
 async function leaveAtOnce({ peer, redis }: AgentParts): Promise<void> {
   if (redis !== undefined) await closeRedis(redis);
   await peer.leave();

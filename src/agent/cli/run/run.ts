@@ -63,7 +63,7 @@ async function run(words: readonly string[], flags: AgentFlags, self: Command): 
   // Loaded lazily, so that client commands start without loading the peer.
   const { runReplica } = await import("./replica.js");
   const isTrial = !isProduction && !DEPLOYMENT_KEYS.some((key) => given.origins.has(key));
-  // Such a replica takes a free port if the default one is in use, so the default may belong to another project.
+  // A replica without settings falls back to a free port, so the peer on the default port may be another project's.
   if (isTrial && given.settings.oneOff)
     throw usage(
       "--one-off cannot find a replica that has no settings: give both GOSSIP_DEV=true, or point the script at the replica's REDIS_URL",
@@ -78,6 +78,6 @@ function withRunDefaults(gathered: GivenSettings, dev: boolean): GivenSettings {
     given = withDefaults(given, { listen: FREE_PORT, dataDir }, "GOSSIP_DEV");
   }
   if (!given.settings.oneOff) return given;
-  // A one-off process has the settings of a running replica, which holds these ports.
+  // A one-off process inherits the settings of a running replica, which already listens on the Redis and admin ports.
   return { ...given, settings: { ...given.settings, redis: FREE_PORT, admin: "none" } };
 }
