@@ -117,13 +117,16 @@ test("the timeout error of store.update() names its cause: repeated conflicts wi
   );
 });
 
-test("a store.update() from a member with 300 ms of latency succeeds although the holder keeps updating the same key", async () => {
+test("a store.update() from a member with 300 ms of latency succeeds at its second attempt, although the holder keeps updating the same key", async () => {
   const network = { latency: { oneWayMs: 300, jitterMs: 0 } };
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1, network });
   const { environment } = sim.peer(0).peer;
   const compete = () => store.update("key", add).then(() => environment.setTimer(compete, 100));
   void compete();
-  expect(await run(stores[1].update("key", add))).toBeGreaterThan(1);
+  await run(stores[1].get("key"));
+  const change = vi.fn(add);
+  expect(await run(stores[1].update("key", change))).toBeGreaterThan(1);
+  expect(change).toHaveBeenCalledTimes(2);
 });
 
 test("a store's statistics count one failure for an update() that times out, and one for the call queued behind it", async () => {

@@ -30,7 +30,8 @@ export class UpdatePriority {
     if (ageMs === undefined || !this.#comesFirst(job, now - ageMs, now)) return;
     if (outcome === "done" || outcome === "full") this.#turn = undefined;
     else {
-      const endsAtMs = now + Math.min(ageMs, LONGEST_TURN_MS);
+      // At its first conflict, an update is only one round trip old, and its age is rounded down.
+      const endsAtMs = now + Math.min(2 * ageMs + 1, LONGEST_TURN_MS);
       this.#turn = { key, caller: job.caller, madeAtMs: now - ageMs, endsAtMs };
     }
   }
