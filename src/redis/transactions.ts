@@ -169,7 +169,9 @@ function runPlans(
   if (watched && (watched.hasSecondKey || !isOneKey)) return secondKeyRefusal();
   if (isOneKey) return keyspace.run(joined(place, parts), watched?.watch);
   figures.warnOnce(KEY_BY_KEY);
-  return isDoubtful ? runScriptsFirst(keyspace, parts) : runParts(keyspace, parts);
+  // A script has no part if it has failed already, or touches no key.
+  if (isDoubtful && parts.some(isScript)) return runScriptsFirst(keyspace, parts);
+  return runParts(keyspace, parts);
 }
 
 /**

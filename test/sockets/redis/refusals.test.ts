@@ -141,3 +141,10 @@ test.each([
   ]);
   expect(await client.pipeline([words, "PING"])).toEqual([REFUSED, "+PONG"]);
 });
+
+test("a transaction over several keys runs its other commands if its script is unknown", async () => {
+  const { client } = await startRedisServers(1);
+  const commands = ["MULTI", "SET a 1", `EVALSHA ${"f".repeat(40)} 1 b`, "SET c 1", "EXEC"];
+  const unknown = expect.stringMatching(/^-NOSCRIPT/);
+  expect((await client.pipeline(commands))[4]).toEqual(["*", "+OK", unknown, "+OK"]);
+});
