@@ -100,11 +100,12 @@ export class AdapterHost {
   }
 
   /**
-   * If this peer is a store's last holder, waits until a successor serves the keys, or `over` is aborted. A later leave
-   * also waits for a successor.
+   * If this peer is a store's last holder, waits until a successor serves the keys, and then for `extraMs` more.
+   * Aborting `over` ends the wait. A later leave also waits for a successor. Returns how much of the extra time has
+   * passed, or undefined for a peer of 0.10.0.
    */
-  awaitSuccessor(over: AbortController): Promise<void> {
-    return this.#runtime.awaitSuccessor(over);
+  awaitSuccessor(over: AbortController, extraMs: number): Promise<number | undefined> {
+    return this.#runtime.awaitSuccessor(over, extraMs);
   }
 
   /** Ends a last holder's wait for a successor. Returns false if the peer is not waiting. */

@@ -263,10 +263,10 @@ export class PeerRuntime {
     return seeds.length + seedSources.length + this.seeds.latest.length > 0;
   }
 
-  /** If this peer is a store's last holder, waits until a successor serves the keys, or `over` is aborted. */
-  async awaitSuccessor(over: AbortController): Promise<void> {
-    if (this.setup.options.isDev || !this.hasSeeds) return;
-    await this.features.stores.awaitSuccessors(over, this.checks.backedStores);
+  /** Implements `AdapterHost.awaitSuccessor`. The adapters of 0.10.0 pass no `extraMs`. */
+  async awaitSuccessor(over: AbortController, extraMs = 0): Promise<number> {
+    if (this.setup.options.isDev || !this.hasSeeds) return 0;
+    return await this.features.stores.awaitSuccessors(over, this.checks.backedStores, extraMs);
   }
 
   /**

@@ -6,9 +6,6 @@ import { copiesWithKeys } from "./store-leave.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 
-/** How long a platform needs to route requests to a successor: one readiness probe, and an update of its proxies. */
-export const ROUTING_MS = 5_000;
-
 /** The terms on which a shutdown waits for successors. */
 export interface SuccessorWait {
   /** Aborted when the shutdown can wait no longer. */
@@ -21,16 +18,18 @@ export interface SuccessorWait {
 
 /**
  * If no other holder takes work, waits until a successor serves this member's keys, and then for `extraMs` more. A
- * ready member is not enough, because it may not have the shards yet. Never rejects.
+ * ready member is not enough, because it may not have the shards yet. Resolves with the time at which the first of
+ * these two waits ended. Never rejects.
  */
 export async function awaitSuccessor(
   store: StoreState,
-  { address: own, logger }: Pick<StoresContext, "address" | "logger">,
+  { address: own, logger, environment }: Pick<StoresContext, "address" | "logger" | "environment">,
   { over: { signal }, backedStores, waiting }: SuccessorWait,
   extraMs = 0,
-): Promise<void> {
+): Promise<number> {
   const { directory, rules } = store;
-  if (signal.aborted || rules.whenFull === "evict" || backedStores.has(directory.name)) return;
+  if (signal.aborted || rules.whenFull === "evict" || backedStores.has(directory.name))
+    return environment.now();
   const isSuccessor = (address: string): boolean =>
     address !== own && directory.weightOf(address) > 0;
   const haveShardsMoved = (): boolean =>
@@ -38,16 +37,19 @@ export async function awaitSuccessor(
       const holder = directory.holderOf(shard) ?? own;
       return isSuccessor(holder) && isServed(directory.copiesOf(shard).get(holder));
     });
-  if ([...directory.candidates.keys()].some(isSuccessor) || haveShardsMoved()) return;
+  if ([...directory.candidates.keys()].some(isSuccessor) || haveShardsMoved())
+    return environment.now();
   warnOnce(
     logger,
     `${store.subject}: no other holder takes work, so the shutdown waits for a successor within its grace period. A second signal ends the wait`,
   );
   waiting.add(store);
   await store.waits.until(haveShardsMoved, { signal }, String).catch(() => {});
+  const endedAtMs = environment.now();
   // This pause also ends if the peer stops.
   await store.waits
     .until(() => extraMs === 0, { signal, timeoutMs: extraMs }, String)
     .catch(() => {});
   waiting.delete(store);
+  return endedAtMs;
 }

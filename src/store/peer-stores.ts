@@ -8,7 +8,7 @@ import type { ValueOptions } from "../base/values/value-options.js";
 import type { Feature, LeaveSteps } from "../mesh/feature.js";
 import { groupText } from "../shards/shard-faults.js";
 import { checkFunction } from "../shards/shard-groups.js";
-import { awaitSuccessor, ROUTING_MS, type SuccessorWait } from "./last-holder.js";
+import { awaitSuccessor, type SuccessorWait } from "./last-holder.js";
 import { Store } from "./store.js";
 import { dependsOnLeave } from "./store-leave.js";
 import type { StoreMember } from "./store-member.js";
@@ -50,16 +50,24 @@ export class PeerStores implements Feature {
   }
 
   /**
-   * Waits for a successor in each store of which this peer is the last holder, and then for the platform to route
-   * requests to that successor. Aborting `over` ends the wait. After this call, a leave also waits for successors.
+   * Waits for a successor in each store of which this peer is the last holder, and then for `extraMs` more.
+   * Aborting `over` ends the wait. Returns how much of the extra time has passed. After this call, a leave also waits
+   * for successors.
    */
-  async awaitSuccessors(over: AbortController, backedStores: ReadonlySet<string>): Promise<void> {
+  async awaitSuccessors(
+    over: AbortController,
+    backedStores: ReadonlySet<string>,
+    extraMs: number,
+  ): Promise<number> {
+    const { environment } = this.#context;
+    const beganAtMs = environment.now();
     const wait: SuccessorWait = { over, backedStores, waiting: new Set() };
     this.#successorWait = wait;
     const members = [...this.members.values()];
-    await Promise.all(
-      members.map((member) => awaitSuccessor(member, this.#context, wait, ROUTING_MS)),
+    const endedAtMs = await Promise.all(
+      members.map((member) => awaitSuccessor(member, this.#context, wait, extraMs)),
     );
+    return environment.now() - Math.max(beganAtMs, ...endedAtMs);
   }
 
   /** Lets a last holder go on without a successor. Returns false if it is not waiting for one. */

@@ -14,6 +14,10 @@ const DEFAULT_DRAIN_MS = 13_000;
  * before the platform would kill it.
  */
 const EXIT_MS = 1_250;
+/** How long a platform needs to route requests to a successor: one readiness probe, and an update of its proxies. */
+const ROUTING_MS = 5_000;
+/** The largest fraction of the reserve that routing may take. It comes out of the leave's share, which is 7/15. */
+const ROUTING_SHARE = 6 / 15;
 
 /** The steps in their order, each with its deadline as a fraction of the reserve. */
 const STEPS = {
@@ -45,6 +49,7 @@ export class Deadlines {
   readonly hasGracePeriod: boolean;
   readonly #reserveMs: number = RESERVE_MS;
   #reserveAtMs: number;
+  #postponedMs = 0;
 
   /** `beganAtMs` is the time of the signal if the grace period is known, and otherwise the end of the notice. */
   constructor(beganAtMs: number, gracePeriodMs?: number) {
@@ -54,6 +59,19 @@ export class Deadlines {
     const reserveMs = Math.min(RESERVE_MS, gracePeriodMs / 2);
     this.#reserveAtMs = beganAtMs + gracePeriodMs - reserveMs;
     this.#reserveMs = reserveMs - Math.min(EXIT_MS, reserveMs / 2);
+  }
+
+  /** How long a last holder keeps serving after a successor has taken its keys. */
+  get routingMs(): number {
+    return Math.min(ROUTING_MS, ROUTING_SHARE * this.#reserveMs);
+  }
+
+  /**
+   * Postpones the deadlines before the leave by the time spent on routing, so that the application's steps lose no
+   * time. The leave can spare it, because the successor already has the keys.
+   */
+  postpone(servedMs: number): void {
+    this.#postponedMs = Math.min(servedMs, this.routingMs);
   }
 
   /**
@@ -74,7 +92,8 @@ export class Deadlines {
   }
 
   #atMs(step: Step): number {
-    return this.#reserveAtMs + STEPS[step] * this.#reserveMs;
+    const postponedMs = step === "leave" ? 0 : this.#postponedMs;
+    return this.#reserveAtMs + STEPS[step] * this.#reserveMs + postponedMs;
   }
 }
 

@@ -16,11 +16,18 @@ vi.mock("../../base/platform-timers.js", async (original) =>
 );
 
 /** A peer that only reports the steps of its shutdown. */
-function stubPeer(onStep, { isDev, dependOnLeave, gracePeriodMs, successorMs = 0, leaveMs }) {
+function stubPeer(
+  onStep,
+  { isDev, dependOnLeave, gracePeriodMs, successorMs = 0, leaveMs, isRouted },
+) {
   return {
     runtime: {
       setup: { options: { isDev, gracePeriodMs } },
-      awaitSuccessor: ({ signal }) => pause(successorMs, signal),
+      async awaitSuccessor({ signal }, extraMs) {
+        const servedMs = isRouted ? extraMs : 0;
+        await pause(successorMs + servedMs, signal);
+        return servedMs;
+      },
       features: { stores: { dependOnLeave } },
       announceShutdown() {},
     },
@@ -162,6 +169,16 @@ test.each([
     "servers close after a successor has come",
     { successorMs: 20_000, drain: endsAfter(0) },
     { leave: 20 },
+  ],
+  [
+    "the time for routing to a successor is taken from the leave, and not from the requests",
+    { successorMs: 20_000, isRouted: true, leaveMs: 99_000 },
+    { handOver: 50, stop: 58 },
+  ],
+  [
+    "a short period keeps time for the leave after the routing",
+    { gracePeriodMs: 20_000, successorMs: 1_000, isRouted: true, cleanUp: () => pause(99_000) },
+    { onShutdown: 13, leave: 18 },
   ],
   [
     "requests get time after a vain wait",

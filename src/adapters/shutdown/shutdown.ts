@@ -138,7 +138,8 @@ export class Shutdown {
     const wait = this.#successorWait;
     const waitMs = stated.leftMs("successor", this.#urgency.timeoutsOf(this.#first));
     void pause(waitMs, wait.signal).then(() => wait.abort());
-    await this.#first.host?.awaitSuccessor(wait);
+    const servedMs = await this.#first.host?.awaitSuccessor(wait, stated.routingMs);
+    stated.postpone(servedMs ?? 0);
   }
 
   async #drain(

@@ -53,7 +53,7 @@ test.each([1, 3])(
     const { sim, olds, next, start, keptCount } = await holders(count);
     let waitingCount = count;
     const ended = olds.map(async ({ peer }) => {
-      await peer.runtime.awaitSuccessor(new AbortController());
+      await peer.runtime.awaitSuccessor(new AbortController(), 5_000);
       waitingCount -= 1;
       sim.crash(sim.peerAt(peer.address));
     });
@@ -78,7 +78,8 @@ test.each([
     const { sim, olds, next, start } = await holders(1);
     const [{ peer }] = olds;
     const over = new AbortController();
-    const endedAtMs = peer.runtime.awaitSuccessor(over).then(() => sim.nowMs);
+    const served = peer.runtime.awaitSuccessor(over, 5_000);
+    const endedAtMs = served.then(() => sim.nowMs);
     start();
     open(next);
     const { directory } = peer.runtime.features.stores.members.get("s");
@@ -89,6 +90,7 @@ test.each([
     const movedAtMs = sim.nowMs;
     interrupt(peer, over);
     expect((await settle(sim, endedAtMs)) - movedAtMs).toBeCloseTo(expectedMs, -3);
+    expect(await served).toBeCloseTo(expectedMs, -3);
   },
 );
 
