@@ -210,9 +210,12 @@ test("no run is skipped if the owner adds a job, with the same schedule, after a
   expect(await due(THIRD, [0, 1, 2])).toEqual([true, false, false]);
 });
 
-test("an owner that gets a job a day after the stand-ins have run it skips no run", async () => {
+test.each([
+  ["skips a run that is due", 13, false],
+  ["makes a run that is due", 23, true],
+])("an owner %s %i hours after the stand-ins have run its daily job", async (_, hours, runs) => {
   const { sim, line, due } = await startSettled();
   expect(await due(FIRST, [1, 2])).toEqual([false, true]);
-  for (const member of line) sim.jumpClock(member, 86_400_000);
-  expect(await due(FIRST.replace("-01T", "-02T"), [0])).toEqual([true]);
+  for (const member of line) sim.jumpClock(member, hours * 3_600_000);
+  expect(await due(SECOND, [0])).toEqual([runs]);
 });

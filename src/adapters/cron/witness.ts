@@ -14,8 +14,9 @@ export const STARTING = "starting";
 const STARTING_MS = 5_000;
 /**
  * An owner skips its next run only if a stand-in ran the job within this time, so that no later day's run is skipped.
+ * A day has only 23 hours when summer time begins.
  */
-const EARLY_RUN_MS = 12 * 3_600_000;
+const EARLY_RUN_MS = 22 * 3_600_000;
 /** Matches the due time that node-cron appends to the job's name in a key. */
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 /** A witness remembers this many runs, and as many jobs. */
