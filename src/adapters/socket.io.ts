@@ -10,7 +10,7 @@ import {
   SessionAwareAdapter,
 } from "socket.io-adapter";
 import { knownOptions } from "../base/input/call-options.js";
-import { clearTimeout, pause, setTimeout } from "../base/platform-timers.js";
+import { clearTimeout, setTimeout, waitAtMost } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";
 import { checkDuration } from "./common/option-checks.js";
@@ -227,9 +227,7 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
    */
   override async close(): Promise<void> {
     this.#servers.remove(this.nsp.name, this);
-    const over = new AbortController();
-    await Promise.race([Promise.all(this.#gatherings), pause(CLOSE_WAIT_MS, over.signal)]);
-    over.abort();
+    await waitAtMost(CLOSE_WAIT_MS, () => Promise.all(this.#gatherings));
   }
 
   protected override async doPublish({ type, ...message }: ClusterMessage): Promise<string> {

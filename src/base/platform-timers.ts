@@ -101,3 +101,14 @@ export function pause(durationMs: number, signal?: AbortSignal): Promise<void> {
     signal?.addEventListener("abort", end);
   });
 }
+
+/** Waits for `work` for up to `durationMs`, and then aborts its signal. Returns whether the work has ended. */
+export async function waitAtMost(
+  durationMs: number,
+  work: (signal: AbortSignal) => Promise<unknown>,
+): Promise<boolean> {
+  const over = new AbortController();
+  const ended = work(over.signal).then(() => true);
+  const timedOut = pause(Math.max(0, durationMs), over.signal).then(() => false);
+  return await Promise.race([ended, timedOut]).finally(() => over.abort());
+}

@@ -4,12 +4,13 @@ import { Callbacks } from "../../base/callbacks.js";
 import { thrownText } from "../../base/core/thrown.js";
 import { knownOptions } from "../../base/input/call-options.js";
 import { type Logger, SILENT_LOGGER, warnOnce } from "../../base/logger.js";
+import { waitAtMost } from "../../base/platform-timers.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import { areOthersObservers } from "../../routing/core/owner-candidates.js";
 import { DEFAULT_NOTICE_MS, SHUTDOWN_REASON } from "../../routing/core/working-members.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
-import { type Deadlines, type Drain, waitAtMost } from "./deadlines.js";
+import type { Deadlines, Drain } from "./deadlines.js";
 import { checkOptions, OPTIONS, type ShutdownOptions } from "./options.js";
 import type { RunningRequests } from "./running-requests.js";
 import { type AnyServer, ServerCloser } from "./server-closer.js";
@@ -104,7 +105,7 @@ export class ShutdownCall {
 
   /**
    * Closes the servers and runs `onDrain`. `mayEndPolls` says that another call's `onShutdown` may end long polls, and
-   * `othersTimeoutMs` is the longest `timeoutMs` of those calls.
+   * `othersTimeoutMs` is the longest finite `timeoutMs` of those calls.
    */
   drain(deadlines: Deadlines, mayEndPolls: boolean, othersTimeoutMs = 0): Drain {
     const { timeoutMs, onDrain } = this.options;

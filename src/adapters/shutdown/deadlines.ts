@@ -1,6 +1,6 @@
 // The time that each step of a shutdown may take.
 
-import { monotonicMs, pause } from "../../base/platform-timers.js";
+import { monotonicMs } from "../../base/platform-timers.js";
 
 /**
  * The time at the end of a shutdown that is reserved for the hand-over, `onShutdown` and the leave. The reserve is at
@@ -95,15 +95,4 @@ export class Deadlines {
     const postponedMs = step === "leave" ? 0 : this.#postponedMs;
     return this.#reserveAtMs + STEPS[step] * this.#reserveMs + postponedMs;
   }
-}
-
-/** Waits for `work` for up to `durationMs`, and then aborts its signal. Returns whether the work has ended. */
-export async function waitAtMost(
-  durationMs: number,
-  work: (signal: AbortSignal) => Promise<unknown>,
-): Promise<boolean> {
-  const over = new AbortController();
-  const ended = work(over.signal).then(() => true);
-  const timedOut = pause(Math.max(0, durationMs), over.signal).then(() => false);
-  return await Promise.race([ended, timedOut]).finally(() => over.abort());
 }

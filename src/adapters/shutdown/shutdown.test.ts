@@ -91,6 +91,7 @@ async function stepSeconds(setup) {
     onStep("otherOnShutdown");
     if (otherCall.endsPolls) response.end();
   };
+  if (setup.thirdOptions) shutdown.add(new ShutdownCall("shutDown", peer, setup.thirdOptions));
   if (otherCall)
     shutdown.add(
       new ShutdownCall("shutDown", peer, { noticeMs: 0, onShutdown, ...otherCall.options }),
@@ -205,6 +206,16 @@ test.each([
   [
     "waits for that GET under its own timeoutMs",
     { hasServers: true, respond: endsAfter(9_000) },
+    { options: { timeoutMs: 25_000 } },
+    9,
+  ],
+  [
+    "waits for that GET under its own timeoutMs, although a third call's is infinite",
+    {
+      hasServers: true,
+      respond: endsAfter(9_000),
+      thirdOptions: { noticeMs: 0, timeoutMs: Infinity, onShutdown() {} },
+    },
     { options: { timeoutMs: 25_000 } },
     9,
   ],

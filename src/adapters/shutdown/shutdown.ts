@@ -1,10 +1,10 @@
 // The steps of a graceful shutdown. without-grace-period.ts shortens their waits if the grace period is unknown.
 
-import { monotonicMs, nextTurn, pause } from "../../base/platform-timers.js";
+import { monotonicMs, nextTurn, pause, waitAtMost } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
 import type { PeerOrPromise } from "../common/starting-peer.js";
 import { ShutdownCall } from "./call.js";
-import { Deadlines, type Drain, type Step, waitAtMost } from "./deadlines.js";
+import { Deadlines, type Drain, type Step } from "./deadlines.js";
 import { exitWatch } from "./early-exit.js";
 import type { AnyServerOptions, ShutdownOptions } from "./options.js";
 import type { AnyServer } from "./server-closer.js";
@@ -151,7 +151,8 @@ export class Shutdown {
     await this.#urgency.awaitAllCalls(mayDrain);
     const deadlines = stated ?? new Deadlines(monotonicMs());
     const cleaners = this.#calls.filter((other) => other !== call && other.options.onShutdown);
-    const longestMs = Math.max(0, ...cleaners.map(({ options }) => options.timeoutMs ?? 0));
+    const timeouts = cleaners.map(({ options }) => options.timeoutMs ?? 0);
+    const longestMs = Math.max(0, ...timeouts.filter(Number.isFinite));
     return { call, deadlines, ...call.drain(deadlines, cleaners.length > 0, longestMs) };
   }
 

@@ -1,10 +1,10 @@
 // How a shutdown hurries if the grace period is unknown, because the platform may then kill the process soon.
 
 import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
-import { monotonicMs, pause } from "../../base/platform-timers.js";
+import { monotonicMs, pause, waitAtMost } from "../../base/platform-timers.js";
 import type { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import { type Deadlines, type Drain, waitAtMost } from "./deadlines.js";
+import type { Deadlines, Drain } from "./deadlines.js";
 import type { ShutdownOptions } from "./options.js";
 import type { AnyServer, ServerCloser } from "./server-closer.js";
 
@@ -44,8 +44,8 @@ interface BegunDrain {
 }
 
 /**
- * Decides which requests each later step waits for. `othersTimeoutMs` is the longest `timeoutMs` of the peer's other
- * calls that have an `onShutdown`. It is undefined if there is no such call.
+ * Decides which requests each later step waits for. `othersTimeoutMs` is the longest finite `timeoutMs` of the peer's
+ * other calls that have an `onShutdown`. It is undefined if there is no such call.
  */
 export function hurriedDrain(
   call: Call,
