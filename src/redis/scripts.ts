@@ -84,8 +84,8 @@ export class Scripts {
 
   /** Whether the call declares one key, and its script has run at this agent and was never refused. */
   isTrusted([, given = "", count]: readonly string[], isSha: boolean): boolean {
-    const script = this.#scripts.get(isSha ? given.toLowerCase() : shaOf(given));
-    return count === "1" && script?.record === "accepted";
+    if (count !== "1") return false;
+    return this.#scripts.get(isSha ? given.toLowerCase() : shaOf(given))?.record === "accepted";
   }
 
   /** Plans EVAL, or with `isSha` EVALSHA. */
@@ -129,7 +129,8 @@ export class Scripts {
         script.record = reply instanceof Refusal ? "refused" : "accepted";
       return reply;
     };
-    const command = { arity: 2, isRead: false, isScript: true, run };
+    const isDoubtful = keyCount !== 1 || script.record !== "accepted";
+    const command = { arity: 2, isRead: false, isDoubtful, run };
     return planOf(partOf(place.database, place.key, command));
   }
 }

@@ -44,11 +44,7 @@ export function enqueue(
  * at once.
  */
 function isPlain(client: Client, queued: readonly Queued[]): boolean {
-  return queued.every(({ command }) => command.plan) && !hasDoubtfulScript(client, queued);
-}
-
-function hasDoubtfulScript(client: Client, queued: readonly Queued[]): boolean {
-  return queued.some(({ command, words }) => command.isDoubtful?.(client, words));
+  return queued.every(({ command, words }) => command.plan && !command.isDoubtful?.(client, words));
 }
 
 function orderOfExec(client: Client): Order {
@@ -56,7 +52,7 @@ function orderOfExec(client: Client): Order {
   return watched === undefined && isPlain(client, transaction?.queued ?? []) ? "keys" : "alone";
 }
 
-function exec(client: Client): Promise<Reply> {
+function exec(client: Client): Reply | Promise<Reply> {
   const transaction = client.transaction ?? fail("EXEC without MULTI");
   const { watched } = client;
   client.transaction = undefined;
@@ -64,20 +60,18 @@ function exec(client: Client): Promise<Reply> {
   // Detach the watch, so that a queued UNWATCH does not end it early.
   client.watched = undefined;
   const unwatch = (): void => client.services.keyspace.unwatch(watched.watch);
-  return runTransaction(client, transaction, watched).finally(unwatch);
+  return Promise.resolve(runTransaction(client, transaction, watched)).finally(unwatch);
 }
 
 function runTransaction(
   client: Client,
   { queued, isAborted }: Transaction,
   watched: Client["watched"],
-): Promise<Reply> {
+): Reply | Promise<Reply> {
   if (isAborted)
-    return Promise.resolve(
-      new ErrorReply("EXECABORT Transaction discarded because of previous errors."),
-    );
+    return new ErrorReply("EXECABORT Transaction discarded because of previous errors.");
   if (!queued.some((each) => isForAllKeys(client, each))) return runAtOnce(client, queued, watched);
-  if (watched !== undefined) return Promise.resolve(secondKeyRefusal());
+  if (watched !== undefined) return secondKeyRefusal();
   client.services.figures.warnOnce(KEY_BY_KEY);
   return runInTurn(client, queued);
 }
@@ -88,24 +82,19 @@ function isForAllKeys(client: Client, { command, words }: Queued): boolean {
 
 /**
  * Runs a transaction that has keyspace-wide commands, such as FLUSHDB. Each of them runs alone, and the commands
- * between them run as separate transactions.
+ * between them run as separate transactions. If one of those fails, all later commands get its error, because they may
+ * depend on a SELECT that it has undone.
  */
 async function runInTurn(client: Client, queued: readonly Queued[]): Promise<Reply> {
   const replies: Reply[] = [];
-  let stretch: Queued[] = [];
-  const runStretch = async (): Promise<void> => {
-    const result = await runAtOnce(client, stretch, undefined);
-    for (const index of stretch.keys())
-      replies.push(isList(result) ? (result[index] ?? null) : result);
-    stretch = [];
-  };
-  for (const each of queued) {
-    if (isForAllKeys(client, each)) {
-      await runStretch();
-      replies.push(await runAlone(client, each));
-    } else stretch.push(each);
+  for (let end = 0; end <= queued.length; end += 1) {
+    const next = queued[end];
+    if (next !== undefined && !isForAllKeys(client, next)) continue;
+    const result = await runAtOnce(client, queued.slice(replies.length, end), undefined);
+    if (!isList(result)) return replies.concat(queued.slice(replies.length).map(() => result));
+    for (const reply of result) replies.push(reply);
+    if (next !== undefined) replies.push(await runAlone(client, next));
   }
-  await runStretch();
   return replies;
 }
 
@@ -127,9 +116,8 @@ async function runAtOnce(
   watched: Client["watched"],
 ): Promise<Reply> {
   const { database, name } = client;
-  const isDoubtful = hasDoubtfulScript(client, queued);
   const plans = queued.map((each) => planInTransaction(client, each));
-  const result = await runPlans(client, plans, watched, isDoubtful);
+  const result = await runPlans(client, plans, watched);
   if (!isList(result)) {
     // Undo any SELECT or CLIENT SETNAME. Skip this for a plain transaction: it has neither, and later commands may
     // already have changed the database or the name.
@@ -153,7 +141,6 @@ function runPlans(
   { services: { keyspace, figures } }: Client,
   plans: readonly (Plan | undefined)[],
   watched: Client["watched"],
-  isDoubtful: boolean,
 ): Reply | Promise<Reply> {
   const parts: Part[] = [];
   for (const plan of plans) {
@@ -169,19 +156,17 @@ function runPlans(
   if (watched && (watched.hasSecondKey || !isOneKey)) return secondKeyRefusal();
   if (isOneKey) return keyspace.run(joined(place, parts), watched?.watch);
   figures.warnOnce(KEY_BY_KEY);
-  // A script has no part if it has failed already, or touches no key.
-  if (isDoubtful && parts.some(isScript)) return runScriptsFirst(keyspace, parts);
-  return runParts(keyspace, parts);
+  return parts.some(isDoubtful) ? runDoubtfulFirst(keyspace, parts) : runParts(keyspace, parts);
 }
 
 /**
- * Runs the commands on the scripts' keys first, so that the other keys are unchanged if the scripts are refused.
+ * Runs the commands on the keys of doubtful scripts first, so that the other keys are unchanged if those are refused.
  * Trusted scripts skip this ordering, because it delays the other writes. For example, a session's write could wait for
  * a script on a busy index key, and then overwrite a later logout.
  */
-async function runScriptsFirst(keyspace: Keyspace, parts: readonly Part[]): Promise<Reply> {
+async function runDoubtfulFirst(keyspace: Keyspace, parts: readonly Part[]): Promise<Reply> {
   const first = groupsOf(parts)
-    .filter((group) => group.some(isScript))
+    .filter((group) => group.some(isDoubtful))
     .flat();
   const firstReplies = await runParts(keyspace, first);
   if (firstReplies.every((reply) => reply instanceof Refusal)) return firstReplies[0] ?? null;
@@ -195,8 +180,8 @@ async function runScriptsFirst(keyspace: Keyspace, parts: readonly Part[]): Prom
   return parts.map((part) => (replies.has(part) ? replies.get(part) : rest.next().value) ?? null);
 }
 
-function isScript({ command }: Part): boolean {
-  return command.isScript === true;
+function isDoubtful({ command }: Part): boolean {
+  return command.isDoubtful === true;
 }
 
 /**

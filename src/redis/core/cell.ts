@@ -127,7 +127,8 @@ export interface KeyCommand {
   /** The number of words, including the command's name and the key. As in Redis, -n means at least n. */
   readonly arity: number;
   readonly isRead: boolean;
-  readonly isScript?: boolean;
+  /** Whether the command is a script that the server may well refuse while it runs. */
+  readonly isDoubtful?: boolean;
   readonly run: Run;
   /** Whether the command, with these arguments, replaces the key's value and lifetime regardless of the old ones. */
   readonly overwrites?: (args: Args) => boolean;

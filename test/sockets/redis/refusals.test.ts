@@ -83,6 +83,23 @@ test.each([
   expect(replies.slice(-2)).toEqual([REFUSED, "$0"]);
 });
 
+test("after a refusal, a transaction does not flush the database that it had left", async () => {
+  const { client } = await startRedisServers(1);
+  const refused = ["EVAL", "redis.call('DEL', 'b', 'c')", 1, "b"];
+  const commands = ["MULTI", "SELECT 1", refused, "FLUSHDB", "SET a 1", "EXEC"];
+  const replies = await client.pipeline(["SET a 0", ...commands, "GET a"]);
+  expect(replies.slice(-2)).toEqual([["*", REFUSED, REFUSED, REFUSED, REFUSED], "$0"]);
+});
+
+test("a transaction with a refused script changes nothing, although its other script has run before", async () => {
+  const { client } = await startRedisServers(1);
+  const count = ["EVAL", "return redis.call('INCR', KEYS[1])", 1, "a"];
+  const refused = ["EVAL", "redis.call('DEL', 'b', 'c')", 2, "b", "c"];
+  await client.call(...count);
+  const replies = await client.pipeline(["MULTI", count, refused, "INCR d", "EXEC", "MGET a d"]);
+  expect(replies.slice(-2)).toEqual([REFUSED, ["*", "$1", "_$"]]);
+});
+
 test("a transaction publishes nothing if one of its writes has failed", async () => {
   const { client } = await startRedisServers(1, { store: { maxBytes: 1_000 } });
   const commands = ["MULTI", "SET a 1", ["SET", "b", HALF], "PUBLISH changed b", "EXEC"];
