@@ -3,6 +3,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { types } from "node:util";
 import type { Peer } from "gossip";
 import { shutDown } from "gossip/http";
 import { createAdapter } from "gossip/socket.io";
@@ -95,7 +96,13 @@ function countOnDisconnect(index: number): Promise<number> {
   }).then(({ length }) => length);
 }
 
-test("fetchSockets in a disconnect listener gets the other servers' answers when a shutdown closes its server", async () => {
+test("fetchSockets in a disconnect listener gets the other servers' answers when a shutdown closes its server", async ({
+  skip,
+}) => {
+  skip(
+    !types.isAsyncFunction(servers[0].close),
+    "before 4.8, io.close() does not wait for adapters",
+  );
   const count = countOnDisconnect(0);
   await shutDown(peers[0], { noticeMs: 0, onShutdown: () => servers[0].close() });
   expect(await count).toBe(2);
