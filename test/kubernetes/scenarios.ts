@@ -20,6 +20,10 @@ export const SCENARIOS = {
     setPullTime(1000 * Number(seconds));
   },
 
+  async wait(seconds: string) {
+    await sleep(1000 * Number(seconds));
+  },
+
   async restart() {
     await kubectl(`rollout restart ${target()}`);
     await rolledOut();
