@@ -17,7 +17,6 @@ export default {
     "test/applications/*.ts",
     "test/platforms/smoke.js",
     "test/released/{member,owner-member,store/member}.ts",
-    "test/released/types/*.ts",
     "test/attack/agent.ts",
     "test/attack/attacker.ts",
     "examples/**/*.{ts,js}",

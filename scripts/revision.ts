@@ -1,7 +1,7 @@
 // Builds another revision of this repository, once, in the git-ignored folder .cache/revisions.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { npm } from "./npm.js";
@@ -34,18 +34,12 @@ export async function buildRevision(revision: string): Promise<BuiltRevision> {
   mkdirSync(source, { recursive: true });
   execFileSync("tar", ["-x", "-C", source], { input: git("archive", name) });
   sharePackages(ROOT, source);
-  skipTypeChecks(join(source, "package.json"));
   for (const command of BUILD_COMMANDS) {
     const { status, stdout, stderr } = await npm(command.split(" "), { cwd: source });
     if (status !== 0) throw new Error(`npm ${command} failed for ${name}:\n${stdout}${stderr}`);
   }
   writeFileSync(marker, "");
   return { name, source };
-}
-
-/** The first two releases check their types as they build. */
-function skipTypeChecks(manifest: string): void {
-  writeFileSync(manifest, readFileSync(manifest, "utf8").replaceAll("tsc -b", "tsc -b --noCheck"));
 }
 
 function commitOf(revision: string): string {

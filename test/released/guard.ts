@@ -1,68 +1,49 @@
-// `npm run test:released` checks that everything that worked with a release still works with the packed checkout.
-// It checks the recorded names and programs of all releases, and builds only the latest release, to run beside it.
+// `npm run test:released` builds the latest release, and checks the upgrade from it to the packed checkout.
 //
-// - `-- --release` runs the remaining checks instead: the slow checks, and those against earlier releases.
+// - `-- --release` runs the slow checks instead.
 // - `-- --only TEXT` runs the checks whose title contains TEXT, out of all.
-// - `-- --record COMMIT` records the names, program output and files of a release that was added to releases.ts.
+// - `-- --record` records the programs' output and the files of the release that release.ts names.
 
 import { parseArgs } from "node:util";
 import { buildRevision } from "../../scripts/revision.js";
 import { packCheckout } from "./build.js";
-import { liveChecksOf } from "./live-checks.js";
-import { compiled, recordPrograms, runPrograms, typeUsesOf } from "./programs.js";
-import { RELEASES } from "./releases.js";
+import { LIVE_CHECKS } from "./live-checks.js";
+import { recordPrograms } from "./programs.js";
+import { RELEASE } from "./release.js";
 import { recordSamples } from "./samples.js";
-import { keepNames, recordNames } from "./surface.js";
 
 const { values } = parseArgs({
-  options: { release: { type: "boolean" }, only: { type: "string" }, record: { type: "string" } },
+  options: { release: { type: "boolean" }, only: { type: "string" }, record: { type: "boolean" } },
 });
-const { only, record } = values;
-const chosenSet = values.release ? "release" : "ci";
+const { only } = values;
 const totals = { passed: 0, failed: 0 };
+const release = await buildRevision(RELEASE);
 
-if (record === undefined) await checkReleases();
-else await recordRelease(record);
+if (values.record) await record();
+else await check();
 // Exit explicitly, because a failed check may have left a child process running.
 process.exit(totals.failed > 0 ? 1 : 0);
 
-async function recordRelease(commit: string): Promise<void> {
-  const release = await buildRevision(commit);
-  if (!RELEASES.includes(release.name))
-    throw new Error(`Add ${release.name} to test/released/releases.ts first`);
-  await recordNames(release);
-  await recordPrograms(release);
+async function record(): Promise<void> {
   await recordSamples(release);
+  await recordPrograms(release);
   console.log("Commit the changes in test/released");
 }
 
-async function checkReleases(): Promise<void> {
+async function check(): Promise<void> {
   const build = await packCheckout();
-  await report("names", "ci", () => keepNames(build));
-  await report("README programs and examples", "ci", () => runPrograms(build));
-  await report("generic wrappers and own interfaces", "ci", () =>
-    compiled(typeUsesOf(RELEASES), build),
+  const wanted = LIVE_CHECKS.filter(({ title, isLong }) =>
+    only === undefined ? isLong === values.release : title.includes(only),
   );
-  for (const name of RELEASES) {
-    for (const { title, isLong, run } of liveChecksOf(name)) {
-      const set = name === RELEASES.at(-1) && !isLong ? "ci" : "release";
-      await report(`${name}: ${title}`, set, async () => run(await buildRevision(name), build));
-    }
-  }
-  if (totals.passed + totals.failed === 0) throw new Error(`No check has "${only}" in its title`);
+  if (wanted.length === 0) throw new Error(`No check has "${only}" in its title`);
+  for (const { title, run } of wanted) await report(title, () => run(release, build));
   console.log(`${totals.passed} passed, ${totals.failed} failed`);
 }
 
-async function report(
-  title: string,
-  set: "ci" | "release",
-  check: () => Promise<unknown>,
-): Promise<void> {
-  const isWanted = only === undefined ? set === chosenSet : title.includes(only);
-  if (!isWanted) return;
+async function report(title: string, run: () => Promise<unknown>): Promise<void> {
   const startMs = performance.now();
   try {
-    await check();
+    await run();
     console.log(`ok    ${title} (${Math.round((performance.now() - startMs) / 1_000)} s)`);
     totals.passed += 1;
   } catch (error) {

@@ -1,5 +1,5 @@
-// A child process that runs one member of a cluster that is being upgraded. It continuously updates its metadata. If
-// its version of the package has topics and requests, it also publishes messages and answers requests.
+// A child process that runs one member of a cluster that is being upgraded. It continuously updates its metadata,
+// publishes messages and answers requests.
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import type * as Gossip from "gossip";
@@ -9,10 +9,9 @@ import { serve } from "../support/child.js";
  * What one member has observed of the cluster. Other members are keyed by name, because the test never reuses a name.
  */
 export interface View {
-  readonly hasMessages: boolean;
   /**
    * This member's current counter value. The member writes every second value to its metadata, and publishes every
-   * value if its version has topics.
+   * value.
    */
   readonly tick: number;
   /** For each listed member's name, the latest counter value (`tick`) seen in that member's metadata. */
@@ -33,7 +32,7 @@ const [url = "", json = ""] = process.argv.slice(2);
 const { Peer }: typeof Gossip = await import(url);
 const peer = await Peer.start(JSON.parse(json));
 const { name } = peer.info;
-const topic = typeof peer.topic === "function" ? peer.topic("ticks") : undefined;
+const topic = peer.topic("ticks");
 const received: View["received"] = {};
 const failed: View["failed"] = {};
 const faults: string[] = [];
@@ -42,9 +41,9 @@ let tick = 0;
 const traffic = setInterval(() => {
   tick += 1;
   if (tick % 2 === 0) peer.updateInfo({ name, metadata: { tick: String(tick) } });
-  topic?.publish(Buffer.from(`${name} ${tick}`));
+  topic.publish(Buffer.from(`${name} ${tick}`));
 }, TICK_MS);
-if (topic !== undefined) peer.handle("name", {}, () => Buffer.from(name));
+peer.handle("name", {}, () => Buffer.from(name));
 
 serve({
   address: () => peer.address,
@@ -58,7 +57,7 @@ serve({
     const listed = Object.fromEntries(
       infos.map((info) => [info.name, Number(info.metadata?.["tick"] ?? 0)]),
     );
-    return { hasMessages: topic !== undefined, tick, listed, received, failed, faults };
+    return { tick, listed, received, failed, faults };
   },
   askName: async (address: string) =>
     Buffer.from((await peer.request(address, "name")) as Uint8Array).toString(),
@@ -77,7 +76,7 @@ async function watchMembers(): Promise<void> {
 
 async function readTopic(): Promise<void> {
   const gaps = new Set<string>();
-  for await (const event of topic?.subscribe() ?? []) {
+  for await (const event of topic.subscribe()) {
     if (event.type === "gap") gaps.add(event.from);
     if (event.type !== "message") continue;
     const [from = "", number] = Buffer.from(event.value).toString().split(" ");

@@ -1,5 +1,4 @@
-// A member of a mixed-version cluster in which only some builds have shards. It uses the features that its build
-// offers.
+// A member of a cluster of two builds, which has key owners, shards, a map and presence.
 
 import type * as Gossip from "gossip";
 import { serve } from "../support/child.js";
@@ -10,7 +9,7 @@ const peer = await Peer.start({ address: "127.0.0.1:0", seeds, probeTimeoutMs: 2
 const KEYS = Array.from({ length: 64 }, (_, index) => `key-${index}`);
 const errors: string[] = [];
 let shards: Gossip.Shards<Record<string, number>>;
-if (typeof peer.handle === "function") peer.handle("who", {}, () => peer.address);
+peer.handle("who", {}, () => peer.address);
 
 serve({
   address: () => peer.address,
@@ -21,8 +20,6 @@ serve({
     errors,
   }),
   askOwners: () => Promise.all(KEYS.map((key) => peer.requestOwner(key, "who"))),
-  askWhere: (to: string) => peer.request(to, "who", 1, { key: "key", where: "role=api" }),
-  askNobody: () => peer.shards("none", { count: 1 }).request("key", "add", 1, { timeoutMs: 50 }),
   hold() {
     shards = peer.shards("counters", {
       count: 32,

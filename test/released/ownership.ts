@@ -1,20 +1,17 @@
-// Checks a cluster in which one member runs an earlier release: shards must move with their state, maps and presence
+// Checks a cluster in which one member runs the latest release: shards must move with their state, maps and presence
 // must replicate, and all members must agree on key owners.
 
-import { deepEqual, equal, ok, rejects } from "node:assert/strict";
+import { deepEqual, equal, ok } from "node:assert/strict";
 import type { BuiltRevision } from "../../scripts/revision.js";
 import { type Child, fork } from "../support/child.js";
 import { entriesOf, settle } from "./build.js";
 
 interface View {
   readonly members: number;
-  /**
-   * The member's `peer.epoch`. Members that agree on the key owners have the same epoch. Undefined in a release without
-   * key owners.
-   */
-  readonly epoch?: string;
-  /** The number of shards that are open at the member. Undefined in a release without shards. */
-  readonly open?: number;
+  /** The member's `peer.epoch`. Members that agree on the key owners have the same epoch. */
+  readonly epoch: string;
+  /** The number of shards that are open at the member. */
+  readonly open: number;
   readonly errors: readonly string[];
 }
 
@@ -31,31 +28,26 @@ export async function shareOwnership(release: BuiltRevision, build: BuiltRevisio
   await using second = start(build, address);
   await settle(async () => {
     const views = await Promise.all([old, first, second].map(viewOf));
-    const epochs = new Set(views.flatMap(({ epoch }) => epoch ?? []));
+    const epochs = new Set(views.map(({ epoch }) => epoch));
     const isAgreed = views.every(({ members }) => members === 3) && epochs.size === 1;
     return isAgreed ? [] : [`the members disagree: ${JSON.stringify(views)}`];
   });
 
-  const { epoch, open } = await viewOf(old);
-  if (epoch !== undefined) {
-    const owners = await old.call<string[]>("askOwners");
-    ok(owners.includes(address));
-    deepEqual(await first.call("askOwners"), owners);
-    if (open === undefined) await rejects(first.call("askWhere", address), /cannot check where/);
-  }
-  await rejects(first.call("askNobody"), /no candidate.*of a release that has shards/);
+  const owners = await old.call<string[]>("askOwners");
+  ok(owners.includes(address));
+  deepEqual(await first.call("askOwners"), owners);
 
   await first.call("write");
   deepEqual(await second.call("read"), ["ann", "checkout"]);
   deepEqual(await old.call("rejected"), []);
 
-  await first.call("hold");
+  await old.call("hold");
   deepEqual(await first.call("add"), [1]);
   await second.call("hold");
   await settle(async () => ((await viewOf(second)).open === 0 ? ["no shard has moved"] : []));
   deepEqual(await second.call("add"), [2]);
-  await first.call("leave");
+  await old.call("leave");
   deepEqual(await second.call("add"), [3]);
   equal((await viewOf(second)).open, 32);
-  for (const member of [first, second]) deepEqual((await viewOf(member)).errors, []);
+  for (const member of [old, second]) deepEqual((await viewOf(member)).errors, []);
 }

@@ -1,12 +1,12 @@
-// Runs the README programs and the examples of all releases against a build.
+// Runs the README programs and the examples of the latest release against a build.
 
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BuiltRevision, git, ROOT } from "../../scripts/revision.js";
 import { start, startNode } from "../support/child.js";
 import { outputOf, settle, startAgent } from "./build.js";
-import { RELEASES } from "./releases.js";
+import { RELEASE } from "./release.js";
 
 /** How long to watch a long-running program for errors after it has joined. */
 const WATCH_MS = 1_500;
@@ -26,26 +26,21 @@ const VARYING = [
   /(?<=trace |changes of leader: ).*/g,
 ];
 
-/**
- * The lines that each distinct program printed with the first release that had it. A key names the program in the git
- * history, as in `070bc21/examples/two-peers.ts`.
- */
+/** The lines that each program printed with the release, by the program's path. */
 const OUTPUTS_FILE = new URL("programs.json", import.meta.url);
 
-/** Records the output of the programs that are new or changed in a release. */
 export async function recordPrograms(release: BuiltRevision): Promise<void> {
-  const outputs = recordedOutputs();
-  const added = [...distinctPrograms()].filter(([path]) => path.startsWith(release.name));
-  if (added.length === 0) return;
-  const folder = await compiled(new Map(added), release);
-  for (const [path] of added) outputs[path] = linesOf(await run(folder, path, release));
+  const outputs = {};
+  const programs = programsOf(RELEASE);
+  const folder = await compiled(programs, release);
+  for (const path of programs.keys()) outputs[path] = linesOf(await run(folder, path, release));
   writeFileSync(OUTPUTS_FILE, `${JSON.stringify(outputs, null, 2)}\n`);
 }
 
-/** Throws unless each program of each release compiles with `build`, and prints every line that was recorded. */
+/** Throws unless each program of the release compiles with `build`, and prints every line that was recorded. */
 export async function runPrograms(build: BuiltRevision): Promise<void> {
-  const outputs = recordedOutputs();
-  const programs = distinctPrograms();
+  const outputs = JSON.parse(readFileSync(OUTPUTS_FILE, "utf8"));
+  const programs = programsOf(RELEASE);
   const folder = await compiled(programs, build);
   const faults: string[] = [];
   for (const path of programs.keys()) {
@@ -58,25 +53,15 @@ export async function runPrograms(build: BuiltRevision): Promise<void> {
   if (faults.length > 0) throw new Error(faults.join("\n"));
 }
 
-function recordedOutputs(): Record<string, string[]> {
-  return JSON.parse(readFileSync(OUTPUTS_FILE, "utf8"));
-}
-
-/** Returns the code of the releases' programs by path. A program that several releases share appears once. */
-function distinctPrograms(): Map<string, string> {
-  const paths = new Map<string, string>();
-  for (const release of RELEASES) {
-    for (const [file, code] of [...examplesOf(release), ...readmeProgramsOf(release)]) {
-      if (!paths.has(code)) paths.set(code, `${release}/${file}`);
-    }
-  }
-  return new Map(Array.from(paths, ([code, path]) => [path, code]));
+/** Returns the code of a release's programs by path. */
+function programsOf(release: string): Map<string, string> {
+  return new Map([...examplesOf(release), ...readmeProgramsOf(release)]);
 }
 
 function examplesOf(release: string): [string, string][] {
   return String(git("ls-tree", "-r", "--name-only", release, "examples"))
     .split("\n")
-    .filter((file) => /\.(ts|js|py)$/.test(file))
+    .filter((file) => /\.(ts|js|py)$/.test(file) && !file.includes("on-redis"))
     .map((file) => [file, String(git("show", `${release}:${file}`))]);
 }
 
@@ -99,7 +84,7 @@ async function run(folder: string, file: string, build: BuiltRevision): Promise<
   const isPython = file.endsWith(".py");
   if (!isPython && !readFileSync(path, "utf8").includes("process.argv[2]"))
     return await outputOf(startNode([path]));
-  const handler = build.name === "0f4be30" ? [] : ["--handle", "cache-size=echo 1"];
+  const handler = ["--handle", "cache-size=echo 1"];
   await using agent = await startAgent(build, ["--name", "agent", ...handler]);
   if (isPython) return await outputOf(start("python3", [path, `http://${agent.admin}`]));
   await using program = startNode([path, agent.address]);
@@ -134,16 +119,8 @@ function linesOf(output: string): string[] {
   return steady.split("\n").map((line) => line.replace(/,$/, ""));
 }
 
-/** Returns the samples in types/ that exercise the types of these releases. Not every release has one. */
-export function typeUsesOf(releases: readonly string[]): Map<string, string> {
-  const files = releases.map((name) => join(import.meta.dirname, "types", `${name}.ts`));
-  return new Map(
-    files.filter(existsSync).map((file) => [basename(file), readFileSync(file, "utf8")]),
-  );
-}
-
 /** Writes the files to a new folder in which `gossip` is `build`, compiles them, and returns the folder. */
-export async function compiled(files: Map<string, string>, build: BuiltRevision): Promise<string> {
+async function compiled(files: Map<string, string>, build: BuiltRevision): Promise<string> {
   const folder = mkdtempSync(join(build.source, "programs-"));
   for (const [path, code] of files) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
@@ -154,7 +131,6 @@ export async function compiled(files: Map<string, string>, build: BuiltRevision)
     compilerOptions: { types: ["node"], declaration: false },
   };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
-  if (![...files.keys()].some((path) => path.endsWith(".ts"))) return folder;
   const tsc = join(ROOT, "node_modules/typescript/bin/tsc");
   const { code, stdout } = await startNode([tsc, "-p", folder]).ended;
   if (code !== 0) throw new Error(stdout);

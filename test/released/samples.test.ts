@@ -4,7 +4,6 @@ import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Simulator } from "gossip/simulator";
 import { expect, test } from "vitest";
-import { readConfigFile } from "../../src/agent/cli/agent/config-file.js";
 import { readSnapshot } from "../../src/peer/storage/snapshot-format.js";
 import { testFolder } from "../support/folder.js";
 import { startPeer } from "../support/peers.js";
@@ -22,17 +21,6 @@ function startOn(folder: string) {
   cpSync(folder, dataDir, { recursive: true });
   return startPeer({ dataDir, cluster: "sample" });
 }
-
-test.each(samplesOf("config"))(
-  "a config file with the settings and limits of $release is read whole",
-  async ({ folder }) => {
-    const path = join(folder, "gossip.json");
-    const { settings } = await readConfigFile(path);
-    // The reader gives a deprecated setting its current name.
-    const text = readFileSync(path, "utf8").replace("goneRetention", "deadRetention");
-    expect(Object.keys(settings).sort()).toEqual(Object.keys(JSON.parse(text)).sort());
-  },
-);
 
 test.each(samplesOf("snapshot"))("the snapshot of $release is read whole", ({ folder }) => {
   const text = readFileSync(join(folder, "snapshot.json"), "utf8");

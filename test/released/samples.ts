@@ -5,8 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { BuiltRevision } from "../../scripts/revision.js";
 import { atExit } from "../support/at-exit.js";
-import { load, settle, simulatorOf } from "./build.js";
-import { isSince } from "./releases.js";
+import { RespClient } from "../support/redis/resp-client.js";
+import { gossip, load, outputOf, settle, simulatorOf, startAgent } from "./build.js";
+import { checkRedisKeys, writeRedisKeys } from "./redis-keys.js";
 import { readFiles, SAMPLES, samplesOf } from "./sample-files.js";
 import {
   FAILED_JOURNAL,
@@ -15,29 +16,28 @@ import {
   OLD_COPIES,
   RESTORED_BACKUP,
 } from "./store/disks.js";
-import { allSettings } from "./stored.js";
 
 const CENTURY_MS = 100 * 365 * 86_400_000;
 /** A binary file begins with the name and version of its format. */
 const HEADER_BYTES = 12;
 
-/** Each kind of sample, with the first release that writes it. */
 const KINDS = [
-  { kind: "config", since: "0f4be30", write: writeConfig },
-  { kind: "snapshot", since: "0f4be30", write: writeSnapshot },
-  { kind: "stopped-map", since: "191ed1c", write: (release) => writeMap(release, "stop") },
-  { kind: "crashed-map", since: "3c2cf07", write: (release) => writeMap(release, "crash") },
-  { kind: "stopped-store", since: "3c2cf07", write: (release) => writeStore(release, "stop") },
-  { kind: "crashed-store", since: "a8614dc", write: (release) => writeStore(release, "crash") },
-  { kind: "old-copies", since: "317ca3a", write: simulated(OLD_COPIES) },
-  { kind: "failed-journal", since: "317ca3a", write: simulated(FAILED_JOURNAL) },
-  { kind: "restored-backup", since: "317ca3a", write: simulated(RESTORED_BACKUP) },
+  { kind: "snapshot", write: writeSnapshot },
+  { kind: "stopped-map", write: (release) => writeMap(release, "stop") },
+  { kind: "crashed-map", write: (release) => writeMap(release, "crash") },
+  { kind: "stopped-store", write: (release) => writeStore(release, "stop") },
+  { kind: "crashed-store", write: (release) => writeStore(release, "crash") },
+  { kind: "stopped-redis", write: (release) => writeRedis(release, "stop") },
+  { kind: "crashed-redis", write: (release) => writeRedis(release, "crash") },
+  { kind: "exported-redis", write: (release) => writeRedis(release, "export") },
+  { kind: "old-copies", write: simulated(OLD_COPIES) },
+  { kind: "failed-journal", write: simulated(FAILED_JOURNAL) },
+  { kind: "restored-backup", write: simulated(RESTORED_BACKUP) },
 ];
 
 /** Records each kind of sample, unless an earlier release wrote files of the same layout. */
 export async function recordSamples(release: BuiltRevision): Promise<void> {
-  for (const { kind, since, write } of KINDS) {
-    if (!isSince(release.name, since)) continue;
+  for (const { kind, write } of KINDS) {
     const files = await write(release);
     const known = samplesOf(kind).map(({ folder }) => layoutOf(readFiles(folder)));
     if (known.includes(layoutOf(files))) continue;
@@ -60,10 +60,6 @@ function layoutOf(files: Files): string {
 
 function simulated(incident: Incident) {
   return async (release: BuiltRevision) => await incident.write(await simulatorOf(release));
-}
-
-async function writeConfig(release: BuiltRevision): Promise<Files> {
-  return new Map([["gossip.json", Buffer.from(JSON.stringify(await allSettings(release)))]]);
 }
 
 async function writeSnapshot(release: BuiltRevision): Promise<Files> {
@@ -102,11 +98,34 @@ async function writeStore(release: BuiltRevision, ending: Ending): Promise<Files
   return await end(ending);
 }
 
+async function writeRedis(release: BuiltRevision, ending: Ending | "export"): Promise<Files> {
+  const dataDir = newFolder();
+  const flags = ["--redis", "127.0.0.1:0", "--cluster", "sample", "--data-dir", dataDir];
+  await using agent = await startAgent(release, [...flags, "--admin-stores"]);
+  const { redis } = JSON.parse(await agent.child.lines.next((text) => text.includes('"redis":')));
+  const client = await RespClient.connect(redis);
+  await writeRedisKeys(client);
+  await checkRedisKeys(client);
+  client.socket.destroy();
+  if (ending === "export") {
+    const command = gossip(release, ["store", "export", "redis", "--admin", agent.admin]);
+    return new Map([["redis.jsonl", Buffer.from(await outputOf(command))]]);
+  }
+  agent.child.kill(ending === "crash" ? "SIGKILL" : "SIGTERM");
+  await agent.child.ended;
+  return readFiles(dataDir);
+}
+
 type Ending = "stop" | "crash";
 
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), "gossip-"));
+  atExit(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
 async function start(release: BuiltRevision) {
-  const dataDir = mkdtempSync(join(tmpdir(), "gossip-"));
-  atExit(() => rmSync(dataDir, { recursive: true }));
+  const dataDir = newFolder();
   const { Peer } = await load(release, "gossip");
   const peer = await Peer.start({ address: "127.0.0.1:0", cluster: "sample", dataDir });
   return {

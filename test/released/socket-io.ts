@@ -1,4 +1,4 @@
-// Checks that socket.io servers that use the adapter of an earlier release and of this build work together in one
+// Checks that socket.io servers that use the adapter of the latest release and of this build work together in one
 // cluster.
 
 import { deepEqual } from "node:assert/strict";

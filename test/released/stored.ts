@@ -78,19 +78,18 @@ export async function resumeCursor(writer: BuiltRevision, reader: BuiltRevision)
 }
 
 /**
- * Returns the contents of a config file with every limit of the release, and every setting that has a default, except
- * `advertise`.
+ * Returns the contents of a config file with every limit and every setting that has a default, except `advertise` and
+ * the names that the release has deprecated.
  */
-export async function allSettings(release: BuiltRevision): Promise<object> {
+async function allSettings(release: BuiltRevision): Promise<object> {
   const { DEFAULT_LIMITS } = await load(release, "gossip");
   const settings = await checkedSettings(release);
-  // A config file may not contain both a setting and its deprecated alias.
-  if ("deadRetention" in settings) delete settings["goneRetention"];
+  const { maxGoneMembers, maxRefutedVerdicts, maxAccusations, ...limits } = DEFAULT_LIMITS;
   const entries = Object.entries(settings)
-    .filter(([key, value]) => value !== null && key !== "advertise")
+    .filter(([key, value]) => value !== null && key !== "advertise" && key !== "goneRetention")
     .map(([key, value]) => {
       const isDuration = /(Period|Timeout|Retention|Interval)$/.test(key);
       return [key, isDuration ? `${value}ms` : value];
     });
-  return { ...Object.fromEntries(entries), limits: DEFAULT_LIMITS };
+  return { ...Object.fromEntries(entries), limits };
 }

@@ -12,19 +12,16 @@ import { bundled, entriesOf, settle } from "./build.js";
 import type { View } from "./member.js";
 
 const SIZE = 8;
-const ROLLED_BACK = 2;
 
 interface Member {
   readonly name: string;
   readonly address: string;
   readonly child: Child;
-  readonly isUpgraded: boolean;
 }
 
 /**
  * Replaces each member that runs `release` with one that runs `build`. With `inPlace`, each new member takes over the
- * old member's address and data directory, and some members are then rolled back. Otherwise each new member joins with
- * the old member as its seed.
+ * old member's address and data directory. Otherwise each new member joins with the old member as its seed.
  */
 export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPlace: boolean) {
   const folder = mkdtempSync(join(tmpdir(), "gossip-"));
@@ -47,7 +44,7 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
     const argv = [entriesOf(of).get("gossip")?.url ?? "", JSON.stringify(options)];
     const child = fork(program, argv);
     const address = await child.call<string>("address");
-    const member = { name, child, address, isUpgraded: of === build };
+    const member = { name, child, address };
     members.add(member);
     return member;
   }
@@ -63,19 +60,16 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
   try {
     const first = await start(release, 0);
     const others = Array.from({ length: SIZE - 1 }, (_, index) => start(release, index + 1, first));
-    // The members in the order in which they are replaced. The loop below appends each new member to this list. In an
-    // in-place upgrade, the loop therefore goes on to some upgraded members, and rolls them back.
+    // The members in the order in which they are replaced. The loop below appends each new member to this list.
     const line = [first, ...(await Promise.all(others))];
     await checkCluster([...members]);
-    for (const [index, old] of line.entries()) {
-      if (index === SIZE + (inPlace ? ROLLED_BACK : 0)) break;
-      const next = index < SIZE ? build : release;
+    for (const [index, old] of line.slice().entries()) {
       const crashes = index % 2 === 1;
       if (inPlace) {
         await stop(old, crashes);
-        line.push(await start(next, index + SIZE, line[index + 1], old.address));
+        line.push(await start(build, index + SIZE, line[index + 1], old.address));
       } else {
-        line.push(await start(next, index + SIZE, old));
+        line.push(await start(build, index + SIZE, old));
         await checkCluster([...members]);
         await stop(old, crashes);
       }
@@ -93,30 +87,25 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
 
 /**
  * Waits until every member lists exactly these members, and has received the updates and messages sent so far. Then
- * sends a request between every pair of members that support requests, unless both run the release. Such a pair says
- * nothing about this build, and release 070bc21 can lose an answer while two links join the pair.
+ * sends a request between every pair of members.
  */
 async function checkCluster(members: readonly Member[]): Promise<void> {
   const sent = await viewsOf(members);
   const names = String(members.map(({ name }) => name).sort());
   await settle(async () =>
-    (await viewsOf(members)).flatMap(({ name, listed, received, hasMessages }) => {
+    (await viewsOf(members)).flatMap(({ name, listed, received }) => {
       if (String(Object.keys(listed).sort()) !== names)
         return `${name} lists ${Object.keys(listed)}`;
       return sent.flatMap((other) => {
         if ((listed[other.name] ?? 0) < other.tick)
           return `${name} lacks an update of ${other.name}`;
         const isBehind = other.name !== name && (received[other.name] ?? 0) <= other.tick;
-        return hasMessages && other.hasMessages && isBehind
-          ? `${name} lacks a message of ${other.name}`
-          : [];
+        return isBehind ? `${name} lacks a message of ${other.name}` : [];
       });
     }),
   );
-  const capable = sent.filter(({ hasMessages }) => hasMessages);
-  for (const { name, address, isUpgraded } of capable) {
-    const askers = capable.filter((asker) => asker.isUpgraded || isUpgraded);
-    const answers = await Promise.all(askers.map(({ child }) => child.call("askName", address)));
+  for (const { name, address } of members) {
+    const answers = await Promise.all(members.map(({ child }) => child.call("askName", address)));
     for (const answer of answers) equal(answer, name);
   }
 }

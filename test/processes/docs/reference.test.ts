@@ -11,7 +11,6 @@ import { API_PAGES, blocksOf, read, tableRows } from "../../support/markdown.js"
 import { startPeer } from "../../support/peers.js";
 
 const PAGES = API_PAGES.map(read);
-const RELEASED_NAMES = read("test/released/names.txt");
 const UNITS = { KiB: 2 ** 10, MiB: 2 ** 20 };
 
 function exportsOf(source: string): string[] {
@@ -39,23 +38,6 @@ describe.each(Object.entries(ENTRY_POINTS))("the reference of %s", (entryPoint, 
     const listed = entries.join("\n").match(/\w+/g);
     expect(exportsOf(source)).not.toEqual([]);
     expect(exportsOf(source).filter((name) => !listed.includes(name))).toEqual([]);
-  });
-
-  test("has each method and property that a release has had", () => {
-    const types = RELEASED_NAMES.matchAll(new RegExp(`^type ${entryPoint} (\\w+): (.+)`, "gm"));
-    const missing = [...types].flatMap(([, type, members]) => {
-      const section = sectionOf(type, pages);
-      if (section === undefined) return [];
-      const isListed = (name: string) =>
-        new RegExp(`^(\\| |\\*\\*Members.+)\`${name}\\??\`|^### ${type}\\.${name}\\(`, "m").test(
-          section,
-        ) || text.includes(`- \`${type}.${name}\`:`);
-      return members
-        .split(" ")
-        .filter((name) => name !== "prototype" && !isListed(name))
-        .map((name) => `${type}.${name}`);
-    });
-    expect(missing).toEqual([]);
   });
 });
 

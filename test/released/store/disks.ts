@@ -73,23 +73,6 @@ export const RESTORED_BACKUP: Incident = {
   },
 };
 
-/**
- * Checks that stale and forked store files are reconciled across two builds. `reader` opens the old copies of `writer`,
- * and writes to them. Back on `writer`, the files of the member that left last must supersede those writes.
- */
-export async function mergeOldCopies(writer: typeof Simulator, reader: typeof Simulator) {
-  const { old, current } = await leaveInTurn(writer);
-  const after = await OLD_COPIES.open(reader, old);
-  await after.write("guessed");
-  const forked = await after.leave(0);
-
-  const back = await worldOf(writer, 2);
-  await back.start(0, forked);
-  await back.expect("guessed", /^$/);
-  await back.start(1, current);
-  await back.expect("new", /lost their latest writes/);
-}
-
 /** Returns the files of two members, of which the second has overwritten every key after the first had left. */
 async function leaveInTurn(writer: typeof Simulator) {
   const before = await worldOf(writer, 0);

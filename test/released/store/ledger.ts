@@ -1,4 +1,4 @@
-// Writes to a store through its members, and records every acknowledged write.
+// Writes to a store, a map and sessions through their members, and records every acknowledged write.
 
 import { deepEqual, equal } from "node:assert/strict";
 import type { Child } from "../../support/child.js";
@@ -16,11 +16,13 @@ interface Entry {
   readonly expiresAt?: number | undefined;
 }
 
-/** A model of the contents that the store must have. */
+/** A model of the contents that they must have. */
 export class StoreLedger {
   rounds = 0;
   /** Every key ever written, with its expected entry, or undefined if the key must be absent. */
   readonly #entries = new Map<string, Entry | undefined>();
+  readonly #mapKeys: string[] = [];
+  readonly #users = new Set<string>();
 
   /**
    * Makes one batch of writes of several kinds, and records them in the model of the expected contents. Calls must not
@@ -47,7 +49,12 @@ export class StoreLedger {
       this.#touch(member, `touched/${earlier}`),
       this.#toggle(member, `toggled/${round % 16}`),
     ]);
-    if (round % ROUNDS_PER_CLEAR === 0) await this.#clear(member, "cleared/");
+    await this.#changeSessions(member, `user-${round}`, `user-${earlier - 1}`);
+    if (round % ROUNDS_PER_CLEAR === 0) {
+      await this.#clear(member, "cleared/");
+      await member.call("setEntry", String(round));
+      this.#mapKeys.push(String(round));
+    }
     this.rounds += 1;
   }
 
@@ -70,6 +77,13 @@ export class StoreLedger {
       );
     const present = keys.filter((key) => this.#entries.get(key) !== undefined);
     deepEqual((await member.call<string[]>("keys")).sort(), present.sort());
+    deepEqual((await member.call<string[]>("mapKeys")).sort(), this.#mapKeys.sort());
+    deepEqual((await member.call<string[]>("users")).sort(), [...this.#users].sort());
+  }
+
+  async #changeSessions(member: Child, arriving: string, leaving: string): Promise<void> {
+    await Promise.all([member.call("logIn", arriving), member.call("logOut", leaving)]);
+    this.#users.add(arriving).delete(leaving);
   }
 
   async #set(member: Child, key: string, ttlMs?: number): Promise<void> {

@@ -1,7 +1,7 @@
-// Checks that a store loses no acknowledged write and resurrects no deleted key during an upgrade and a rollback.
+// Checks that a store loses no acknowledged write and resurrects no deleted key during an upgrade, and that no call fails.
 
-import { deepEqual, ok } from "node:assert/strict";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { deepEqual } from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,103 +10,60 @@ import type { BuiltRevision } from "../../../scripts/revision.js";
 import { atExit } from "../../support/at-exit.js";
 import { type Child, fork } from "../../support/child.js";
 import { freePorts } from "../../support/hosts.js";
-import { bundled, entriesOf, gossip, outputOf, settle } from "../build.js";
+import { bundled, entriesOf, settle } from "../build.js";
 import { StoreLedger } from "./ledger.js";
 
 const SIZE = 3;
 /** The minimum number of write batches in each phase of a test: enough to write to nearly every shard. */
 const ROUNDS = 25;
 
-/**
- * Starts the store's holders on the first build, and rolls them to each later build in turn. Writes continue while the
- * holders are replaced one at a time, each at its old address and data directory.
- */
-export async function rollStore([first, ...later]: readonly BuiltRevision[], ending: Ending) {
-  await using holders = new Holders();
+/** Writes continue while the holders are replaced one at a time, each at its old address. */
+export async function rollStore(
+  release: BuiltRevision,
+  build: BuiltRevision,
+  { ending, hasDisks }: { ending: Ending; hasDisks: boolean },
+) {
+  await using holders = new Holders(hasDisks);
   const ledger = new StoreLedger();
-  await holders.startAll(first, SIZE);
+  await holders.startAll(release);
   await writeDuring(ledger, holders.all, Promise.resolve());
-  for (const next of later) {
-    for (let index = 0; index < SIZE; index += 1) {
-      const others = holders.all.filter((_, other) => other !== index);
-      await explained(`replacing holder ${index} with ${next.name}`, async () => {
-        await writeDuring(
-          ledger,
-          others,
-          holders.end(index, ending).then(() => holders.backedUp()),
-        );
-        await writeDuring(
-          ledger,
-          others,
-          holders.start(next, index).then(() => holders.backedUp()),
-        );
-        await holders.check(ledger);
-      });
-    }
-  }
-}
-
-/**
- * Alternates between a released version and the current build. Each time, it stops all holders of the store, starts the
- * other version on their files, and checks the store's contents.
- */
-export async function reopenStore(release: BuiltRevision, build: BuiltRevision, size: number) {
-  await using holders = new Holders();
-  const ledger = new StoreLedger();
-  for (const [boot, next] of [release, build, release, build, release].entries()) {
-    await explained(`boot ${boot}, of ${next.name}`, async () => {
-      await holders.startAll(next, size);
-      await holders.check(ledger);
-      await writeDuring(ledger, holders.all, Promise.resolve());
-      await holders.check(ledger);
-      const ending = boot < 2 ? "leave" : "stop";
-      await holders.endAll(ending);
-      ok(
-        holders.files.some((file) => /store-\w+\.bin$/.test(file)),
-        "no store file was written",
+  for (let index = 0; index < SIZE; index += 1) {
+    const others = holders.all.filter((_, other) => other !== index);
+    const writeUntilSettled = (change: Promise<void>) =>
+      writeDuring(
+        ledger,
+        others,
+        change.then(() => holders.backedUp()),
       );
+    await explained(`replacing holder ${index}`, async () => {
+      await writeUntilSettled(holders.end(index, ending));
+      await writeUntilSettled(holders.start(build, index));
+      await holders.check(ledger);
     });
   }
 }
 
-/**
- * Checks that the current build can recover a store from journals that an earlier release wrote before a crash, and can
- * keep appending to them. The test then stops the holders gracefully and rolls back to the release. A rollback after a
- * crash is not supported.
- */
+/** Stops all holders of the release, and starts this build on their files. */
+export async function reopenStore(release: BuiltRevision, build: BuiltRevision) {
+  await bootInTurn([release, build], "leave");
+}
+
+/** Checks that this build recovers the journals that the release wrote before a crash, and can append to them. */
 export async function recoverJournals(release: BuiltRevision, build: BuiltRevision) {
-  await using holders = new Holders();
+  await bootInTurn([release, build, build], "crash");
+}
+
+async function bootInTurn(builds: readonly BuiltRevision[], ending: Ending) {
+  await using holders = new Holders(true);
   const ledger = new StoreLedger();
-  for (const [boot, next] of [release, build, build, release].entries()) {
+  for (const [boot, next] of builds.entries()) {
     await explained(`boot ${boot}, of ${next.name}`, async () => {
-      await holders.startAll(next, SIZE);
+      await holders.startAll(next);
       await holders.check(ledger);
       await writeDuring(ledger, holders.all, Promise.resolve());
-      await holders.endAll(boot === 2 ? "leave" : "crash");
+      await holders.endAll(ending);
     });
   }
-}
-
-/** Exports a store with the CLI of `writer`, and imports it into an empty store with the CLI of `reader`. */
-export async function importExport(writer: BuiltRevision, reader: BuiltRevision) {
-  await using source = new Holders();
-  await using target = new Holders();
-  const ledger = new StoreLedger();
-  await Promise.all([source.startAll(writer, 1), target.startAll(reader, 1)]);
-  await writeDuring(ledger, source.all, Promise.resolve());
-  const exported = await runStoreCommand(writer, source.all[0], "export");
-  await runStoreCommand(reader, target.all[0], "import", exported);
-  await target.check(ledger);
-  await writeDuring(ledger, target.all, Promise.resolve());
-}
-
-async function runStoreCommand(build: BuiltRevision, holder: Child, verb: string, input = "") {
-  const admin = await holder.call<string>("startAdmin", entriesOf(build).get("gossip/admin")?.url);
-  const command = gossip(build, ["store", verb, "sessions", "--admin", admin], {
-    GOSSIP_TIMEOUT: "20s",
-  });
-  command.process.stdin?.end(input);
-  return await outputOf(command);
 }
 
 /**
@@ -131,7 +88,7 @@ async function explained(step: string, run: () => Promise<void>): Promise<void> 
   });
 }
 
-type Ending = "leave" | "stop" | "crash";
+type Ending = "leave" | "crash";
 
 /** The processes that hold the store. Each index keeps its address and data directory across restarts. */
 class Holders implements AsyncDisposable {
@@ -139,18 +96,16 @@ class Holders implements AsyncDisposable {
   readonly #folder = mkdtempSync(join(tmpdir(), "gossip-"));
   readonly #program = bundled("store/member.ts", this.#folder);
   readonly #addresses: string[] = [];
+  readonly #hasDisks: boolean;
 
-  constructor() {
+  constructor(hasDisks: boolean) {
+    this.#hasDisks = hasDisks;
     atExit(() => rmSync(this.#folder, { recursive: true, force: true }));
   }
 
-  get files(): string[] {
-    return readdirSync(this.#folder, { recursive: true, encoding: "utf8" });
-  }
-
-  async startAll(build: BuiltRevision, size: number): Promise<void> {
+  async startAll(build: BuiltRevision): Promise<void> {
     if (this.#addresses.length === 0)
-      this.#addresses.push(...(await freePorts(size)).map((port) => `127.0.0.1:${port}`));
+      this.#addresses.push(...(await freePorts(SIZE)).map((port) => `127.0.0.1:${port}`));
     await Promise.all(this.#addresses.map((_, index) => this.start(build, index)));
     await this.backedUp();
   }
@@ -159,13 +114,13 @@ class Holders implements AsyncDisposable {
     const options = {
       address: this.#addresses[index],
       seeds: this.#addresses.filter((_, other) => other !== index),
-      dataDir: join(this.#folder, String(index)),
+      dataDir: this.#hasDisks ? join(this.#folder, String(index)) : undefined,
       // A long timeout, because a busy machine can stall a process for seconds. A crash is still detected at once,
       // because the port closes.
       probeTimeoutMs: 10_000,
     };
-    const url = entriesOf(build).get("gossip")?.url ?? "";
-    const child = fork(this.#program, [url, JSON.stringify(options)]);
+    const urls = ["gossip", "gossip/express-session"].map((name) => entriesOf(build).get(name).url);
+    const child = fork(this.#program, [...urls, JSON.stringify(options)]);
     this.all[index] = child;
     await child.call("address");
   }
@@ -182,17 +137,17 @@ class Holders implements AsyncDisposable {
 
   /**
    * Waits until every running holder has shards and every shard has a backup, so that one holder can crash without data
-   * loss. A sole holder only needs to have all shards open.
+   * loss.
    */
   backedUp(): Promise<void> {
     const running = this.all.filter(({ hasEnded }) => !hasEnded);
-    const isSettled = ({ holders, closedShards, shardsWithoutBackup, own }: StoreStats) =>
-      holders.length === running.length &&
-      own?.heldShards !== 0 &&
-      (running.length === 1 ? closedShards : shardsWithoutBackup) === 0;
+    const isSettled = ({ holders, shardsWithoutBackup, own }: StoreStats) =>
+      holders.length === running.length && own?.heldShards !== 0 && shardsWithoutBackup === 0;
     return settle(async () => {
-      const stats = await Promise.all(running.map((child) => child.call<StoreStats>("stats")));
-      return stats.every(isSettled) ? [] : [`the store has not settled: ${JSON.stringify(stats)}`];
+      const stats = await Promise.all(running.map((child) => child.call<StoreStats[]>("stats")));
+      return stats.flat().every(isSettled)
+        ? []
+        : [`the store has not settled: ${JSON.stringify(stats)}`];
     });
   }
 

@@ -1,0 +1,38 @@
+// Opens the Redis keys that the releases stored. samples.ts records them.
+
+import { cpSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { startAgent } from "../support/agent.js";
+import { gossip } from "../support/command.js";
+import { testFolder } from "../support/folder.js";
+import { connectTo } from "../support/redis/servers.js";
+import { checkRedisKeys } from "./redis-keys.js";
+import { samplesOf } from "./sample-files.js";
+
+async function startRedis(...flags: string[]) {
+  const agent = await startAgent(["--redis", "127.0.0.1:0", "--cluster", "sample", ...flags]);
+  onTestFinished(() => agent[Symbol.asyncDispose]());
+  const { redis } = await agent.says(/^Redis protocol on/);
+  return { admin: agent.admin, client: await connectTo(redis) };
+}
+
+test.each(samplesOf("stopped-redis", "crashed-redis"))(
+  "the $kind of $release opens with all its keys and expiry times",
+  async ({ folder }) => {
+    const dataDir = testFolder();
+    cpSync(folder, dataDir, { recursive: true });
+    await checkRedisKeys((await startRedis("--data-dir", dataDir)).client);
+  },
+);
+
+test.each(samplesOf("exported-redis"))(
+  "the $kind of $release is imported with all its keys and expiry times",
+  async ({ folder }) => {
+    const { admin, client } = await startRedis("--admin-stores");
+    const input = readFileSync(join(folder, "redis.jsonl"), "utf8");
+    const imported = await gossip(["store", "import", "redis", "--admin", admin], { input });
+    expect(imported).toMatchObject({ code: 0 });
+    await checkRedisKeys(client);
+  },
+);
