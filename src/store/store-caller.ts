@@ -236,8 +236,6 @@ export class StoreCaller {
         throw stopped();
       case "timed-out":
         throw this.#timedOut(operation, result.waitedFor, now);
-      case "unsupported":
-        throw this.#unsupported(operation);
       case "full":
         throw this.refused(this.#full());
       default:
@@ -253,13 +251,6 @@ export class StoreCaller {
     if (!this.#timedOutCalls.has(whole)) this.figures.onFailed(`timeout-${reason}`);
     this.#timedOutCalls.add(whole);
     return timeoutError(call, reason);
-  }
-
-  #unsupported({ name }: Operation): GossipError {
-    // Do not count an unsupported `reserve` or `fill` as a failure, because `getOrSet` falls back to other operations.
-    if (name !== "reserve" && name !== "fill") this.figures.onFailed("unsupported");
-    const message = `${this.#store.subject} has a holder of an earlier release, which does not know ${name}: upgrade all holders first`;
-    return new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
   }
 
   #full(): GossipError {

@@ -7,7 +7,6 @@ import type { Member } from "../membership/core/table/member.js";
 import { isOneOff } from "../membership/core/table/one-off.js";
 import { areOthersObservers, isWorker, weightOf } from "../routing/core/owner-candidates.js";
 import { SHUTDOWN_REASON } from "../routing/core/working-members.js";
-import { dialectOf } from "./core/compat/dialect.js";
 import type { Copy } from "./core/copy/copy.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
@@ -139,7 +138,6 @@ function youngestHeirsFirst(
     .filter(isPicked)
     .map(({ address }) => address)
     .filter((address) => address !== membership.address)
-    .filter((address) => dialectOf(membership.capabilitiesOf(address)).canInherit)
     .sort((a, b) => membership.generationOf(b) - membership.generationOf(a));
 }
 

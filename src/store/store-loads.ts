@@ -86,9 +86,9 @@ interface LoadPermit {
   readonly write: Operation;
   /**
    * The operation that tells the key's holder that this call gives up its permission to load the key. It is a `fill`
-   * without a value. Undefined if the holder runs an older library version, which grants no such permissions.
+   * without a value.
    */
-  readonly release: Operation | undefined;
+  readonly release: Operation;
   /**
    * True if `write` replaces an entry that failed validation. Such a write does not release this call's permission to
    * load the key, so `release` must be sent too.
@@ -208,12 +208,11 @@ export class StoreLoads {
   async #reserve(waiter: Waiter): Promise<string | LoadPermit | undefined> {
     const { operation } = waiter;
     const [reserved, release] = await this.#askForToken(operation, waiter.timeoutMs);
-    const { value, version, outcome } = reserved ?? (await this.#call(operation));
+    const { value, version, outcome } = reserved;
     if (value !== undefined)
       return this.#accepts(waiter, value) ? value : await this.#reserveInvalid(waiter, version);
     if (outcome !== "absent") return undefined;
-    const write = release ?? { ...operation, name: "set", ifVersion: 0 };
-    return { write, release, isReplacing: false };
+    return { write: release, release, isReplacing: false };
   }
 
   /**
@@ -227,7 +226,7 @@ export class StoreLoads {
     const hash = hashOf(key);
     const standIn = { ...operation, key, hash, shard: shardOf(hash, this.#store.shardCount) };
     const [reserved, release] = await this.#askForToken(standIn, waiter.timeoutMs);
-    if (reserved?.outcome === "loading-elsewhere") return undefined;
+    if (reserved.outcome === "loading-elsewhere") return undefined;
     // Read the key again, because the member that last had permission to load it may have just replaced the entry.
     const found = await this.#call(operation);
     if (found.value === undefined || this.#accepts(waiter, found.value)) {
@@ -240,22 +239,20 @@ export class StoreLoads {
 
   /**
    * Asks the key's holder for a token, which permits this call to load the key. Returns the holder's answer, and the
-   * `fill` operation with which the token can be released. Returns an empty array if a holder runs library version
-   * 0.3.0, which has no tokens.
+   * `fill` operation with which the token can be released.
    */
-  async #askForToken(operation: Operation, timeoutMs: number): Promise<[Answer, Operation] | []> {
+  async #askForToken(operation: Operation, timeoutMs: number): Promise<[Answer, Operation]> {
     const fill = { ...operation, name: "fill", ifVersion: this.#environment.uniqueId() } as const;
     const ttlMs = timeoutMs + TOKEN_MARGIN_MS;
-    const answer = await this.#send({ ...fill, name: "reserve", ttlMs });
-    return answer === undefined ? [] : [answer, fill];
+    return [await this.#call({ ...fill, name: "reserve", ttlMs }), fill];
   }
 
   /**
    * Tells the key's holder that this member gives up its permission to load the key. Errors are ignored, because the
    * permission expires anyway.
    */
-  #release(fill: Operation | undefined): void {
-    if (fill !== undefined) this.#send(fill).catch(() => {});
+  #release(fill: Operation): void {
+    this.#call(fill).catch(() => {});
   }
 
   /**
@@ -333,7 +330,7 @@ export class StoreLoads {
     const { text, ttlMs = write.ttlMs } = loaded;
     const lastId = this.#lastId;
     try {
-      return (await this.#send({ ...write, value: text, ttlMs }))?.outcome === "done";
+      return (await this.#call({ ...write, value: text, ttlMs })).outcome === "done";
     } catch (error) {
       // If the store is full, also reject the other `getOrSet` calls that were waiting for this value. Otherwise each
       // would run its own loader, and the store would refuse that value too.
@@ -361,16 +358,6 @@ export class StoreLoads {
       () => operation,
       (answer) => answer,
     );
-  }
-
-  /** Sends an operation. Returns undefined if a holder does not support it. */
-  async #send(operation: Operation): Promise<Answer | undefined> {
-    try {
-      return await this.#call(operation);
-    } catch (error) {
-      if (error instanceof GossipError && error.reason === "unsupported") return undefined;
-      throw error;
-    }
   }
 
   #timedOut(cause: string): GossipError {

@@ -107,8 +107,8 @@ export function warnOfTimestamp(logger: Logger, ttlMs: number): void {
 }
 
 /**
- * Formats the options that a holder announces. Library version 0.3.0 compares this text with its own, so the format
- * must not change.
+ * Formats the options that a holder announces. Other holders compare this text with their own, so the format must
+ * not change.
  */
 export function textOfRules({ maxBytes, whenFull, ttlMs }: SharedRules): string {
   return `maxBytes ${maxBytes}, whenFull ${whenFull} and ttlMs ${ttlMs ?? Infinity}`;

@@ -6,7 +6,6 @@ import { STORES_QUESTION } from "../requests/core/message.js";
 import { CANDIDATES_TABLE, CLAIMS_TABLE, readClaimKey } from "../shards/core/shard-entries.js";
 import { storeCodec } from "./codec/store-codec.js";
 import { FrameLoad } from "./core/channels/frame-load.js";
-import { PROBATION_TABLE } from "./core/compat/hashed-probation.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
@@ -134,7 +133,6 @@ export class StoreService implements Service<StoreFrame> {
     registry.observe(NOTICES_TABLE, (name, owner) =>
       this.#members.get(name)?.onNoticeChanged(owner),
     );
-    registry.observe(PROBATION_TABLE, (name) => this.#members.get(name)?.onPlacementChanged());
     registry.observe(SILENT_TABLE, (address, _owner, value, now) => {
       if (value !== undefined) this.#context.blockedMembers.onDoubt(address, now);
       this.#onBlockedChanged();

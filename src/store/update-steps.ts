@@ -3,7 +3,6 @@
 import type { Clock } from "../base/time/clock.js";
 import type { Operation } from "./core/model/operation.js";
 import type { Answer } from "./core/model/store-frames.js";
-import { clockAt, MAX_TTL_MS } from "./core/model/store-frames.js";
 import type { Rewrite } from "./store-drafts.js";
 
 /** A version that no key has, because versions are timestamps. */
@@ -57,9 +56,8 @@ export class UpdateSteps {
       return (await this.read(update)).value === undefined ? "ended" : "lost";
     if (value === undefined)
       return attemptOf(await send(stepOf(operation, "deleteIf", { ifVersion, updateAgeMs })));
-    // The write carries the remaining lifetime, because a holder of an older release would not keep the key's expiry.
     if (ttlMs === undefined || isNew) {
-      const fields = { value, ttlMs: ttlMs ?? lifetimeLeft(found, now), ifVersion, updateAgeMs };
+      const fields = { value, ttlMs: ttlMs ?? 0, ifVersion, updateAgeMs };
       return attemptOf(await send(stepOf(operation, "set", fields)));
     }
     // An update's write keeps the key's expiry, so a new lifetime needs a plain write. The holder gives no priority to a
@@ -106,8 +104,4 @@ function stepOf(whole: Operation, name: Operation["name"], fields: Partial<Opera
 /** The holder ranks competing updates by this age. */
 function ageOf({ madeAtMs }: Update, now: number): number {
   return Math.max(1, Math.floor(now - madeAtMs));
-}
-
-function lifetimeLeft({ expiresAtMs }: Answer, now: number): number {
-  return expiresAtMs === 0 ? 0 : Math.min(MAX_TTL_MS, Math.max(1, expiresAtMs - clockAt(now)));
 }

@@ -2,17 +2,13 @@
 
 import { createHash } from "node:crypto";
 
+/** The name prefix of temporary files, which a start removes. The files that `isKeptByStores` names have it too. */
+const PREFIX = "snapshot.json.";
 /**
- * The name prefix for files that must not survive a rollback to library version 0.3.0. That version treats a file with
- * this prefix as temporary, and removes it at start. Version 0.4.0 does so too, except for the directory's id file.
+ * The name of the file that contains the data directory's id. A journal with another id is not loaded, because it may
+ * lack writes that were made since the directory got this id.
  */
-const UNTIL_ROLLBACK = "snapshot.json.";
-/**
- * The name of the file that contains the data directory's id. Library version 0.3.0 removes this file when it starts,
- * so the directory gets a new id after the next upgrade. If a journal's id differs from the directory's, version 0.3.0
- * may have run in between, and the journal may lack that version's writes.
- */
-export const DIRECTORY_ID_NAME = `${UNTIL_ROLLBACK}directory-id`;
+export const DIRECTORY_ID_NAME = `${PREFIX}directory-id`;
 const NUMBER_DIGITS = 10;
 
 /**
@@ -24,25 +20,19 @@ export function stemOf(cluster: string, store: string): string {
   return `store-${hash.digest("hex").slice(0, 16)}`;
 }
 
-/**
- * The name of the journal's manifest, which records the journal's newest segment. Library versions 0.3.0 and 0.4.0
- * remove the manifest when they start, so it never describes journal files that those versions have changed.
- */
+/** The name of the journal's manifest, which records the journal's newest segment. */
 export function manifestName(stem: string): string {
-  return UNTIL_ROLLBACK + stem;
+  return PREFIX + stem;
 }
 
-/**
- * The name to which a store's snapshot file is renamed when it has become outdated. Library versions 0.3.0 and 0.4.0
- * remove a file with this name.
- */
+/** The name to which a store's snapshot file is renamed when it has become outdated. */
 export function oldSavedName(stem: string): string {
-  return `${UNTIL_ROLLBACK}${stem}.old`;
+  return `${PREFIX}${stem}.old`;
 }
 
-/** The name of the file that reserves spare disk space. Every library version removes this file at start. */
+/** The name of the file that reserves spare disk space. A start removes this file. */
 export function spareName(stem: string): string {
-  return `${UNTIL_ROLLBACK}${stem}.spare`;
+  return `${PREFIX}${stem}.spare`;
 }
 
 /** Whether a file belongs to a store and must be kept, although its name looks like that of a temporary file. */
@@ -60,7 +50,7 @@ export function isSegment(name: string): boolean {
 
 /**
  * Returns the new name for an outdated journal segment, meaning a segment whose data lacks changes that were made
- * later. Library versions 0.3.0 and 0.4.0 ignore files with that name.
+ * later.
  */
 export function oldNameOf(segment: string): string {
   return segment.replace(/journal$/, "old");

@@ -37,8 +37,7 @@ export type JournalEntry =
   | CopyChange
   /**
    * Records that the member has dropped a copy from memory, but that the next start should still load the copy from the
-   * journal, marked as outdated. The entry is encoded as a `release` with an extra field, so library version 0.4.0
-   * reads it as a plain `release` and drops the copy.
+   * journal, marked as outdated. The entry is encoded as a `release` with an extra field.
    */
   | { readonly type: "keep"; readonly shard: number }
   /**

@@ -154,10 +154,7 @@ export class JournalSegments {
       this.removeOld();
       this.markAsOld();
     } else this.#obsoleteNames.push(...this.#segments.splice(0).map(({ name }) => name));
-    // Create an empty segment, in case the next start runs library version 0.4.0. That version ignores the files that
-    // are marked as outdated. When it finds only an empty segment, it reports that data was lost.
-    succeeds(() => this.#create());
-    this.close();
+    this.#removeUseless();
     void this.#disk.sync();
   }
 

@@ -473,7 +473,7 @@ describe("when the disk fails", () => {
     const rig = await opened("a");
     const calls = rig.awaitSync();
     rig.failWrite("b");
-    expect([rig.files, calls.length, rig.awaitSync().length]).toEqual([[[]], 1, 1]);
+    expect([rig.files, calls.length, rig.awaitSync().length]).toEqual([[], 1, 1]);
     expect(rig.onFailed.mock.calls).toEqual([[expect.stringContaining("ENOSPC")]]);
     expect(rig.filesNamed(".old")).toEqual([[], [...HEAD, "a"]]);
     await rig.clock.advance(2_000 + MOMENT_MS);
@@ -509,7 +509,7 @@ describe("when the disk fails", () => {
       expect(journal.fault).toContain("EIO");
       expect([rig.files, journal.bytes]).toEqual([files, bytes]);
       rig.write("b");
-      expect(rig.files).toEqual([[]]);
+      expect(rig.files).toEqual([]);
     },
   );
 
@@ -549,7 +549,7 @@ describe("when the disk fails", () => {
     });
     rig.stepClock();
     await rig.clock.advance(1_999);
-    expect(rig.files).toEqual([[]]);
+    expect(rig.files).toEqual([]);
   });
 
   test("a journal reports a fault if it cannot open its first segment because no file descriptor is free", async () => {
@@ -629,7 +629,7 @@ describe("when the disk fails", () => {
       for (let turn = 0; turn < turns; turn += 1) await rig.clock.step();
       rig.failWrite("d");
       await rig.clock.advance(1_999);
-      expect(rig.files).toEqual([[]]);
+      expect(rig.files).toEqual([]);
       await rig.clock.advance(MOMENT_MS);
       expect(rig.files).toEqual([compacted(..."abcd")]);
     },

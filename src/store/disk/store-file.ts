@@ -2,8 +2,7 @@
 // to read it: see test/released/store-1.bin.
 //
 // The file has a header and a checksum (see `sealed`), and contains the copies in batches, each encoded as
-// `Message.store`. Expiry times are in milliseconds since 1970. Version vectors are stored in fields that version 0.3.0
-// skips, so that version can read the file too.
+// `Message.store`. Expiry times are in milliseconds since 1970.
 
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
@@ -12,7 +11,6 @@ import { sealed, unsealed } from "../../base/system/sealed-file.js";
 import type { Clock } from "../../base/time/clock.js";
 import { readStoreFrame, STORE_TAG, writeStoreFrame } from "../codec/store-codec.js";
 import { pagesOf } from "../core/channels/transfer.js";
-import { OLDEST_DIALECT } from "../core/compat/dialect.js";
 import type { Copy } from "../core/copy/copy.js";
 import { Merge } from "../core/copy/merge.js";
 import type { Page } from "../core/model/store-frames.js";
@@ -34,7 +32,7 @@ function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8A
       // Clone the stored write results (`receipts`), because `shiftPage` changes their times in place and the live
       // shard copy still uses them. The records need no cloning, because they are already fresh objects.
       const receipts = page.receipts.map((each) => ({ ...each, answer: { ...each.answer } }));
-      const body = OLDEST_DIALECT.adapt({ ...page, receipts, kind: "page" }, own.ms);
+      const body = { ...page, receipts, kind: "page" } as const;
       shiftPage(body, clockMs - own.ms);
       const start = writer.open(STORE_TAG);
       writeStoreFrame(writer, {

@@ -2,11 +2,9 @@
 // order in which frames are delivered.
 
 import { describe, expect, test } from "vitest";
-import { CAPABILITIES, OWN_CAPABILITIES } from "../../../src/base/core/capabilities.js";
 import { MAX_RECEIPT_BYTES } from "../../../src/store/core/copy/receipts.js";
 import { MAX_TERMS } from "../../../src/store/core/copy/version-vector.js";
 import { DAY_MS } from "../../../src/store/core/directory/missing-holders.js";
-import { OPERATIONS } from "../../../src/store/core/model/operation.js";
 import { FRAME_BYTES } from "../../../src/store/core/model/store-frames.js";
 import { StoreNet } from "../../support/store/net.js";
 
@@ -367,41 +365,6 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(["k", "kept", "0"].map((key) => caller.run("get", key))).toEqual([undefined, "1", "1"]);
   });
 });
-
-test("a store's `take` and `deleteIf` fail as unsupported while one of its holders runs release 0.3.0", () => {
-  const { net, caller } = store(1);
-  net.start({ capabilities: 1 });
-  const calls = [caller.call("take", "k"), caller.call("deleteIf", "k", { ifVersion: 1 })];
-  expect(caller.run("get", "k")).toBe("1");
-  expect(calls.map(({ result }) => result.outcome)).toEqual(["unsupported", "unsupported"]);
-});
-
-test("a store call fails as unsupported, and changes nothing, if a holder lacks only the capability that its operation needs", ({
-  onTestFinished,
-}) => {
-  // Pretend that `take` was added with a later capability.
-  const { needs } = OPERATIONS.take;
-  onTestFinished(() => void Object.assign(OPERATIONS.take, { needs }));
-  Object.assign(OPERATIONS.take, { needs: CAPABILITIES.storeOutgoing });
-  const { net, caller } = store(1);
-  net.start({ capabilities: OWN_CAPABILITIES & ~CAPABILITIES.storeOutgoing });
-  const call = caller.call("take", "k");
-  expect(caller.run("get", "k")).toBe("1");
-  expect(call.result.outcome).toBe("unsupported");
-});
-
-test.each([
-  { release: "0.3.0", capabilities: CAPABILITIES.storeTerms - 1, codes: range(7) },
-  { release: "0.8.0", capabilities: 2 * CAPABILITIES.storeOutgoing - 1, codes: range(11) },
-])(
-  "the capabilities of release $release allow exactly the store operations that it can decode",
-  ({ capabilities, codes }) => {
-    const allowed = Object.values(OPERATIONS).filter(
-      ({ needs }) => (needs & capabilities) === needs,
-    );
-    expect(allowed.map(({ code }) => code)).toEqual(codes);
-  },
-);
 
 test("a store's last holder hands its copy over to a non-holder member, and does not fetch the copy back", () => {
   const { net, caller, holder } = store(1);

@@ -2,10 +2,8 @@
 // then kills one of the two groups.
 
 import { expect, onTestFinished, test, vi } from "vitest";
-import { CAPABILITIES } from "../../../src/base/core/capabilities.js";
 import { SILENT_LOGGER } from "../../../src/base/logger.js";
 import { Simulator } from "../../../src/simulator/index.js";
-import { dialectOf, OWN_DIALECT } from "../../../src/store/core/compat/dialect.js";
 import { Silence } from "../../../src/store/core/liveness/silence.js";
 import { limitMemory } from "../../support/limited-memory.js";
 import { testEach } from "../../support/test-sets.js";
@@ -185,10 +183,4 @@ test("store.ready() at a deploy's new replicas waits for the shard copies, even 
   await start(releases[1]);
   expect(await keysLostByKilling(releases[0])).toEqual([]);
   expect(warnings).toEqual([]);
-});
-
-test("dialectOf() gives a store member with the capabilities of release 0.6.0 every feature except the protection against data loss in deploys", () => {
-  const capabilities = Object.values(CAPABILITIES).filter((bit) => bit <= 131_072);
-  const dialect = dialectOf(capabilities.reduce((sum, bit) => sum | bit));
-  expect(dialect).toEqual({ ...OWN_DIALECT, protectsDeploys: false });
 });

@@ -13,7 +13,7 @@ function netWithDelays() {
 /** The caller excludes the holder, which does not learn of it. Their link stays open. */
 function turnAway(net, caller) {
   const { directory } = caller;
-  directory.setExclusion({ dialect: directory.dialect, excluded: new Set([caller.claim.address]) });
+  directory.setExclusion({ excluded: new Set([caller.claim.address]) });
   caller.follow({ address: "elsewhere:1", id: 99, state: "open" });
   net.update();
 }
@@ -134,12 +134,7 @@ test("a withdrawal does not overtake a call that is still being batched", () => 
 });
 
 test.each([
-  [
-    "is excluded",
-    1,
-    ({ address }, each) =>
-      each.setExclusion({ dialect: each.dialect, excluded: new Set([address]) }),
-  ],
+  ["is excluded", 1, ({ address }, each) => each.setExclusion({ excluded: new Set([address]) })],
   [
     "is no longer listed",
     1,

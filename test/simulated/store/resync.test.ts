@@ -3,7 +3,6 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { CAPABILITIES, OWN_CAPABILITIES } from "../../../src/base/core/capabilities.js";
 import { hashText } from "../../../src/base/core/members/fingerprint.js";
 import { ByteReader } from "../../../src/base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../../src/base/protobuf/byte-writer.js";
@@ -11,7 +10,6 @@ import { readStoreFrame, writeStoreFrame } from "../../../src/store/codec/store-
 import { BackupFeed } from "../../../src/store/core/backup/backup-feed.js";
 import { Channel } from "../../../src/store/core/channels/channel.js";
 import { sendCopy } from "../../../src/store/core/channels/transfer.js";
-import { dialectOf } from "../../../src/store/core/compat/dialect.js";
 import { Copy } from "../../../src/store/core/copy/copy.js";
 import { clockAt, MAX_NAMES, shiftFrame } from "../../../src/store/core/model/store-frames.js";
 import { forgotten } from "../../../src/store/core/model/store-record.js";
@@ -64,10 +62,9 @@ class Pair {
    * Brings the backup's copy up to date from the holder's copy. `afterPage` runs after the backup applies each frame
    * (page) of the transfer, before the holder builds further frames.
    */
-  resync({ afterPage = () => {}, shiftMs = 0, capabilities = OWN_CAPABILITIES } = {}) {
+  resync({ afterPage = () => {}, shiftMs = 0 } = {}) {
     const { holder, feed, pages } = this;
     const channel = new Channel("a:1", {
-      dialect: dialectOf(capabilities),
       hasRoom: () => true,
       onDue: () => {},
       send: (body) => pages.push(overTheWire(body)),
@@ -170,12 +167,6 @@ test.each(["onLoaded", "onClockStepped"])(
     expect([pair.sentRecords, journaled]).toEqual([1, records]);
   },
 );
-
-test("when a holder resyncs a backup that runs release 0.4.0, it sends every record individually instead of in the packed format", () => {
-  const pair = new Pair(["a", "b"]);
-  pair.resync({ capabilities: OWN_CAPABILITIES & ~CAPABILITIES.storeMoves });
-  expect(pair.pages.flatMap(({ records }) => records)).toHaveLength(2);
-});
 
 test("a resync makes a backup's copy equal to the holder's, with random writes before the resync and between its frames", () => {
   const twins = ["nxre91l", "389wjc4"];

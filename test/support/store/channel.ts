@@ -6,7 +6,6 @@ export function recordingChannel(address) {
   const sendNow = (sendPage) => sendPage(0);
   return {
     address,
-    dialect: {},
     sent,
     pages: { waiting: 0, begin: sendNow, proceed: sendNow, startWaiting() {}, release() {} },
     pace: { onAck() {} },

@@ -2,7 +2,6 @@
 // the shard, and when each frame arrives.
 
 import { textOfBytes } from "../../../src/base/core/byte-text.js";
-import { OWN_CAPABILITIES } from "../../../src/base/core/capabilities.js";
 import { ByteReader } from "../../../src/base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../../src/base/protobuf/byte-writer.js";
 import { UNLIMITED_MEMORY } from "../../../src/base/system/process-memory.js";
@@ -27,11 +26,6 @@ import { StoreCore } from "../../../src/store/core/store-core.js";
 const NO_QUEUE = { onCall() {}, add() {}, delete() {}, beginAllBy() {}, isWaiting: () => false };
 
 const WRITER = new ByteWriter();
-/**
- * Placement settings under which the store chooses only the backups and never moves the shard to another holder. The
- * store behaves this way when a holder runs an older release.
- */
-const FIXED_HOLDERS = { ...NO_EXCLUSION, dialect: { ...NO_EXCLUSION.dialect, movesByCopy: false } };
 
 /**
  * Encodes and decodes a frame, as the network would. Frames with large values skip this, because encoding them would
@@ -57,7 +51,6 @@ class Member {
   sleptMs = 0;
   weight = 1;
   mayWriteAlone = true;
-  capabilities = OWN_CAPABILITIES;
   /** This member's view of the shard's current claim, which names the shard's holder. */
   claim = undefined;
   listing = undefined;
@@ -182,7 +175,6 @@ class Member {
         generationOf: () => 0,
         statusOf: () => "live",
         wallMs: (now) => 1e9 + now,
-        capabilitiesOf: (of) => net.members.find((each) => each.address === of)?.capabilities ?? 0,
       },
       links: {
         to: (to) => find((link) => link.address === to)?.link,
@@ -353,18 +345,14 @@ export class StoreNet {
         const isLinked = this.ways.some(({ from, to }) => from === a && to === b);
         if (a !== b && a.side === b.side && !isLinked) this.#link(a, b);
       }
-      a.directory.setExclusion(FIXED_HOLDERS);
+      a.directory.setExclusion(NO_EXCLUSION);
       a.core.holder?.onMemberChanged();
     }
   }
 
   #link(a, b) {
     const linkId = this.#nextId();
-    const [toA, toB] = [a, b].map(({ address, capabilities }) => ({
-      linkId,
-      address,
-      capabilities,
-    }));
+    const [toA, toB] = [a, b].map(({ address }) => ({ linkId, address }));
     this.ways.push({ from: a, to: b, link: toB, back: toA, frames: [] });
     this.ways.push({ from: b, to: a, link: toA, back: toB, frames: [] });
     a.core.onLinkChanged(toB);

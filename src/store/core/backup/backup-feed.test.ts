@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { mark, receipt, record, summary } from "../../../../test/support/store/items.js";
 import { emptyUsage } from "../../../../test/support/store/usage.js";
-import { NO_TERM } from "../compat/floor.js";
 import { Copy } from "../copy/copy.js";
+import { NO_TERM } from "../copy/floor.js";
 import { clockAt } from "../model/store-frames.js";
 import { forgotten } from "../model/store-record.js";
 import { BackupFeed } from "./backup-feed.js";

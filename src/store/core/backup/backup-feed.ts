@@ -7,8 +7,8 @@
 
 import { assert } from "../../../base/core/assert.js";
 import { EXPIRY_LAG_MS } from "../channels/transfer.js";
-import { NO_TERM } from "../compat/floor.js";
 import type { Copy } from "../copy/copy.js";
+import { NO_TERM } from "../copy/floor.js";
 import { SAME_EXPIRY_MS } from "../copy/merge.js";
 import { VersionVector } from "../copy/version-vector.js";
 import type { PageFrame, Receipt, RecordName, Summary } from "../model/store-frames.js";

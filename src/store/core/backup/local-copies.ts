@@ -8,11 +8,11 @@ import { GENERATION_EPOCH_MS } from "../../../base/core/members/own-record.js";
 import { claimKey } from "../../../shards/core/shard-entries.js";
 import type { Channel } from "../channels/channel.js";
 import { pagesOf, sendCopy } from "../channels/transfer.js";
-import { RECEIPT_FRAME_BYTES } from "../compat/dialect.js";
 import type { StoreContext } from "../context/store-context.js";
 import { newId } from "../context/store-context.js";
 import { Copy } from "../copy/copy.js";
 import { Merge } from "../copy/merge.js";
+import { RECEIPT_FRAME_BYTES } from "../copy/receipts.js";
 import type { Listing } from "../directory/store-directory.js";
 import { COPIES_TABLE, encodeListing } from "../directory/store-directory.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
@@ -252,15 +252,14 @@ export class LocalCopies {
     // holder numbers these requests in `round`.
     if (holderEpoch === local.holderEpoch && round < (local.round ?? round)) return;
     const { summary, receipts } = local.copy;
-    const isWorthChecking = channel.dialect.movesByCopy || summary.isRecovered;
     const isShort = receipts.bytes <= RECEIPT_FRAME_BYTES;
     const answer: SummaryFrame = {
       kind: "summary",
       shard,
       round,
       previousRound: local.round,
-      summary: { ...summary, isAllSeen: isWorthChecking && local.copy.isAllSeen() },
-      receipts: isShort ? receipts.withAges(receipts.all(), channel.dialect, now) : undefined,
+      summary: { ...summary, isAllSeen: local.copy.isAllSeen() },
+      receipts: isShort ? receipts.withAges(receipts.all(), now) : undefined,
       missing: missing.list(now),
     };
     channel.send(answer, ITEM_BYTES + (isShort ? receipts.bytes : 0));

@@ -9,7 +9,6 @@ function member(holders = ["a"], prefetch = new LeasePrefetch()) {
   const queued: string[] = [];
   const clock = { now: 0, offsetMs: 1e9 };
   const channelTo = (address: string) => ({
-    dialect: { hasLeases: true },
     send: ({ kind, id }) => queued.push(`${kind} ${address} at ${id - clockAt(0)}`),
   });
   const channels = new Map(holders.map((address) => [address, channelTo(address)]));
@@ -135,17 +134,9 @@ test("a shard holder requests a read lease from two other holders, and from two 
 });
 
 test("a holder does not request a lease from itself, or from members that are blocked, unlinked or too old to grant one", () => {
-  const { useOwn, context, channels, asked } = member([
-    "self",
-    "blocked",
-    "unlinked",
-    "old",
-    "a",
-    "b",
-  ]);
+  const { useOwn, context, channels, asked } = member(["self", "blocked", "unlinked", "a", "b"]);
   context.mesh.blocked.add("blocked");
   channels.delete("unlinked");
-  channels.get("old").dialect.hasLeases = false;
   useOwn(0);
   expect(asked).toEqual(["renew a at 0", "renew b at 0"]);
 });

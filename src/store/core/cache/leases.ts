@@ -168,7 +168,7 @@ export class Leases {
   }
 
   #requestLease(lease: Lease, now: number): boolean {
-    if (now < lease.mayAskAtMs || !lease.channel.dialect.hasLeases) return false;
+    if (now < lease.mayAskAtMs) return false;
     // Otherwise an earlier backward step of the wall clock could hide a sleep during this lease.
     this.#checkClock(now);
     lease.mayAskAtMs = now + ASK_AGAIN_MS.unanswered;

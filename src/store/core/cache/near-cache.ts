@@ -94,8 +94,7 @@ export class NearCache {
   request(operation: Operation, channel: Channel, now: number): GrantRequest | undefined {
     const { hash, shard, expiryLagMs = Infinity } = operation;
     const { rules, directory, guard } = this.#context;
-    if (rules.nearCacheBytes === 0 || !channel.dialect.hasLeases || guard.isHeapShort)
-      return undefined;
+    if (rules.nearCacheBytes === 0 || guard.isHeapShort) return undefined;
     this.#reads ??= new RecentReads();
     // Do not cache a rarely read key. A cache entry is usable for only `expiryLagMs`, so it would expire before the
     // next read, and would only cost an invalidation. The threshold is twice `expiryLagMs`, because this code sees only

@@ -7,7 +7,6 @@
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../channels/channel.js";
-import { UnannouncedTimeouts } from "../compat/short-timeouts.js";
 import type { StoreContext } from "../context/store-context.js";
 import { shardOf } from "../model/store-frames.js";
 import { Lateness } from "./lateness.js";
@@ -68,7 +67,6 @@ type Context = Pick<StoreContext, "directory" | "shardCount" | "guard" | "timers
 
 /** Tracks, at one holder, which members have cached which keys, their leases, and the pending cache invalidations. */
 export class Readers {
-  readonly timeouts = new UnannouncedTimeouts();
   readonly #context: Context;
   readonly #onRevoked: (shard: number) => void;
   readonly #readers = new WeakMap<Channel, Reader>();
@@ -186,9 +184,7 @@ export class Readers {
   }
 
   #mayCache({ lateness }: Reader, now: number): boolean {
-    const hasShortTimeout =
-      this.timeouts.hasShortOne(now) || this.#context.directory.hasShortTimeout;
-    return !lateness.isBarred(now) && !hasShortTimeout;
+    return !lateness.isBarred(now) && !this.#context.directory.hasShortTimeout;
   }
 
   #grantsOf(hash: number): ShardGrants | undefined {

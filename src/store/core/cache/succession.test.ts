@@ -20,7 +20,6 @@ function rig() {
     excluded: new Set(),
     givers: [],
     isReplaceable: true,
-    dialect: { guardsCallers: true },
     isAdmitted: (address) => directory.candidates.get(address)?.isAdmitted === true,
     claimsOf: (shard) => claims[shard],
     copiesOf: (shard) => (shard === 1 ? directory.copies : new Map()),
@@ -214,10 +213,6 @@ const setOwn = (flags) => (world) =>
 test.each([
   ["the non-holder has a copy of a shard", ({ directory }) => directory.copies.set("caller", {})],
   ["the non-holder has a journal", ({ directory }) => directory.journals.set("caller", "")],
-  [
-    "some holder runs an older version",
-    ({ directory }) => (directory.dialect.guardsCallers = false),
-  ],
   ["the claiming holder is new", setOwn({ isAdmitted: false })],
   ["the claiming holder has stalled", setOwn({ isStalled: true })],
   [

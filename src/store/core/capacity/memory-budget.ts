@@ -230,7 +230,7 @@ export class MemoryBudget {
     const { directory } = this.#context;
     const hasRoom = (address: string): boolean =>
       !directory.shortages.has(address) && directory.noticeOf(address).room.inMemory === Infinity;
-    return directory.dialect.movesByCopy && [...directory.takers].filter(hasRoom).length > 1;
+    return [...directory.takers].filter(hasRoom).length > 1;
   }
 
   #evict(shards: readonly OpenShard[], fits: () => boolean, now: number): void {

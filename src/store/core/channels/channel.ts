@@ -7,7 +7,6 @@
 import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
 import { TransferWindow } from "../../../mesh/core/transfer-window.js";
 import { SenderClock } from "../clocks/sender-clock.js";
-import type { Dialect } from "../compat/dialect.js";
 import { sizeOfReceipt } from "../copy/receipts.js";
 import type { Silence } from "../liveness/silence.js";
 import type {
@@ -69,7 +68,6 @@ export interface AckListener {
 
 export interface ChannelContext {
   readonly isOwn: boolean;
-  readonly dialect: Dialect;
   readonly silence: Silence;
   hasRoom(): boolean;
   givesWay(): boolean;
@@ -86,7 +84,6 @@ export interface ChannelContext {
 export class Channel {
   readonly address: string;
   readonly isOwn: boolean;
-  readonly dialect: Dialect;
   /** The flow-control window for transferring shard copies, which are sent in batches (pages). */
   readonly pages = new TransferWindow<number>(WINDOW_BYTES);
   readonly pace = new LinkPace();
@@ -107,7 +104,6 @@ export class Channel {
   constructor(address: string, context: ChannelContext) {
     this.address = address;
     this.isOwn = context.isOwn;
-    this.dialect = context.dialect;
     this.callerCheck = new CallerCheck(context.silence, (onAnswer) => this.#askCaller(onAnswer));
     this.#context = context;
   }
@@ -169,8 +165,7 @@ export class Channel {
    * dropped when the link is congested.
    */
   sendUses(keys: readonly string[]): void {
-    if (this.dialect.takesUses && !this.isCongested)
-      this.send({ kind: "uses", keys }, ITEM_BYTES * keys.length);
+    if (!this.isCongested) this.send({ kind: "uses", keys }, ITEM_BYTES * keys.length);
   }
 
   /**
@@ -247,7 +242,7 @@ export class Channel {
     }
   }
 
-  /** Members of every release acknowledge an empty `writes` frame. */
+  /** Any member acknowledges an empty `writes` frame, so it serves as a ping. */
   #askCaller(onAnswer: (now: number) => void): void {
     const onAck = (now: number): void => {
       onAnswer(now);

@@ -3,7 +3,6 @@
 import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
 import type { ReadyLink } from "../../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
-import { dialectOf, OWN_DIALECT } from "../compat/dialect.js";
 import type { StoreDirectory } from "../directory/store-directory.js";
 import type { Silence } from "../liveness/silence.js";
 import type { FrameBody } from "../model/store-frames.js";
@@ -38,7 +37,6 @@ export class Channels {
     this.#context = context;
     this.own = new Channel(context.mesh.membership.address, {
       isOwn: true,
-      dialect: OWN_DIALECT,
       silence: context.silence,
       hasRoom: () => true,
       givesWay: () => false,
@@ -88,24 +86,19 @@ export class Channels {
     this.#pausing.clear();
   }
 
-  #add({ linkId, address, capabilities }: ReadyLink): Channel {
+  #add({ linkId, address }: ReadyLink): Channel {
     const { mesh, directory, silence, givesWay, onCallerConfirmed } = this.#context;
     const { name } = directory;
-    const dialect = dialectOf(capabilities);
     const channel = new Channel(address, {
       isOwn: false,
-      dialect,
       silence,
       hasRoom: () => mesh.hasRoom(linkId),
       givesWay,
-      isHurried: () => dialect.movesByCopy && directory.hasLeaver,
+      isHurried: () => directory.hasLeaver,
       send: (body, now, bytes) => {
         const clockMs = clockAt(now);
         if ("isLast" in body) this.pageBytes += bytes;
-        mesh.send(
-          linkId,
-          Object.assign(dialect.adapt(body, clockMs), { type: "store", name, clockMs }),
-        );
+        mesh.send(linkId, Object.assign(body, { type: "store", name, clockMs }));
       },
       onDue: (due) => this.#due.push(due),
       onCallerConfirmed,

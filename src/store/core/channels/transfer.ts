@@ -6,10 +6,9 @@
 // that page is sent.
 
 import { pageAt } from "../../../mesh/core/transfer-window.js";
-import { RECEIPT_FRAME_BYTES } from "../compat/dialect.js";
-import { NO_TERM } from "../compat/floor.js";
 import type { Copy } from "../copy/copy.js";
-import { sizeOfReceipt } from "../copy/receipts.js";
+import { NO_TERM } from "../copy/floor.js";
+import { RECEIPT_FRAME_BYTES, sizeOfReceipt } from "../copy/receipts.js";
 import { VersionVector } from "../copy/version-vector.js";
 import type { AckFrame, Page, PageFrame, Summary } from "../model/store-frames.js";
 import { clockAt, FRAME_BYTES, MAX_NAMES } from "../model/store-frames.js";
@@ -50,10 +49,7 @@ interface Clock {
   readonly ms: number;
 }
 
-/**
- * Splits a copy into batches (pages) for sending. By default they use only the format that every version of the library
- * can read.
- */
+/** Splits a copy into batches (pages) for sending. By default they contain every record in full. */
 export function* pagesOf(
   source: Source,
   clock: Clock,
@@ -121,8 +117,7 @@ function* recordsOf(copy: Copy, keys: readonly string[], clock: Clock): Iterable
 export function sendCopy(channel: Channel, transfer: Transfer, now: number): void {
   const { kind, round, isWanted, onArrived } = transfer;
   const clock = { ms: 0 };
-  const isCompact = kind === "resync" && channel.dialect.movesByCopy;
-  const pages = pagesOf(transfer, clock, isCompact ? compactContents : plainContents);
+  const pages = pagesOf(transfer, clock, kind === "resync" ? compactContents : plainContents);
   const onLastAck = (now: number, ack: AckFrame | undefined): void => {
     if (ack?.needsAll !== true || transfer.theirs === undefined) onArrived?.();
     else sendCopy(channel, { ...transfer, theirs: undefined }, now);
@@ -141,7 +136,7 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
       channel.pages.release(windowBytes);
       channel.pages.startWaiting(now);
     };
-    const receipts = transfer.copy.receipts.withAges(page.receipts, channel.dialect, sentAtMs);
+    const receipts = transfer.copy.receipts.withAges(page.receipts, sentAtMs);
     channel.send(Object.assign(page, { kind, round, receipts }), bytes, { onAck });
     if (!page.isLast) channel.pages.proceed(sendPage);
     return windowBytes;

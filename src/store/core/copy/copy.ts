@@ -5,13 +5,13 @@
 // through this class, which reports it to the journal.
 
 import { assert, isAsserting } from "../../../base/core/assert.js";
-import { FloorRule, NO_TERM } from "../compat/floor.js";
 import type { MemoryGuard } from "../memory/memory-guard.js";
 import { type RecordMemory, RecordTable } from "../memory/record-table.js";
 import type { ChangeLog } from "../model/change-log.js";
 import type { PackedValues, Receipt, Summary } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { forgotten, lastChangeOf } from "../model/store-record.js";
+import { FloorRule, NO_TERM } from "./floor.js";
 import { Receipts } from "./receipts.js";
 import { VersionVector } from "./version-vector.js";
 

@@ -6,10 +6,11 @@
 
 import { assert } from "../../../base/core/assert.js";
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
-import type { Dialect } from "../compat/dialect.js";
 import type { Caller, Receipt } from "../model/store-frames.js";
 import { ITEM_BYTES } from "../model/store-record.js";
 
+/** The maximum total size of the receipts in one frame: nearly a whole frame, less the space for one large record. */
+export const RECEIPT_FRAME_BYTES = 1_000_000;
 export const MAX_TIMEOUT_MS = 60_000;
 /**
  * While the stored write results (receipts) of all its copies exceed this size, a holder admits only one write at a
@@ -86,8 +87,7 @@ export class Receipts {
    * Adds an age to each stored write result (receipt), for sending to another member. Without ages, the receipts of a
    * shard that keeps moving would never expire.
    */
-  withAges(receipts: readonly Receipt[], dialect: Dialect, now: number): readonly Receipt[] {
-    if (!dialect.takesReceiptAges) return receipts;
+  withAges(receipts: readonly Receipt[], now: number): readonly Receipt[] {
     return receipts.map((receipt) => {
       const usedAtMs = this.#accounts.get(receipt.caller)?.usedAtMs ?? now;
       return { ...receipt, ageMs: Math.max(0, Math.floor(now - usedAtMs)) };

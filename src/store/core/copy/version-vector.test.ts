@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { mark, record, summary } from "../../../../test/support/store/items.js";
-import { NO_TERM } from "../compat/floor.js";
 import type { VectorSummary } from "../model/store-frames.js";
+import { NO_TERM } from "./floor.js";
 import { MAX_TERMS, VersionVector } from "./version-vector.js";
 
 function vector(fields: Partial<VectorSummary> = {}): VersionVector {

@@ -13,10 +13,10 @@
 // it.
 
 import { assert } from "../../../base/core/assert.js";
-import { isBelowFloor, NO_TERM } from "../compat/floor.js";
 import type { TermMark, VectorSummary } from "../model/store-frames.js";
 import type { RecordVersion, StoreRecord } from "../model/store-record.js";
 import { lastChangeOf } from "../model/store-record.js";
+import { isBelowFloor, NO_TERM } from "./floor.js";
 
 export const MAX_TERMS = 1_024;
 /**

@@ -6,8 +6,6 @@ import type { Owners } from "../../../registry/core/registry-index.js";
 import type { ShardDirectory } from "../../../shards/core/shard-directory.js";
 import type { Candidacy, Claim, GroupId } from "../../../shards/core/shard-entries.js";
 import { claimKey } from "../../../shards/core/shard-entries.js";
-import type { Dialect } from "../compat/dialect.js";
-import { PROBATION_TABLE } from "../compat/hashed-probation.js";
 import type { Exclusion } from "../liveness/exclusion.js";
 import { NO_EXCLUSION } from "../liveness/exclusion.js";
 import type { HolderNotice } from "../model/holder-notice.js";
@@ -215,11 +213,6 @@ export class StoreDirectory {
     return this.#takers;
   }
 
-  /** The protocol features that all holders support. */
-  get dialect(): Dialect {
-    return this.#exclusion.dialect;
-  }
-
   get excluded(): ReadonlySet<string> {
     return this.#exclusion.excluded;
   }
@@ -230,18 +223,13 @@ export class StoreDirectory {
 
   /**
    * Sets which holders may not hold shards because their event loops are blocked. Call it whenever a holder or a
-   * holder's weight has changed. Returns true if the excluded members have changed, or if the protocol features that
-   * all holders support have changed.
+   * holder's weight has changed. Returns true if the excluded members have changed.
    */
   setExclusion(exclusion: Exclusion): boolean {
-    const { dialect, excluded } = this.#exclusion;
+    const { excluded } = this.#exclusion;
     this.#exclusion = exclusion;
     this.#areTakersStale = true;
-    return dialect !== exclusion.dialect || [...excluded].join() !== [...exclusion.excluded].join();
-  }
-
-  get probations(): Owners {
-    return this.#sources.registry.ownersOf(PROBATION_TABLE, this.name);
+    return [...excluded].join() !== [...exclusion.excluded].join();
   }
 
   noticeOf(address: string): HolderNotice {
@@ -342,11 +330,8 @@ export class StoreDirectory {
     let currentCount = 0;
     for (const [address, { holderEpoch, state }] of copies) {
       // A third copy that is still being transferred does not leave the shard without a backup, because the holder
-      // keeps its existing backup until then. Older releases (without `movesByCopy`) drop the existing backup first, so
-      // with them the shard counts as `unbacked`.
-      const isArriving = state === "partial" && this.dialect.movesByCopy;
-      if (holderEpoch !== own.holderEpoch || (state !== "current" && !isArriving))
-        return "unbacked";
+      // keeps its existing backup until then.
+      if (holderEpoch !== own.holderEpoch || state === "whole") return "unbacked";
       if (state === "current" && !silent.includes(address)) currentCount += 1;
     }
     return currentCount > 1 ? "backed" : "unbacked";

@@ -2,8 +2,8 @@
 // epoch numbers, a new holder recognises an outdated copy without contacting the member that has it.
 //
 // Invariant: a number is slightly higher than another only if its epoch is a successor of the other epoch. An epoch
-// without a known predecessor gets a random number. That applies to copies loaded from disk, to older library versions,
-// and to a take-over from a failed holder, which may still be running on the other side of a split.
+// without a known predecessor gets a random number. That applies to copies loaded from disk, and to
+// a take-over from a failed holder, which may still be running on the other side of a split.
 
 import type { StoreContext } from "../context/store-context.js";
 import { newId } from "../context/store-context.js";

@@ -170,7 +170,6 @@ export class Holder implements Waiter {
     }
     if (releases.length > 0) this.resumeAll();
     for (const call of calls) {
-      this.readers.timeouts.onCall(call, channel.dialect, now);
       this.#admit({ call, caller, channel, endsAtMs: now + call.timeoutMs }, now);
     }
   }

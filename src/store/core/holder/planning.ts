@@ -140,12 +140,11 @@ export class Planning {
   }
 
   #situationOf(survey: Survey, balances: Situation["balances"]): Situation {
-    const { directory, shardCount } = this.#context;
+    const { shardCount } = this.#context;
     return {
       sites: [...survey.sites.values()],
       shards: Array.from({ length: shardCount }, (_, shard) => this.stateOf(shard, survey)),
       balances,
-      areHoldersFixed: !directory.dialect.movesByCopy,
       isSmall: this.#isSmall,
     };
   }

@@ -149,8 +149,6 @@ export class ShardBackups {
   }
 
   #noteSync(): void {
-    const takesBareTouches = ({ resync, channel }: Backup): boolean =>
-      resync === "done" && channel.dialect.takesBareTouches;
-    this.#jobs.allowBareTouches([...this.#all.values()].every(takesBareTouches));
+    this.#jobs.allowBareTouches([...this.#all.values()].every(({ resync }) => resync === "done"));
   }
 }

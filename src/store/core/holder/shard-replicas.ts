@@ -83,7 +83,7 @@ export class ShardReplicas {
    * The registry entry of the previous holder's copy, if that holder handed the shard over voluntarily. That holder did
    * not depend on the members that were excluded for being blocked. Once its copy is merged, this holder therefore need
    * not wait for those members' copies. This works even if `holderEpoch` cannot show which copy is newer, as after a
-   * crash or with an older library version.
+   * crash.
    */
   readonly #predecessor: Listing | undefined;
   #latestRound: number;

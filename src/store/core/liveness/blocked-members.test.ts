@@ -1,9 +1,8 @@
 import { expect, test } from "vitest";
-import { CAPABILITIES } from "../../../base/core/capabilities.js";
 import { BlockedMembers } from "./blocked-members.js";
 
 function search(holdsWith = () => true) {
-  const link = { linkId: 1, address: "b:1", capabilities: CAPABILITIES.storeTerms };
+  const link = { linkId: 1, address: "b:1" };
   const pingedLinks = [];
   const words = new Map();
   const mesh = {

@@ -11,7 +11,6 @@ import { thrownCode } from "../../../base/core/thrown.js";
 import type { ReadyLink } from "../../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Registry } from "../../../registry/core/registry.js";
-import { dialectOf } from "../compat/dialect.js";
 import type { StoreFrame } from "../model/store-frames.js";
 import type { Patience } from "./patience.js";
 import { TICKS, TICKS_UNTIL_SILENT } from "./silence.js";
@@ -133,7 +132,7 @@ export class BlockedMembers implements Patience {
   watch(address: string, now: number): void {
     const { links, membership } = this.#context.mesh;
     const link = links.to(address);
-    if (link === undefined || !dialectOf(link.capabilities).answersPings) return;
+    if (link === undefined) return;
     if (this.#watches.has(address) || membership.statusOf(address) !== "live") return;
     this.#watches.set(address, { ticks: 0, doubtedTicks: 0, pingedAtTicks: 0 });
     links.want(address, now, "keeping");

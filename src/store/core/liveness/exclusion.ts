@@ -5,8 +5,6 @@
 // needs a lease from one of those two.
 
 import type { ServiceContext } from "../../../mesh/core/service.js";
-import type { Dialect } from "../compat/dialect.js";
-import { commonDialect, OWN_DIALECT } from "../compat/dialect.js";
 
 const MIN_HOLDERS = 3;
 
@@ -15,14 +13,11 @@ export interface Exclusion {
   readonly excluded: ReadonlySet<string>;
   /** Whether other holders could take over this member's shards while it is still running. */
   readonly isReplaceable: boolean;
-  /** The protocol features that all holders support. */
-  readonly dialect: Dialect;
 }
 
 export const NO_EXCLUSION: Exclusion = {
   excluded: new Set(),
   isReplaceable: false,
-  dialect: OWN_DIALECT,
 };
 
 export function exclusionOf(
@@ -34,11 +29,9 @@ export function exclusionOf(
   const excluded = new Set(holders.filter((address) => blocked.has(address)));
   const hasWitnesses = holders.length - excluded.size >= MIN_HOLDERS;
   if (hasWitnesses && silent !== undefined && holders.includes(silent)) excluded.add(silent);
-  const dialect = commonDialect(holders, membership);
   const isTooMany =
     excluded.size > 0 && (2 * excluded.size > holders.length || !hasMinMembersWithout(excluded));
-  if (!dialect.heedsPlacement || isTooMany) excluded.clear();
-  const isReplaceable =
-    excluded.has(membership.address) || (hasWitnesses && dialect.heedsPlacement);
-  return { excluded, isReplaceable, dialect };
+  if (isTooMany) excluded.clear();
+  const isReplaceable = excluded.has(membership.address) || hasWitnesses;
+  return { excluded, isReplaceable };
 }

@@ -1,16 +1,9 @@
 // The operations of a store, and a table of their properties.
 
-import { CAPABILITIES } from "../../../base/core/capabilities.js";
-
 /** The properties that determine how an operation is handled. */
 export interface OperationTraits {
-  /** The operation's code on the wire. */
+  /** The operation's code on the wire. A holder drops a whole frame that contains an unknown code. */
   readonly code: number;
-  /**
-   * The capability that a holder must have announced, or 0 if every release with stores supports the operation. A new
-   * operation needs a new capability, because a holder drops a whole frame that contains an unknown code.
-   */
-  readonly needs: number;
   /**
    * Whether the operation's result is stored to deduplicate retries, and is sent only after the backup has acknowledged
    * it.
@@ -22,22 +15,20 @@ export interface OperationTraits {
   readonly isScan: boolean;
 }
 
-const { storeTerms } = CAPABILITIES;
-
 export const OPERATIONS = {
-  get: { code: 0, needs: 0, isWrite: false, changesValue: false, isScan: false },
-  set: { code: 1, needs: 0, isWrite: true, changesValue: true, isScan: false },
-  increment: { code: 2, needs: 0, isWrite: true, changesValue: true, isScan: false },
-  touch: { code: 3, needs: 0, isWrite: true, changesValue: false, isScan: false },
-  delete: { code: 4, needs: 0, isWrite: true, changesValue: true, isScan: false },
-  clear: { code: 5, needs: 0, isWrite: true, changesValue: true, isScan: true },
-  keys: { code: 6, needs: 0, isWrite: false, changesValue: false, isScan: true },
-  take: { code: 7, needs: storeTerms, isWrite: true, changesValue: true, isScan: false },
-  deleteIf: { code: 8, needs: storeTerms, isWrite: true, changesValue: true, isScan: false },
+  get: { code: 0, isWrite: false, changesValue: false, isScan: false },
+  set: { code: 1, isWrite: true, changesValue: true, isScan: false },
+  increment: { code: 2, isWrite: true, changesValue: true, isScan: false },
+  touch: { code: 3, isWrite: true, changesValue: false, isScan: false },
+  delete: { code: 4, isWrite: true, changesValue: true, isScan: false },
+  clear: { code: 5, isWrite: true, changesValue: true, isScan: true },
+  keys: { code: 6, isWrite: false, changesValue: false, isScan: true },
+  take: { code: 7, isWrite: true, changesValue: true, isScan: false },
+  deleteIf: { code: 8, isWrite: true, changesValue: true, isScan: false },
   /** A `get` that, if the key is absent, also acquires the permission to run the `getOrSet` loader for it. */
-  reserve: { code: 9, needs: storeTerms, isWrite: false, changesValue: false, isScan: false },
+  reserve: { code: 9, isWrite: false, changesValue: false, isScan: false },
   /** Stores the value that a `getOrSet` loader returned, and releases the permission to load the key. */
-  fill: { code: 10, needs: storeTerms, isWrite: true, changesValue: true, isScan: false },
+  fill: { code: 10, isWrite: true, changesValue: true, isScan: false },
 } as const satisfies Record<string, OperationTraits>;
 
 export type OperationName = keyof typeof OPERATIONS;

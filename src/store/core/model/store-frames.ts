@@ -117,7 +117,7 @@ export interface VectorSummary {
   readonly foldedUntil: number;
   /**
    * The entries of the version vector. When a copy is transferred in several frames, only the first and the last frame
-   * carry the entries. Undefined in the other frames, and if the sender runs library version 0.3.0.
+   * carry the entries. Undefined in the other frames, and in files of release 0.3.0.
    */
   readonly marks: readonly TermMark[] | undefined;
 }

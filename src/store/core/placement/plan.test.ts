@@ -136,7 +136,6 @@ const QUIET = { mayHold: false };
 const HEAVY = { weight: 4 };
 const HOLDERS = { balances: "holders" };
 const COPIES = { balances: "copies" };
-const FIXED = { areHoldersFixed: true };
 
 test.each([
   [
@@ -239,13 +238,6 @@ test.each([
     "1 of 12 leaving",
   ],
   [
-    "the placement plan leaves an idle holder's copies in place while members on older releases still choose holders by hashing",
-    [IDLE, {}, HEAVY],
-    "012 01",
-    FIXED,
-    "0 of 02, 0 of 01",
-  ],
-  [
     "an uneven distribution of shards does not change their holders unless rebalancing is allowed",
     [{}, {}],
     "01 01",
@@ -272,13 +264,6 @@ test.each([
     "01 01",
     HOLDERS,
     "0 of 01, 0 of 01",
-  ],
-  [
-    "rebalancing moves a backup to a less loaded member",
-    [{}, {}, HEAVY],
-    "01",
-    { ...COPIES, ...FIXED },
-    "0 of 02 balance",
   ],
   [
     "rebalancing moves no shard copy to a member that accepts no new work",
@@ -385,6 +370,6 @@ test("after all planned moves, equal members have about the same number of copie
 test("a shard is not reported as at risk during a deploy if a newly deployed member has a copy, even while that member is starting", () => {
   const sites = sitesOf([OUTGOING, NEW, { ...NEW, status: "starting", mayHold: false }]);
   const shards = [shardAt(sites[0], sites[2])];
-  const situation = { sites, shards, balances: "nothing", areHoldersFixed: false };
+  const situation = { sites, shards, balances: "nothing" };
   expect(exposureOf(situation)).toEqual(NO_EXPOSURE);
 });

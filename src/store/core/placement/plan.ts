@@ -28,11 +28,6 @@ export interface Situation {
    * which members keep the copies (`copies`).
    */
   readonly balances: "nothing" | "holders" | "copies";
-  /**
-   * True while any holder runs a library version before 0.5.0. Each shard's holder is then chosen by hashing, and the
-   * plan cannot change that choice.
-   */
-  readonly areHoldersFixed: boolean;
   /** Whether the store is so small that copying a shard takes less time than handing it over. */
   readonly isSmall: boolean;
 }
@@ -85,7 +80,7 @@ class Planner {
       for (const draft of drafts) while (this.#lowerRisk(draft));
       this.#balance();
     }
-    if (!this.#situation.areHoldersFixed) this.#chooseHolders();
+    this.#chooseHolders();
     return drafts;
   }
 
@@ -106,9 +101,8 @@ class Planner {
     if (draft.sites.length <= 2) return;
     const options = draft.sites.map((site) => this.#optionOf(site, draft));
     const pairs = options.flatMap((a, index) => options.slice(0, index).map((b): Pair => [a, b]));
-    const allowed = pairs.filter((pair) => this.#isAllowed(pair, draft));
-    const best = bestOf(allowed, draft.shard) as Pair;
-    const unmoved = allowed.filter(
+    const best = bestOf(pairs, draft.shard) as Pair;
+    const unmoved = pairs.filter(
       (pair) => hasHolder(pair, draft) && compareRisks(pair, best) === undefined,
     );
     const keepsHolder = this.#situation.balances === "nothing" && unmoved.length > 0;
@@ -185,7 +179,7 @@ class Planner {
       this.#optionOf(to, draft),
     ];
     const isRiskier = (compareRisks(pair, present)?.order ?? 0) > 0;
-    if (isRiskier || !isFit(pair[1]) || !this.#isAllowed(pair, draft)) return false;
+    if (isRiskier || !isFit(pair[1])) return false;
     draft.reason ??= "balance";
     this.#assignPair(draft, pair);
     return true;
@@ -236,12 +230,7 @@ class Planner {
     const first = this.#optionOf(kept, draft);
     return this.#staying
       .filter((site) => !draft.sites.includes(site))
-      .map((site): Pair => [first, this.#optionOf(site, draft)])
-      .filter((pair) => this.#isAllowed(pair, draft));
-  }
-
-  #isAllowed(pair: Pair, draft: Draft): boolean {
-    return !this.#situation.areHoldersFixed || hasHolder(pair, draft);
+      .map((site): Pair => [first, this.#optionOf(site, draft)]);
   }
 
   #pairOf(draft: Draft): Pair | undefined {

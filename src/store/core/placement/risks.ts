@@ -14,7 +14,7 @@ export interface Option {
 /**
  * The risks of placing a shard's two copies at a given pair of members, most severe first. One risk outweighs all later
  * risks together. All holders must use the same order, or they would undo each other's moves. Changing the order
- * therefore needs a new protocol capability (see `Dialect`).
+ * therefore needs a new protocol capability.
  */
 const RISKS = [
   // A member does not answer. This is a separate risk so that an unresponsive backup is replaced even if no working

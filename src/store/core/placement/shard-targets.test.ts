@@ -15,8 +15,6 @@ function targetsOf(facts) {
     group: "store/s",
     takers: new Set(facts.takers ?? "abc"),
     excluded: new Set(facts.excluded),
-    dialect: { movesByCopy: !facts.isOlder, heedsPlacement: !facts.isOlder },
-    probations: new Map(),
     claimsOf,
     claimOf: (_, at) => claimsOf().get(at),
     holderOf: () => facts.holder,
@@ -35,11 +33,6 @@ test.each([
   ["a new shard goes to the member with the highest weight", {}, "c"],
   ["a new shard gets no target if its preferred member refuses copies", { full: "c" }, undefined],
   ["a shard gets no target if no member takes work", { ...SERVING, takers: "" }, undefined],
-  [
-    "a shard gets no target while a holder runs a version that chooses holders by hashing",
-    { isOlder: true },
-    undefined,
-  ],
   [
     "a serving holder that takes no work keeps its shard until it names a successor",
     { ...SERVING, takers: "bc" },
@@ -151,11 +144,9 @@ test("the choice of a shard's next holder is cached until the shard or the eligi
 
 test.each([
   ["declines", { full: "a" }, "a"],
-  ["declines", { full: "a", isOlder: true }, ""],
   ["hasData", { copies: { a: BACKUP, b: WHOLE } }, "a"],
   ["willHandOver", { full: "ab" }, "x"],
   ["willHandOver", { full: "abc" }, ""],
-  ["willHandOver", { isOlder: true }, ""],
 ])(
   "ShardTargets.%s() with the cluster state %j is true for exactly the members '%s'",
   (question, facts, members) => {

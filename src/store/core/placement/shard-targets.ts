@@ -5,7 +5,6 @@
 
 import type { Placement } from "../../../shards/core/placement.js";
 import { isHeld } from "../../../shards/core/shard-entries.js";
-import { declinesOnProbation } from "../compat/hashed-probation.js";
 import type { Listing } from "../directory/store-directory.js";
 import { isServed, type StoreDirectory } from "../directory/store-directory.js";
 import type { Site } from "../model/site.js";
@@ -54,8 +53,8 @@ export class ShardTargets implements Placement {
   }
 
   targetOf(shard: number): string | undefined {
-    const { takers, shortages, dialect } = this.#directory;
-    if (!dialect.movesByCopy || takers.size === 0) return undefined;
+    const { takers, shortages } = this.#directory;
+    if (takers.size === 0) return undefined;
     if (this.#cachedTargets?.takers !== takers || this.#cachedTargets.shortages !== shortages)
       this.#cachedTargets = { takers, shortages, targets: new Map() };
     const { targets } = this.#cachedTargets;
@@ -93,9 +92,7 @@ export class ShardTargets implements Placement {
   }
 
   declines(address: string, shard: number): boolean {
-    const directory = this.#directory;
-    if (!directory.dialect.heedsPlacement) return false;
-    return declinesOnProbation(directory, address) || directory.lacksRoom(address, shard);
+    return this.#directory.lacksRoom(address, shard);
   }
 
   hasData(address: string, shard: number): boolean {
@@ -104,8 +101,8 @@ export class ShardTargets implements Placement {
 
   willHandOver(address: string, shard: number): boolean {
     const directory = this.#directory;
-    const { takers, dialect } = directory;
-    if (!dialect.movesByCopy || takers.has(address)) return false;
+    const { takers } = directory;
+    if (takers.has(address)) return false;
     return [...takers].some((taker) => !directory.lacksRoom(taker, shard));
   }
 

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { probationNoticeOf } from "../compat/hashed-probation.js";
 import { StoreDirectory } from "../directory/store-directory.js";
 import { changedSites, isNewMember, surveyOf } from "./sites.js";
 
@@ -58,20 +57,8 @@ test("a holder that has stopped taking work does not count as starting, however 
   expect(["old", "new"].map((address) => directory.hasWorked(address))).toEqual([true, false]);
 });
 
-test("a new member declines shards if the other zones have only new members and the cluster includes an older release", () => {
-  const noticeWithOldIn = (zone) => {
-    const { directory, own, sites } = survey({
-      old: { age: 600, zone },
-      other: { age: 1, zone: "b" },
-      own: { age: 1, zone: "a" },
-    });
-    return probationNoticeOf(directory, own, sites);
-  };
-  expect(["a", "b"].map(noticeWithOldIn)).toEqual(["declines", undefined]);
-});
-
 /** Creates a context with the members `own` and `other`. Both start at 1,000 ms unless their traits override it. */
-function contextOf(other = {}, own = {}, movesByCopy = true) {
+function contextOf(other = {}, own = {}) {
   const members = { own, other };
   const those = (has) => new Map(Object.entries(members).filter(([, traits]) => has(traits)));
   const generationOf = (at) => members[at].startMs ?? 1_000;
@@ -81,7 +68,6 @@ function contextOf(other = {}, own = {}, movesByCopy = true) {
     takers: those(({ isQuiet }) => !isQuiet),
     excluded: those(({ isExcluded }) => isExcluded),
     shortages: those((traits) => "refusesCopies" in traits),
-    dialect: { movesByCopy },
     weightOf: (at) => members[at].weight ?? 2,
     hasWorked: (at) => members[at].hasWorked,
     noticeOf: (at) => ({ isNew: false, room: members[at].room ?? {} }),
@@ -143,21 +129,3 @@ test("placement treats members that start within ten seconds of each other as ha
   const isJoint = (startMs) => surveyOf(contextOf({ startMs }), 20_000).isJointStart;
   expect([11_000, 11_001].map(isJoint)).toEqual([true, false]);
 });
-
-test.each([
-  [199_999, true],
-  [200_000, false],
-])(
-  "shard placement estimates the capacity of a holder on an older release, and treats that holder as new for three minutes (at %i ms)",
-  (now, isOnProbation) => {
-    const context = contextOf(
-      { startMs: 20_000, room: { inMemory: 3 } },
-      { room: { inMaxBytes: 5 } },
-      false,
-    );
-    expect(surveyOf(context, now).sites.get("other")).toMatchObject({
-      isOnProbation,
-      room: { inMemory: 3, inMaxBytes: 5 },
-    });
-  },
-);

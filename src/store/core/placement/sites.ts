@@ -2,7 +2,6 @@
 // are placed.
 
 import { keyHashOf } from "../../../routing/core/owner-set.js";
-import { guessedNotice } from "../compat/hashed-probation.js";
 import type { StoreContext } from "../context/store-context.js";
 import type { StoreDirectory } from "../directory/store-directory.js";
 import type { Site } from "../model/site.js";
@@ -59,9 +58,7 @@ export function surveyOf(context: Context, now: number): Survey {
   for (const [address, ageMs] of ages) {
     const status = statusOf(directory, address, ageMs);
     const isSilent = silence.isSilent(address) || directory.excluded.has(address);
-    const { isNew, room, silent } = directory.dialect.movesByCopy
-      ? directory.noticeOf(address)
-      : guessedNotice(directory.noticeOf(address), directory.noticeOf(own), ageMs < PROBATION_MS);
+    const { isNew, room, silent } = directory.noticeOf(address);
     sites.set(address, {
       address,
       hash: siteHashOf(directory, address),
@@ -79,7 +76,7 @@ export function surveyOf(context: Context, now: number): Survey {
       room,
     });
   }
-  if (directory.dialect.protectsDeploys) markOutgoing(sites, ages, directory);
+  markOutgoing(sites, ages, directory);
   const spansMs = [...ages.values()].flatMap((ageMs) => [
     STARTING_MS - ageMs,
     PROBATION_MS - ageMs,

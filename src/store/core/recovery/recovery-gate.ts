@@ -35,7 +35,7 @@ interface Announcement {
    * shard copies from those journals on behalf of the absent members.
    */
   readonly standsFor: readonly number[];
-  /** Whether the member's journal works and its appends are fast. Version 0.4.0 of the library never sets this. */
+  /** Whether the member's journal works and its appends are fast. */
   readonly isQuick: boolean;
 }
 

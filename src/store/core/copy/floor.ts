@@ -1,5 +1,5 @@
-// Compatibility with library version 0.3.0, which has no version vectors. That version decides whether a missing record
-// was deleted by comparing it with the copy's floor: the highest timestamp of any record that the copy has dropped.
+// The files of release 0.3.0 have no terms and no version vectors. Whether a copy has deleted such a record is decided
+// by comparing the record with the copy's floor: the highest timestamp of any record that the copy has dropped.
 
 import type { StoreRecord } from "../model/store-record.js";
 import { lastChangeOf } from "../model/store-record.js";
