@@ -23,7 +23,7 @@ const ORDER = {
   "src/adapters":
     "common stores sessions limiters shutdown next balancing sockets pubsub leases cron streams .",
   "src/simulator": "world checkers .",
-  "src/verification": "checkers faults workloads experiments .",
+  "src/verification": "checkers faults workloads .",
   "src/agent": "gen admin cli",
   "src/agent/admin": "common http cluster messaging stores doctor protocols .",
   "src/agent/cli": "output common agent run client certs commands demo simulate .",

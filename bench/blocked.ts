@@ -2,11 +2,11 @@
 
 import { Peer } from "gossip";
 import { Simulator } from "gossip/simulator";
-import { median } from "../src/verification/experiments/statistics.js";
 import { startNode } from "../test/support/child.js";
 import { buildHosts } from "./peers/contenders.js";
 import { SpreadCluster } from "./peers/spread-cluster.js";
 import { printColumns } from "./support/report.js";
+import { median } from "./support/statistics.js";
 
 const RUNS = 100;
 const PEERS = 10;

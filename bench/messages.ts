@@ -9,12 +9,12 @@
 
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { median } from "../src/verification/experiments/statistics.js";
 import type { Child } from "../test/support/child.js";
 import { callAll, ProcessCluster } from "../test/support/process-cluster.js";
 import { startBroker } from "./messages/brokers.js";
 import { checkoutOf } from "./support/builds.js";
 import { chosenParts, printTable } from "./support/report.js";
+import { median } from "./support/statistics.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
 import { warmUp } from "./support/warm-up.js";
 

@@ -28,13 +28,13 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { median } from "../src/verification/experiments/statistics.js";
 import { callAll } from "../test/support/process-cluster.js";
 import { askAll, askRarely, askSteadily, saturate, type Turn } from "./pages/load.js";
 import { FLOOD, MIXES, type Mix, requestsOf } from "./pages/mixes.js";
 import { Network } from "./pages/network.js";
 import { startTeam, type Team } from "./pages/team.js";
 import { printTable } from "./support/report.js";
+import { median } from "./support/statistics.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
 import { warmUp } from "./support/warm-up.js";
 

@@ -4,11 +4,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Redis } from "ioredis";
-import { median } from "../src/verification/experiments/statistics.js";
 import { startBroker } from "./messages/brokers.js";
 import { startRedisAgents } from "./support/agent.js";
 import { residentMbOf } from "./support/process-figures.js";
 import { printTable } from "./support/report.js";
+import { median } from "./support/statistics.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
 
 const { values: flags } = parseArgs({ options: { rounds: { type: "string", default: "5" } } });

@@ -9,12 +9,12 @@
 
 import { randomUUID } from "node:crypto";
 import { parseArgs } from "node:util";
-import { median } from "../src/verification/experiments/statistics.js";
 import { callAll, ProcessCluster } from "../test/support/process-cluster.js";
 import { startBroker } from "./messages/brokers.js";
 import { checkoutOf } from "./support/builds.js";
 import { cpuMsOf } from "./support/process-figures.js";
 import { type Figures, medians, printColumns } from "./support/report.js";
+import { median } from "./support/statistics.js";
 import { inTurns, pairedRatio } from "./support/turns.js";
 
 const REPLICAS = 3;

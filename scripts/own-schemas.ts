@@ -67,26 +67,20 @@ const RUN = object(
     planned: NUMBER,
     faults: list(NUMBER),
     fired: list(TEXT),
-    known: list(TEXT),
     doubtfulRemovals: NUMBER,
     traceHash: TEXT,
     steps: NUMBER,
   },
   { faultsForMs: NUMBER, error: TEXT },
 );
-const COVERAGE = { lines: NUMBER, reached: NUMBER, percent: NUMBER };
-const RUNS = object(
-  {
-    runs: NUMBER,
-    firstSeed: NUMBER,
-    failures: list(object(FAILURE, { error: TEXT })),
-    fired: map(NUMBER),
-    known: map(NUMBER),
-    doubtfulRemovals: NUMBER,
-    traceHash: TEXT,
-  },
-  { coverage: object({ ...COVERAGE, files: list(object({ ...COVERAGE, file: TEXT })) }) },
-);
+const RUNS = object({
+  runs: NUMBER,
+  firstSeed: NUMBER,
+  failures: list(object(FAILURE, { error: TEXT })),
+  fired: map(NUMBER),
+  doubtfulRemovals: NUMBER,
+  traceHash: TEXT,
+});
 
 /** By the command, as it is typed after `gossip`. All commands under `certs` print the same. */
 export const OWN_SCHEMAS = {

@@ -6,7 +6,7 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { npm } from "../../scripts/npm.js";
-import { median } from "../../src/verification/experiments/statistics.js";
+import { median } from "../support/statistics.js";
 
 /** Imports by turns with a bare Node, so that both see the same machine. */
 const REPETITIONS = 11;

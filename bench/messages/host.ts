@@ -1,8 +1,8 @@
 // One process of the messages benchmark.
 
 import { setTimeout } from "node:timers/promises";
-import { median } from "../../src/verification/experiments/statistics.js";
 import { serve } from "../../test/support/child.js";
+import { median } from "../support/statistics.js";
 import { CLIENTS, type Client, PAYLOAD } from "./clients.js";
 
 let client: Client;

@@ -2,8 +2,8 @@
 
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
-import { median } from "../../src/verification/experiments/statistics.js";
 import { type Child, fork } from "../../test/support/child.js";
+import { median } from "../support/statistics.js";
 
 const HOST = "127.0.0.1";
 const TUNING = { steps: 20, echoes: 200, tolerance: 0.05 };

@@ -1,6 +1,6 @@
 // The figures of the comparison: what each is called, and the middle and the spread of some runs.
 
-import { median } from "../../src/verification/experiments/statistics.js";
+import { median } from "../support/statistics.js";
 import type { Findings } from "./work.js";
 
 /** One figure of a contender. */

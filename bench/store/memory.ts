@@ -1,10 +1,10 @@
 // What entries of mixed sizes cost one member that holds a whole store.
 
-import { median } from "../../src/verification/experiments/statistics.js";
 import type { Child } from "../../test/support/child.js";
 import { startBroker } from "../messages/brokers.js";
 import { checkoutOf } from "../support/builds.js";
 import type { Figures } from "../support/report.js";
+import { median } from "../support/statistics.js";
 import { newCluster } from "./cluster.js";
 
 const RELEASE_0_3_0 = "3c2cf074";

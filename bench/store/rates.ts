@@ -2,13 +2,13 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
-import { median } from "../../src/verification/experiments/statistics.js";
 import type { Child } from "../../test/support/child.js";
 import { callAll } from "../../test/support/process-cluster.js";
 import { startBroker } from "../messages/brokers.js";
 import { checkoutOf } from "../support/builds.js";
 import { newFolder } from "../support/folder.js";
 import type { Figures } from "../support/report.js";
+import { median } from "../support/statistics.js";
 import { inTurns, pairedRatio } from "../support/turns.js";
 import { warmUp } from "../support/warm-up.js";
 import { startCluster } from "./cluster.js";

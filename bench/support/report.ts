@@ -1,7 +1,7 @@
 // How benchmarks print their results: as Markdown tables, which can be pasted into a document.
 
 import { cpus, release, totalmem, type } from "node:os";
-import { median } from "../../src/verification/experiments/statistics.js";
+import { median } from "./statistics.js";
 
 export type Figures = Readonly<Record<string, number | undefined>>;
 

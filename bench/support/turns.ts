@@ -1,6 +1,6 @@
 // Contenders take short turns, so that a slow moment of the machine hits them alike.
 
-import { median } from "../../src/verification/experiments/statistics.js";
+import { median } from "./statistics.js";
 
 /** Each contender's results, one for each round. Every other round runs backwards, so that no place is the better one. */
 export async function inTurns<Contender, Result>(

@@ -2,11 +2,10 @@
 // The entry points of the library share their chunks, so each class exists once. The agent imports the library by name.
 
 import { readFileSync } from "node:fs";
-import { basename, relative, resolve } from "node:path";
-import { brotliCompressSync, constants } from "node:zlib";
+import { basename, resolve } from "node:path";
 import { type BuildOptions, type Plugin, transform } from "esbuild";
 import { commonJsCopies, REQUIRE } from "./commonjs.js";
-import { type BuiltFile, type Bundle, bundle, INSTALLED, MANIFEST } from "./dist.js";
+import { type Bundle, bundle, INSTALLED, MANIFEST } from "./dist.js";
 
 const LIBRARY = resolve("src/index.ts");
 const LIBRARY_ENTRIES = Object.values(MANIFEST.exports)
@@ -96,27 +95,7 @@ export async function bundleCode(): Promise<Bundle> {
   const modules = parts.flatMap(({ files }) => files);
   const lua = { path: "dist/redis/lua.wasm", contents: readFileSync(LUA_ENGINE) };
   return {
-    files: [...modules, ...(await commonJsCopies(modules)), coveredLines(library.files), lua],
+    files: [...modules, ...(await commonJsCopies(modules)), lua],
     inputs: [...parts.flatMap(({ inputs }) => inputs), LUA_ENGINE],
-  };
-}
-
-/** What `gossip simulate --coverage` needs of the source maps: those of the core and the wire format, by built file. */
-function coveredLines(files: readonly BuiltFile[]): BuiltFile {
-  const isCovered = (source = ""): boolean =>
-    /\/src\/.*(\/core\/|codec|\/protobuf\/|\/services\/)/.test(source);
-  const maps: Record<string, unknown> = {};
-  for (const { path, contents } of files.filter((file) => file.path.endsWith(".map"))) {
-    const map = JSON.parse(Buffer.from(contents).toString());
-    if (!map.sources.some(isCovered)) continue;
-    const sourcesContent = map.sourcesContent.map((text: string, index: number) =>
-      isCovered(map.sources[index]) ? text : "",
-    );
-    maps[relative("dist", path).replace(/\.map$/, "")] = { ...map, sourcesContent };
-  }
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 9 };
-  return {
-    path: "dist/coverage.br",
-    contents: brotliCompressSync(JSON.stringify(maps), { params }),
   };
 }

@@ -84,7 +84,7 @@ test("the dashboard's Stores view shows usage by key prefix, paginated keys and 
   await rowIn(page, "Usage by prefix", /user:.*1,010.*123\.2 kB/).waitFor();
   await rowIn(page, "Largest entries", /image.{35}….{36}\.png.*50\.2 kB/).waitFor();
   await expectUsable(page);
-  expect(await shownValue("page/<b>home</b>\\u202e")).toMatch(/Expires in [12] h.*"<i>hi<\/i>"/s);
+  expect(await shownValue("page/<b>home</b>\\u202e")).toMatch(/Expires in [12]h.*"<i>hi<\/i>"/s);
   expect(await shownValue("image/")).toMatch(
     /(long-name-){12}.*Never expires.*89 89.*only the beginning/s,
   );

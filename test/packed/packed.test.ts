@@ -133,8 +133,7 @@ describe.concurrent("the installed packages", () => {
 
   test.each([
     ["certs init", "ca.pem"],
-    ["simulate --list", "churn"],
-    ["simulate --runs 1 --coverage", "src/membership/core/"],
+    ["simulate --runs 1", "0 failed"],
   ])(
     "`gossip %s`, whose code loads lazily, runs from the installed package",
     async (command, expected) => {

@@ -42,7 +42,7 @@ export async function shareOwnership(release: BuiltRevision, build: BuiltRevisio
   deepEqual(await old.call("rejected"), []);
 
   await old.call("hold");
-  deepEqual(await first.call("add"), [1]);
+  deepEqual(await old.call("add"), [1]);
   await second.call("hold");
   await settle(async () => ((await viewOf(second)).open === 0 ? ["no shard has moved"] : []));
   deepEqual(await second.call("add"), [2]);

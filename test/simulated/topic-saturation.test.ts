@@ -1,8 +1,8 @@
 // Tests that a steady stream of retained messages shares frames when the network or a subscriber cannot keep up.
 
 import { expect } from "vitest";
+import { median } from "../../bench/support/statistics.js";
 import { json } from "../../src/index.js";
-import { median } from "../../src/verification/experiments/statistics.js";
 import { testEach } from "../support/test-sets.js";
 import { cluster } from "./support/cluster.js";
 

@@ -2,7 +2,7 @@
 // loopback.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { median } from "../../src/verification/experiments/statistics.js";
+import { median } from "../../bench/support/statistics.js";
 import type { Child } from "../support/child.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { type CpuTime, type OfStages, PEERS, PEERS_PER_PROCESS, type Stage } from "./cluster.js";

@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { bytes, counted, duration, milliseconds, UNKNOWN } from "./format.js";
 
 test.each([
-  [-5, "0 s"],
-  [59_999, "59 s"],
-  [60_000, "1 min"],
-  [61_000, "1 min 1 s"],
-  [3_600_000 * 3 + 60_000 * 20, "3 h 20 min"],
-  [86_400_000 * 2, "2 d"],
+  [-5, "0s"],
+  [59_999, "59s"],
+  [60_000, "1m"],
+  [61_000, "1m 1s"],
+  [3_600_000 * 3 + 60_000 * 20, "3h 20m"],
+  [86_400_000 * 2, "2d"],
 ])("the dashboard formats a duration of %d ms as %s", (ms, text) => {
   expect(duration(ms)).toBe(text);
 });

@@ -1,9 +1,8 @@
 // Formats numbers and times for display.
 
+import prettyMs from "pretty-ms";
+
 const SECOND_MS = 1_000;
-const MINUTE_MS = 60 * SECOND_MS;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
 
 /** The placeholder for an unknown value. */
 export const UNKNOWN = "–";
@@ -16,19 +15,11 @@ const TIME = new Intl.DateTimeFormat("en-GB", {
 const DATE_TIME = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
 const COUNT = new Intl.NumberFormat("en-GB");
 
-/** Formats a duration with its two largest units, such as "3 h 20 min". */
+/** Formats a duration in whole seconds with its two largest units, such as "3h 20m". */
 export function duration(lengthMs: number): string {
-  const ms = Math.max(0, lengthMs);
-  if (ms < MINUTE_MS) return `${Math.floor(ms / SECOND_MS)} s`;
-  if (ms < HOUR_MS) return pair(ms, MINUTE_MS, "min", SECOND_MS, "s");
-  if (ms < DAY_MS) return pair(ms, HOUR_MS, "h", MINUTE_MS, "min");
-  return pair(ms, DAY_MS, "d", HOUR_MS, "h");
-}
-
-function pair(ms: number, large: number, largeName: string, small: number, smallName: string) {
-  const rest = Math.floor((ms % large) / small);
-  const first = `${Math.floor(ms / large)} ${largeName}`;
-  return rest === 0 ? first : `${first} ${rest} ${smallName}`;
+  return lengthMs < SECOND_MS
+    ? "0s"
+    : prettyMs(lengthMs, { unitCount: 2, secondsDecimalDigits: 0 });
 }
 
 /** How long ago something was, or {@link UNKNOWN}. */

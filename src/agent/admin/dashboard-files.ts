@@ -1,9 +1,10 @@
 // The dashboard: a static page, served at `/`. All files are read on the first request, so later requests do not touch
 // the disk and a rebuild never serves a mix of two versions. A failed read is retried on the next request.
+// sirv is not used, because it ends the process if a file has gone, as after an upgrade of the package.
 
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { extname, join, relative, sep } from "node:path";
+import { existsSync, lstatSync, readdirSync, readFileSync } from "node:fs";
+import { extname, join, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Responder } from "./http/http-handler.js";
 import type { AdminRequest, AdminResponse } from "./http/http-messages.js";
@@ -94,23 +95,11 @@ function readPage(folder: string | undefined): ReadonlyMap<string, PageFile> {
     return new Map([["/", pageFile("/index.html", Buffer.from(NOT_BUILT))]]);
   }
   const files = new Map([["/", pageFile("/index.html", readFileSync(join(folder, "index.html")))]]);
-  for (const file of filesBelow(folder)) {
-    const path = `/${relative(folder, file).split(sep).join("/")}`;
-    files.set(path, pageFile(path, readFileSync(file)));
+  for (const name of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
+    const [file, path] = [join(folder, name), `/${name.replaceAll(sep, "/")}`];
+    if (lstatSync(file).isFile()) files.set(path, pageFile(path, readFileSync(file)));
   }
   return files;
-}
-
-/**
- * Lists files recursively. It avoids the `recursive` option, because Node versions differ in how they report an entry's
- * folder.
- */
-function* filesBelow(folder: string): Generator<string> {
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) yield* filesBelow(path);
-    else if (entry.isFile()) yield path;
-  }
 }
 
 function pageFile(path: string, body: Buffer): PageFile {

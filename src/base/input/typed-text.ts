@@ -20,7 +20,7 @@ const DURATION_PART = /(\d{1,12}(?:\.\d{1,6})?|\.\d{1,6})\s*([a-z]+)\s*/giy;
 
 /**
  * Parses a duration such as `100ms`, `1.5 s`, `2 minutes` or `1m30s` into milliseconds. Returns undefined if the text
- * is invalid or the duration exceeds `maxMs`.
+ * is invalid or the duration exceeds `maxMs`. parse-duration would guess instead: it reads `1,5s` as 15 seconds.
  */
 export function durationMsOf(typed: string, maxMs = MAX_TIMER_MS): number | undefined {
   const text = typed.trim();

@@ -1,6 +1,6 @@
 // Detects growth in a metric of the soak test, by comparing its value after the warm-up with its value at the end.
 
-import { median } from "../../../src/verification/experiments/statistics.js";
+import { median } from "../../../bench/support/statistics.js";
 
 /** The samples of one metric, in time order. */
 export interface Series {

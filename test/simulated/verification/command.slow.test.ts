@@ -1,12 +1,8 @@
 // Tests `gossip simulate` as users run it: starts the built command as a separate process, and checks its exit code and
 // output.
 
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { FileCoverage } from "../../../src/agent/cli/simulate/line-coverage.js";
+import { describe, expect, test } from "vitest";
 import { startNode } from "../../support/child.js";
 import { printedJson } from "../../support/printed-json.js";
 
@@ -20,10 +16,6 @@ interface Ended {
 
 function simulate(...flags: string[]): Promise<Ended> {
   return runNode([MAIN, "simulate", ...flags]);
-}
-
-function experiment(...flags: string[]): Promise<Ended> {
-  return simulate("--experiment", ...flags);
 }
 
 /**
@@ -79,12 +71,6 @@ async function runNode(argv: readonly string[]): Promise<Ended> {
   return { code, stdout, stderr };
 }
 
-let folder = "";
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), "gossip-simulate-"));
-});
-afterAll(() => rmSync(folder, { recursive: true }));
-
 describe("gossip simulate with a single random run", () => {
   test("gossip simulate prints the result of a single random run, and a replay command that gives the same output", async () => {
     const first = await simulate("--seed", "1");
@@ -112,10 +98,9 @@ describe("gossip simulate with a single random run", () => {
 });
 
 describe("gossip simulate: many random runs", { tags: "release" }, () => {
-  test("sum up how often each kind of fault fired: gossip simulate --runs outputs these totals as text, JSON and a plot", async () => {
-    const plot = join(folder, "runs.svg");
+  test("sum up how often each kind of fault fired: gossip simulate --runs outputs these totals as text and JSON", async () => {
     const runs = ["--seed", "3", "--runs", "2"];
-    const { code, stdout, stderr } = await simulate(...runs, "--json", "--plot", plot);
+    const { code, stdout, stderr } = await simulate(...runs, "--json");
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     const summary = printedJson("simulate", stdout) as {
       failures: unknown[];
@@ -124,7 +109,6 @@ describe("gossip simulate: many random runs", { tags: "release" }, () => {
     expect(summary).toMatchObject({ runs: 2, firstSeed: 3, failures: [] });
     const fired = Object.values(summary.fired).reduce((sum, count) => sum + count, 0);
     expect(fired).toBeGreaterThan(5);
-    expect(readFileSync(plot, "utf8")).toMatch(/^<svg /);
     const asText = await simulate(...runs);
     expect(asText.stdout).toContain("2 runs from seed 3: 0 failed");
     expect(asText.stdout).toMatch(new RegExp(`^  crash +${summary.fired["crash"]}$`, "m"));
@@ -169,78 +153,14 @@ describe("the worker processes of gossip simulate", { tags: "release" }, () => {
       {
         seed: 3,
         violations: [],
-        error: "its worker ended with SIGKILL",
+        error: expect.stringContaining("SIGKILL"),
         replay: "gossip simulate --seed 3",
         story: [],
       },
     ]);
     expect(code).toBe(1);
     expect(stderr).toMatch(
-      /^seed \d: broke off: .+\n {2}replay: .+\ngossip: 1 of 2 runs failed\n$/,
-    );
-  });
-
-  test("gossip simulate fails and shows a worker process's output if that worker cannot start", async () => {
-    const { code, stdout, stderr } = await simulateWith(
-      'if (process.send !== undefined) throw new Error("not in here")',
-      ...["--runs", "4"],
-    );
-    expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
-    expect(stderr).toContain("not in here");
-    expect(stderr).toContain(
-      "gossip: a worker of the simulator could not start: it ended with exit code 1\n",
-    );
-  });
-});
-
-describe("the coverage of random runs", { tags: "release" }, () => {
-  interface Coverage {
-    readonly lines: number;
-    readonly reached: number;
-    readonly files: readonly FileCoverage[];
-  }
-
-  async function coverageBy(workers: string): Promise<Coverage> {
-    const flags = ["--runs", "5", "--workers", workers, "--coverage", "--json"];
-    const { stdout } = await simulate(...flags);
-    const { coverage } = printedJson("simulate", stdout) as { coverage: Coverage };
-    return coverage;
-  }
-
-  test("gossip simulate --coverage reports uncovered lines by their TypeScript line numbers, and gives the same result with one worker and with three", async () => {
-    const { lines, reached, files } = await coverageBy("1");
-    const unreached = files.flatMap((file) => file.unreached.map((line) => ({ ...line, ...file })));
-    expect(lines - reached).toBe(unreached.length);
-    for (const { file, line, text } of unreached) {
-      const source = readFileSync(new URL(`../../../${file}`, import.meta.url), "utf8");
-      expect(source.split("\n")[line - 1]?.trim()).toBe(text);
-      expect(text).not.toMatch(/^(import |\/[/*]|\*[ /]|[^\w"'`]*$)|satisfies never/);
-    }
-    const byName = new Map(files.map((file) => [file.file, file]));
-    // Check three kinds of file. A file with only types is omitted, a file that every run uses is almost fully covered,
-    // and a file that no run calls is mostly uncovered.
-    expect(byName.has("src/legacy/core/legacy-io.ts")).toBe(false);
-    const partner = byName.get("src/membership/core/exchanges/exchange-partner.ts");
-    expect(partner?.unreached.length).toBeLessThan(10);
-    const reflection = byName.get("src/transport/services/server-reflection.ts");
-    expect(reflection?.unreached.length).toBeGreaterThan(20);
-    expect(reflection?.unreached.map(({ functionName }) => functionName)).toContain("writeFailure");
-    // Coverage is also measured for a module that the worker imports at startup, because measuring begins when the
-    // process starts.
-    const thrown = byName.get("src/base/core/thrown.ts");
-    expect(thrown?.unreached.map(({ functionName }) => functionName)).toContain("thrownCause");
-    // The result is the same when the runs are divided among several workers.
-    expect(await coverageBy("3")).toEqual({ lines, reached, files, percent: expect.anything() });
-  });
-
-  test("gossip simulate --coverage prints the total line coverage, and a file's coverage with its uncovered lines", async () => {
-    const { code, stdout } = await simulate("--runs", "2", "--peers", "2", "--coverage");
-    expect(code).toBe(0);
-    expect(stdout).toMatch(
-      /^lines of the core and the wire format that were reached: \d+ of \d+, [\d.]+ %$/m,
-    );
-    expect(stdout).toMatch(
-      /^src\/transport\/services\/server-reflection.ts +\d+\/\d+ +[\d.]+ % +\d+-\d+/m,
+      /^seed \d: broke off: .+\n {2}replay: .+\ngossip: 1 of 2 runs failed\n$/s,
     );
   });
 });
@@ -290,58 +210,6 @@ describe("failing runs of gossip simulate", { tags: "release" }, () => {
   });
 });
 
-describe("the experiments of gossip simulate", { tags: "release" }, () => {
-  test("gossip simulate --list lists all experiments by name", async () => {
-    const { code, stdout } = await simulate("--list");
-    expect(code).toBe(0);
-    const names = stdout
-      .trimEnd()
-      .split("\n")
-      .map((line) => line.split(/ {2,}/)[0]);
-    expect(names).toEqual([
-      "lifeguard-interval",
-      "lifeguard-threshold",
-      "rapid-faults",
-      "join",
-      "update",
-      "topics",
-      "ask",
-      "owners",
-      "kill",
-      "trouble",
-      "idle",
-      "churn",
-      "hostile",
-      "cold-start",
-      "taken-address",
-    ]);
-  });
-
-  test("gossip simulate --experiment outputs its results as JSON and as a plot in one command, and marks measurements that did not finish within --budget", async () => {
-    const plot = join(folder, "join.svg");
-    const flags = ["join", "--budget", "1s", "--seed", "5"];
-    const { code, stdout, stderr } = await experiment(...flags, "--json", "--plot", plot);
-    expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-    expect(JSON.parse(stdout)).toMatchObject({
-      experiment: "join",
-      seed: 5,
-      scale: "part",
-      budgetMs: 1_000,
-      command: "gossip simulate --experiment join --seed 5 --budget 1000ms",
-    });
-    expect(stdout).toContain("not finished");
-    expect(readFileSync(plot, "utf8")).toMatch(/^<svg /);
-  });
-
-  test("gossip simulate --experiment prints a table that compares reference figures with the measured figures", async () => {
-    const { code, stdout } = await experiment("taken-address", "--budget", "1s");
-    expect(code).toBe(0);
-    for (const text of ["anchor", "ours", "ratio", "two clusters that became one"]) {
-      expect(stdout).toContain(text);
-    }
-  });
-});
-
 describe("invalid flags of gossip simulate", () => {
   const CASES: readonly (readonly [flags: string, message: string])[] = [
     ["--peers -3", "--peers must be a whole number from 1 to 1000 (it is -3)"],
@@ -354,19 +222,9 @@ describe("invalid flags of gossip simulate", () => {
     ["--runs 2 --seed 4294967295", "go beyond the highest seed"],
     ["--runs 2 --workers 0", "--workers must be a whole number from 1 to 256 (it is 0)"],
     ["--workers 2", "--workers needs --runs"],
-    ["--seed 2 --coverage", "--coverage needs --runs"],
     ["--faults 1,,4", "--faults must be numbers"],
     ["--seed 1 --faults 99", "there is no fault 99: the plan of seed 1 has 0 to"],
     ["--runs 5 --faults 1", "--faults names the faults of one run"],
-    ["--plot run.svg", "--plot needs --experiment or --runs"],
-    ["--experiment nothing", 'there is no experiment "nothing": there are lifeguard-interval,'],
-    ["--experiment join --tenth --full", "--tenth and --full cannot both be given"],
-    ["--experiment join --faults-for 1s", "--faults-for cannot be given with --experiment"],
-    ["--experiment join --budget soon", "--budget must be a duration"],
-    ["--budget 1s", "--budget needs --experiment"],
-    ["--list --json", "--list cannot be given with --json"],
-    ["--runs 1 --plot run.png", "must end in .svg"],
-    ["--runs 1 --plot no-such-folder/run.svg", "cannot be written"],
   ];
 
   test.each(CASES)(

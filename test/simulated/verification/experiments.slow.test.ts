@@ -2,25 +2,24 @@
 // experiment runs.
 
 import { describe, expect, test, vi } from "vitest";
-import { drawSvg } from "../../../src/agent/cli/simulate/chart.js";
+import { Budget } from "../../../bench/experiments/budget.js";
+import type * as ClusterModule from "../../../bench/experiments/cluster.js";
+import { Cluster, Removals } from "../../../bench/experiments/cluster.js";
+import type { Row } from "../../../bench/experiments/experiment.js";
+import { formatRow } from "../../../bench/experiments/format.js";
+import { drawPart } from "../../../bench/experiments/grid.js";
+import { runLadder } from "../../../bench/experiments/ladder.js";
+import { budgetMs, EXPERIMENTS } from "../../../bench/experiments/registry.js";
+import { makeReport } from "../../../bench/experiments/report.js";
+import { Spread } from "../../../bench/experiments/spread.js";
+import { drawSvg } from "../../../bench/experiments/svg.js";
+import { quantile, scaleCount } from "../../../bench/support/statistics.js";
 import type { SimulatorOptions } from "../../../src/simulator/world/simulator-options.js";
-import { Budget } from "../../../src/verification/experiments/budget.js";
-import type * as ClusterModule from "../../../src/verification/experiments/cluster.js";
-import { Cluster, Removals } from "../../../src/verification/experiments/cluster.js";
-import type { Row } from "../../../src/verification/experiments/experiment.js";
-import { formatRow } from "../../../src/verification/experiments/format.js";
-import { drawPart } from "../../../src/verification/experiments/grid.js";
-import { runLadder } from "../../../src/verification/experiments/ladder.js";
-import { budgetMs, EXPERIMENTS } from "../../../src/verification/experiments/registry.js";
-import { makeReport } from "../../../src/verification/experiments/report.js";
-import { Spread } from "../../../src/verification/experiments/spread.js";
-import { quantile, scaleCount } from "../../../src/verification/experiments/statistics.js";
 
 type PeerOptions = NonNullable<SimulatorOptions["options"]>;
 
 // Cap clusters at 64 peers, because building clusters of 5,000 peers would take minutes.
-// test/simulated/verification/command.slow.test.ts builds large clusters.
-vi.mock("../../../src/verification/experiments/cluster.js", async (importOriginal) => {
+vi.mock("../../../bench/experiments/cluster.js", async (importOriginal) => {
   const original = await importOriginal<typeof ClusterModule>();
   class SmallCluster extends original.Cluster {
     constructor(options: ConstructorParameters<typeof original.Cluster>[0]) {
@@ -248,12 +247,12 @@ describe("each experiment", () => {
       }
       const run = { seed: 3, scale: "part", budgetMs: 1, tookMs: 1 } as const;
       const report = makeReport(experiment, run, result);
-      const command = `gossip simulate --experiment ${experiment.name} --seed 3`;
+      const command = `npm run bench -- experiments ${experiment.name} --seed 3`;
       expect(report.command).toBe(`${command} --budget 1ms`);
       const defaults = { ...run, budgetMs: budgetMs(experiment, "part") };
       expect(makeReport(experiment, defaults, result).command).toBe(command);
       expect(JSON.parse(JSON.stringify(report))).toMatchObject({ experiment: experiment.name });
-      expect(await drawSvg(result.charts)).toMatch(/^<svg [\s\S]*<\/svg>$/);
+      expect(drawSvg(result.charts)).toMatch(/^<svg [\s\S]*<\/svg>$/);
     },
   );
 });

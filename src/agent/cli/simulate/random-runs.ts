@@ -4,7 +4,6 @@
 
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
-import type { Chart } from "gossip/internal/experiments.js";
 import { thrownStack } from "gossip/internal/peer.js";
 import {
   PLANNED_KINDS,
@@ -18,13 +17,8 @@ import {
 import { CommandFailed } from "../common/command-failed.js";
 import { usage } from "../common/usage.js";
 import { startProgress } from "../output/progress.js";
-import { drawSvg } from "./chart.js";
-import { type CoverageReport, coverageReport, coverageText } from "./coverage-report.js";
-import { LineCoverage } from "./line-coverage.js";
-import { checkPlot, writePlot } from "./plot-file.js";
-import type { ScriptCoverage } from "./run-coverage.js";
-import type { RunOutcome } from "./run-messages.js";
 import { runInWorkers } from "./run-pool.js";
+import type { RunOutcome } from "./run-worker.js";
 import { DEFAULT_SEED, type FaultChoice, type SimulateFlags } from "./simulate-flags.js";
 
 /** A failed simulation, with the command that replays the smallest variant that was found to fail in the same way. */
@@ -44,8 +38,6 @@ interface RunsSummary {
   readonly firstSeed: number;
   readonly failures: readonly Failure[];
   readonly fired: Readonly<Record<PlannedKind, number>>;
-  /** Always empty. The field is kept only so that programs that parse the JSON output still find it. */
-  readonly known: Readonly<Record<string, number>>;
   /**
    * The number of times that a running member was removed from the cluster although a minority of the members could
    * still reach it.
@@ -53,8 +45,6 @@ interface RunsSummary {
   readonly doubtfulRemovals: number;
   /** A hash of the event traces of all simulations, in the order of their random seeds. */
   readonly traceHash: string;
-  /** The line coverage of the protocol core and the wire format, if `--coverage` was given. */
-  readonly coverage: CoverageReport | undefined;
 }
 
 interface RunsOptions {
@@ -66,19 +56,15 @@ interface RunsOptions {
 interface ManyRunsOptions extends RunsOptions {
   readonly runs: number;
   readonly workers: number;
-  readonly coverage: boolean;
-  /** The path of the plot to write. */
-  readonly plot: string | undefined;
 }
 
 /** Runs one simulation with random faults, or many if `--runs` is given. */
 export async function simulateRandom(flags: SimulateFlags): Promise<void> {
-  const { seed = DEFAULT_SEED, runs, plot, faults = { numbers: undefined } } = flags;
+  const { seed = DEFAULT_SEED, runs, faults = { numbers: undefined } } = flags;
   const options = { seed, peers: flags.peers, json: flags.json === true };
   if (runs === undefined) return simulateOne(options, faults, flags.faultsFor);
-  if (plot !== undefined) await checkPlot(plot);
-  const { workers = availableParallelism(), coverage = false } = flags;
-  await simulateMany({ ...options, runs, workers, coverage, plot });
+  const { workers = availableParallelism() } = flags;
+  await simulateMany({ ...options, runs, workers });
 }
 
 /** Runs one simulation with random faults, and prints its result. */
@@ -103,8 +89,7 @@ async function simulateOne(
   const replay = replayCommand(smallest);
   const story = await storyOf(smallest);
   if (json) {
-    // `known` is always empty. It is kept so that programs that parse this output still find it.
-    const output = { ...rest, known: [], violations, error, replay, story };
+    const output = { ...rest, violations, error, replay, story };
     console.log(JSON.stringify(output, undefined, 2));
   } else printOne(result, { seed, violations, error, replay, story });
   if (isFailed) throw new CommandFailed(`the run of seed ${seed} failed`);
@@ -112,9 +97,8 @@ async function simulateOne(
 
 /** Runs one simulation for each of several consecutive random seeds, and prints their summary. */
 async function simulateMany(options: ManyRunsOptions): Promise<void> {
-  const { runs, json, plot } = options;
+  const { runs, json } = options;
   const summary = await makeRuns(options);
-  if (plot !== undefined) await writePlot(plot, await drawSvg([firedChart(summary)]));
   console.log(json ? JSON.stringify(summary, undefined, 2) : summaryText(summary));
   const { failures } = summary;
   if (failures.length > 0) throw new CommandFailed(`${failures.length} of ${runs} runs failed`);
@@ -126,11 +110,6 @@ async function simulateMany(options: ManyRunsOptions): Promise<void> {
  */
 async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
   const { seed: firstSeed, runs, peers, workers, json } = options;
-  const lines = options.coverage ? new LineCoverage() : undefined;
-  const onCoverage =
-    lines === undefined
-      ? undefined
-      : (scripts: readonly ScriptCoverage[]): void => lines.add(scripts);
   const fired = Object.fromEntries(PLANNED_KINDS.map((kind) => [kind, 0])) as Record<
     PlannedKind,
     number
@@ -142,7 +121,7 @@ async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
   // With `--json`, also print failures to standard error as they occur, because the final JSON may be an hour away.
   const tell = json ? console.error : progress.print;
   try {
-    for await (const outcome of runInWorkers({ firstSeed, runs, peers, workers, onCoverage })) {
+    for await (const outcome of runInWorkers({ firstSeed, runs, peers, workers })) {
       for (const kind of outcome.fired) fired[kind] += 1;
       doubtfulRemovals += outcome.doubtfulRemovals;
       hash.update(`${outcome.seed} ${outcome.traceHash}\n`);
@@ -155,8 +134,7 @@ async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
     progress.stop();
   }
   const traceHash = hash.digest("hex").slice(0, 16);
-  const coverage = lines === undefined ? undefined : coverageReport(lines.files());
-  return { runs, firstSeed, failures, fired, known: {}, doubtfulRemovals, traceHash, coverage };
+  return { runs, firstSeed, failures, fired, doubtfulRemovals, traceHash };
 }
 
 function checkFaults({ seed, planned }: RandomRunResult, { numbers = [] }: FaultChoice) {
@@ -204,7 +182,7 @@ function violationText({
 }
 
 function summaryText(summary: RunsSummary): string {
-  const { runs, firstSeed, failures, fired, doubtfulRemovals, traceHash, coverage } = summary;
+  const { runs, firstSeed, failures, fired, doubtfulRemovals, traceHash } = summary;
   const widest = Math.max(...PLANNED_KINDS.map((kind) => kind.length));
   return [
     `${runs} runs from seed ${firstSeed}: ${failures.length} failed`,
@@ -212,17 +190,5 @@ function summaryText(summary: RunsSummary): string {
     `traces: ${traceHash}`,
     "faults that fired:",
     ...PLANNED_KINDS.map((kind) => `  ${kind.padEnd(widest)} ${fired[kind]}`),
-    ...(coverage === undefined ? [] : [coverageText(coverage)]),
   ].join("\n");
-}
-
-function firedChart({ runs, fired }: RunsSummary): Chart {
-  return {
-    title: `Faults that fired in ${runs} runs`,
-    x: { label: "kind of fault", categories: PLANNED_KINDS },
-    y: { label: "times" },
-    series: [
-      { name: "fired", points: PLANNED_KINDS.map((kind, index) => [index, fired[kind]] as const) },
-    ],
-  };
 }

@@ -11,14 +11,7 @@ export interface SimulateFlags {
   readonly faultsFor?: number;
   readonly runs?: number;
   readonly workers?: number;
-  readonly coverage?: true;
-  readonly experiment?: string;
-  readonly list?: true;
-  readonly tenth?: true;
-  readonly full?: true;
-  readonly budget?: number;
   readonly json?: true;
-  readonly plot?: string;
 }
 
 /**
@@ -51,10 +44,13 @@ export const parseRuns = wholeParser("--runs", 1, MAX_RUNS);
 export const parseWorkers = wholeParser("--workers", 1, MAX_WORKERS);
 
 /** Parses `--faults-for` into milliseconds. */
-export const parseFaultsFor = spanParser("--faults-for", "12s");
-
-/** Parses `--budget` into milliseconds. */
-export const parseBudget = spanParser("--budget", "30s or 5m");
+export function parseFaultsFor(text: string): number {
+  try {
+    return parseDuration(text);
+  } catch (cause) {
+    throw usage(`--faults-for must be a duration like 12s (it is ${text})`, cause);
+  }
+}
 
 /** Parses `--faults`: comma-separated numbers, `none` or `all`. */
 export function parseFaults(text: string): FaultChoice {
@@ -69,32 +65,9 @@ export function parseFaults(text: string): FaultChoice {
 
 /** Throws a usage error for an invalid combination of flags. */
 export function checkFlags(flags: SimulateFlags): void {
-  const other = Object.keys(flags).find((name) => name !== "list");
-  if (flags.list && other !== undefined) {
-    throw usage(`--list cannot be given with ${flagOf(other)}`);
-  }
-  if (flags.tenth && flags.full) throw usage("--tenth and --full cannot both be given");
-  if (flags.experiment === undefined) checkRunFlags(flags);
-  else checkExperimentFlags(flags);
-}
-
-function checkExperimentFlags(flags: SimulateFlags): void {
-  if (flags.runs !== undefined) throw usage("--runs and --experiment cannot both be given");
-  for (const name of ["peers", "faults", "faultsFor", "workers", "coverage"] as const) {
-    if (flags[name] === undefined) continue;
-    throw usage(`${flagOf(name)} cannot be given with --experiment, which has its own runs`);
-  }
-}
-
-function checkRunFlags(flags: SimulateFlags): void {
-  for (const name of ["tenth", "full", "budget"] as const) {
-    if (flags[name] !== undefined) throw usage(`--${name} needs --experiment`);
-  }
-  const { plot, runs, workers, coverage, faults, seed = 0 } = flags;
+  const { runs, workers, faults, seed = 0 } = flags;
   if (runs === undefined) {
     if (workers !== undefined) throw usage("--workers needs --runs");
-    if (coverage === true) throw usage("--coverage needs --runs");
-    if (plot !== undefined) throw usage("--plot needs --experiment or --runs");
     return;
   }
   if (faults !== undefined) {
@@ -106,20 +79,6 @@ function checkRunFlags(flags: SimulateFlags): void {
   if (seed + runs - 1 > MAX_SEED) {
     throw usage(`--seed and --runs go beyond the highest seed, ${MAX_SEED}`);
   }
-}
-
-function flagOf(name: string): string {
-  return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
-}
-
-function spanParser(flag: string, example: string) {
-  return (text: string): number => {
-    try {
-      return parseDuration(text);
-    } catch (cause) {
-      throw usage(`${flag} must be a duration like ${example} (it is ${text})`, cause);
-    }
-  };
 }
 
 function wholeParser(flag: string, least: number, most: number) {

@@ -2,8 +2,8 @@
 // faulty members, because the measured counts vary a hundredfold with that number and an unstratified sample would have
 // a high variance.
 
-import { type Random, randomIndex } from "../../base/core/random.js";
-import { forkRandom } from "../../simulator/world/random.js";
+import { type Random, randomIndex } from "../../src/base/core/random.js";
+import { forkRandom } from "../../src/simulator/world/random.js";
 import type { Scale } from "./experiment.js";
 
 /** Draws up to `count` different items. */

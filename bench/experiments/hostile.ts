@@ -2,11 +2,11 @@
 // which honest members are missing from each other's lists, and whether they still see each other's updates and
 // crashes.
 
-import { forkRandom } from "../../simulator/world/random.js";
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
-import { DECEIT_NAMES, type DeceitName, deceive } from "../faults/deceits.js";
-import { HonestWatch } from "../faults/honest-watch.js";
-import { HostileMember } from "../faults/hostile-member.js";
+import { forkRandom } from "../../src/simulator/world/random.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import { DECEIT_NAMES, type DeceitName, deceive } from "../../src/verification/faults/deceits.js";
+import { HonestWatch } from "../../src/verification/faults/honest-watch.js";
+import { HostileMember } from "../../src/verification/faults/hostile-member.js";
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
 import type { Experiment, Row, RunNumbers } from "./experiment.js";

@@ -1,12 +1,12 @@
 // Measures how long all members take to answer a `peer.ask` call: without faults, with packet loss, and when a member
 // crashes just as the request is sent.
 
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import { cumulative, median } from "../support/statistics.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { inPercent } from "./ladder.js";
-import { cumulative, median } from "./statistics.js";
 
 const PEERS = 1_000;
 const VALUE_BYTES = 100;

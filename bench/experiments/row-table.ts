@@ -1,7 +1,8 @@
 // The rows of an experiment as a table on the terminal.
 
 import Table from "cli-table3";
-import { formatRow, type Row } from "gossip/internal/experiments.js";
+import type { Row } from "./experiment.js";
+import { formatRow } from "./format.js";
 
 const HEAD = ["measured", "anchor", "ours", "ratio", "goal", "met", "note"];
 /** The column widths. Null fits a column to its widest cell. */

@@ -1,7 +1,7 @@
 // Applies the three faults of the Rapid paper, each to ten of 1,000 members. The faulty members crash, receive nothing
 // during every other 20-second period, or lose most of the packets that they send.
 
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster, Removals, type Waited } from "./cluster.js";
 import type { Experiment, Row, RunNumbers } from "./experiment.js";

@@ -1,13 +1,13 @@
 // Kills one peer, or many peers at once, by a process crash or by a vanished host. Measures how long the survivors take
 // to agree, and whether their later updates still reach all survivors.
 
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import { mean, median } from "../support/statistics.js";
 import type { Budget } from "./budget.js";
 import { Cluster, Removals, type Waited } from "./cluster.js";
 import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { inPercent, runCases, runLadder, unfinished } from "./ladder.js";
 import { Spread } from "./spread.js";
-import { mean, median } from "./statistics.js";
 
 const SIZES = [1_000, 128] as const;
 const SHARES = [0.5, 0.95] as const;

@@ -1,15 +1,15 @@
 // Measures an idle cluster: the bytes that a peer sends per ping period, and the cost for two peers to reconcile ten
 // changed records.
 
-import { DEFAULT_LIMITS } from "../../base/core/limits.js";
-import { startGeneration } from "../../base/core/members/own-record.js";
-import { DEFAULT_TIMING } from "../../base/core/timing/shared-timing.js";
-import { NativeCodec } from "../../membership/codec/native-dialect.js";
-import type { SentRecord } from "../../membership/core/table/member-record.js";
-import { firstRecord, wholeRecord } from "../../membership/core/table/own-member.js";
-import { SharedMembers } from "../../membership/core/table/shared-members.js";
-import { EPOCH_MS } from "../../simulator/world/sim-peer.js";
-import { Simulator } from "../../simulator/world/simulator.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { startGeneration } from "../../src/base/core/members/own-record.js";
+import { DEFAULT_TIMING } from "../../src/base/core/timing/shared-timing.js";
+import { NativeCodec } from "../../src/membership/codec/native-dialect.js";
+import type { SentRecord } from "../../src/membership/core/table/member-record.js";
+import { firstRecord, wholeRecord } from "../../src/membership/core/table/own-member.js";
+import { SharedMembers } from "../../src/membership/core/table/shared-members.js";
+import { EPOCH_MS } from "../../src/simulator/world/sim-peer.js";
+import { Simulator } from "../../src/simulator/world/simulator.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, Row, RunNumbers } from "./experiment.js";

@@ -1,12 +1,12 @@
 // One peer changes its info. Measures the time until all peers have the change, at several cluster sizes and loss
 // rates.
 
+import { cumulative, median, quantile } from "../support/statistics.js";
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
 import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { inPercent, runCases, unfinished } from "./ladder.js";
 import { Spread } from "./spread.js";
-import { cumulative, median, quantile } from "./statistics.js";
 
 const SIZES = [128, 1_000, 5_000] as const;
 /** Each cluster size's share of the CPU budget, according to its cost to simulate. */

@@ -1,8 +1,8 @@
 // Measures key ownership during membership changes: for how long, and for how many keys, members disagree about the
 // owner.
 
-import { keyHashOf, OwnerSet } from "../../routing/core/owner-set.js";
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import { keyHashOf, OwnerSet } from "../../src/routing/core/owner-set.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, Row } from "./experiment.js";

@@ -33,7 +33,7 @@ function commandOf(
   experiment: Experiment,
   { seed, scale, budgetMs: givenMs }: Pick<Report, "seed" | "scale" | "budgetMs">,
 ): string {
-  const flag = scale === "part" ? "" : ` --${scale}`;
+  const flag = scale === "part" ? "" : ` --scale ${scale}`;
   const budget = givenMs === budgetMs(experiment, scale) ? "" : ` --budget ${givenMs}ms`;
-  return `gossip simulate --experiment ${experiment.name} --seed ${seed}${flag}${budget}`;
+  return `npm run bench -- experiments ${experiment.name} --seed ${seed}${flag}${budget}`;
 }

@@ -1,8 +1,7 @@
-// Draws SVG charts with Apache ECharts, without a browser. ECharts is large, so the package does
-// not include it: it is loaded on demand, and an error says how to install it if it is missing.
+// Draws SVG charts with Apache ECharts, without a browser.
 
-import type { Axis, Chart } from "gossip/internal/experiments.js";
-import { GossipError } from "gossip/internal/peer.js";
+import * as echarts from "echarts";
+import type { Axis, Chart } from "./chart.js";
 
 const WIDTH = 960;
 const CHART_HEIGHT = 420;
@@ -20,8 +19,7 @@ const COLORS = [
 ];
 
 /** Draws charts below one another, as one SVG. */
-export async function drawSvg(charts: readonly Chart[]): Promise<string> {
-  const echarts = await loadEcharts();
+export function drawSvg(charts: readonly Chart[]): string {
   const height = CHART_HEIGHT * Math.max(1, charts.length);
   const chart = echarts.init(null, null, { renderer: "svg", ssr: true, width: WIDTH, height });
   try {
@@ -83,18 +81,4 @@ function axisOption(axis: Axis, gridIndex: number, nameGap: number) {
  */
 function stableIds(svg: string): string {
   return svg.replaceAll(/\bzr\d+-/g, "zr-");
-}
-
-/**
- * Loads ECharts and checks its version. The check is needed because package.json accepts any version of this peer
- * dependency, so that a project's own version of echarts never blocks an install.
- */
-export async function loadEcharts(): Promise<typeof import("echarts")> {
-  const message = "plots need echarts 5.3 or newer: install it beside gossip (npm install echarts)";
-  const echarts = await import("echarts").catch((cause: unknown) => {
-    throw new GossipError("INVALID_OPTION", message, { cause });
-  });
-  if (String(echarts.version ?? 0).localeCompare("5.3", "en", { numeric: true }) >= 0)
-    return echarts;
-  throw new GossipError("INVALID_OPTION", message);
 }

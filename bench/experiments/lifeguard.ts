@@ -1,6 +1,6 @@
 // The parameters and helpers that the two experiments of the Lifeguard paper share.
 
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 

@@ -2,7 +2,7 @@
 // one peer; and a network split lasts an hour. The first two must cause no removals of members, and after the third the
 // cluster must recover.
 
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, ExperimentResult, Row } from "./experiment.js";

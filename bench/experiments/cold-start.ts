@@ -1,13 +1,13 @@
 // An experiment on cold starts: peers start in random order, each with a few of the other peers as seeds, and the
 // network may be split while they start. The peers must end up as one cluster, regardless of which of them meet first.
 
-import { type Random, randomIndex } from "../../base/core/random.js";
-import { forkRandom } from "../../simulator/world/random.js";
+import { type Random, randomIndex } from "../../src/base/core/random.js";
+import { forkRandom } from "../../src/simulator/world/random.js";
+import { quantile } from "../support/statistics.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, Row, Scale } from "./experiment.js";
 import { inSeconds } from "./ladder.js";
-import { quantile } from "./statistics.js";
 
 const RUNS: Readonly<Record<Scale, number>> = { part: 100, tenth: 1_000, full: 10_000 };
 const [FEWEST_PEERS, MOST_PEERS] = [3, 200];

@@ -1,4 +1,4 @@
-// The data types that describe an experiment's chart. The command-line tool draws the chart from them.
+// The data types that describe an experiment's chart.
 
 /** An axis of a chart. */
 export interface Axis {

@@ -1,12 +1,12 @@
 // Constant churn: each minute, one peer in a hundred crashes or leaves, and later returns. Measures whether any running
 // member is removed, and whether the queues stay short.
 
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import { mean } from "../support/statistics.js";
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
 import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { inSeconds, runLadder, unfinished } from "./ladder.js";
-import { mean } from "./statistics.js";
 
 const SIZES = [5_000, 1_000, 250] as const;
 const SHARE_PER_MINUTE = 0.01;

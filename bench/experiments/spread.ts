@@ -1,6 +1,6 @@
 // Tracks the spread of an update: which peers have it, and when each got it.
 
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import type { Cluster } from "./cluster.js";
 
 /** Makes one update of a peer's info, and tracks its spread. */

@@ -1,10 +1,10 @@
 // A simulated cluster in which every peer subscribes to one topic. It records which messages each peer received, when,
 // and over how many hops.
 
-import { SubscriberAccount } from "../../simulator/checkers/subscribers.js";
-import type { SimProcess } from "../../simulator/world/processes.js";
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
-import type { Retention } from "../../topics/core/model/topic-frames.js";
+import { SubscriberAccount } from "../../src/simulator/checkers/subscribers.js";
+import type { SimProcess } from "../../src/simulator/world/processes.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import type { Retention } from "../../src/topics/core/model/topic-frames.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 

@@ -2,9 +2,9 @@
 // No peer has that address as a seed. The two clusters must stay separate. At least one peer of each must warn about
 // the other cluster, and no process may repeat a warning.
 
-import { randomIndex } from "../../base/core/random.js";
-import { forkRandom } from "../../simulator/world/random.js";
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import { randomIndex } from "../../src/base/core/random.js";
+import { forkRandom } from "../../src/simulator/world/random.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, Row, Scale } from "./experiment.js";

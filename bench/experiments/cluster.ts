@@ -1,10 +1,10 @@
 // A simulated cluster for experiments. It runs within a CPU budget, and collects measurements.
 
-import type { RecordChange } from "../../legacy/core/legacy-table.js";
-import { forkRandom } from "../../simulator/world/random.js";
-import type { SimPeer } from "../../simulator/world/sim-peer.js";
-import { Simulator } from "../../simulator/world/simulator.js";
-import type { SimulatorOptions } from "../../simulator/world/simulator-options.js";
+import type { RecordChange } from "../../src/legacy/core/legacy-table.js";
+import { forkRandom } from "../../src/simulator/world/random.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import { Simulator } from "../../src/simulator/world/simulator.js";
+import type { SimulatorOptions } from "../../src/simulator/world/simulator-options.js";
 import type { Budget } from "./budget.js";
 import type { RunNumbers } from "./experiment.js";
 import { drawSome } from "./grid.js";

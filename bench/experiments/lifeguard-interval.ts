@@ -1,6 +1,7 @@
 // The interval experiment of the Lifeguard paper: some members block repeatedly. Measures how often a healthy member is
 // removed as a result.
 
+import { scaleCount } from "../support/statistics.js";
 import type { Budget } from "./budget.js";
 import type { Experiment, ExperimentResult, RunNumbers } from "./experiment.js";
 import { drawPart, runsPerStratum } from "./grid.js";
@@ -13,7 +14,6 @@ import {
   runSeed,
   troubledCluster,
 } from "./lifeguard.js";
-import { scaleCount } from "./statistics.js";
 
 const NORMAL_MS = [1, 4, 16, 64, 256, 1_024, 4_096, 16_384] as const;
 const WARM_UP_MS = 15_000;

@@ -1,6 +1,7 @@
 // The threshold experiment of the Lifeguard paper: some members block once. Measures how soon the healthy members
 // detect them.
 
+import { median, quantile } from "../support/statistics.js";
 import type { Budget } from "./budget.js";
 import type { Chart } from "./chart.js";
 import { Removals } from "./cluster.js";
@@ -15,7 +16,6 @@ import {
   runSeed,
   troubledCluster,
 } from "./lifeguard.js";
-import { median, quantile } from "./statistics.js";
 
 const WARM_UP_MS = 15_000;
 /**

@@ -1,11 +1,11 @@
 // Measures topic broadcasts: how soon messages arrive, how many copies are sent, and the effects of packet loss, a
 // split or a crash.
 
+import { cumulative, quantile } from "../support/statistics.js";
 import { Audience, ONE_WAY_MS, restingCluster } from "./audience.js";
 import type { Budget } from "./budget.js";
 import type { Chart } from "./chart.js";
 import type { Experiment, Goal, Row, RunNumbers, Unit } from "./experiment.js";
-import { cumulative, quantile } from "./statistics.js";
 
 const PEERS = 1_000;
 const FEWER_PEERS = 200;
