@@ -1,6 +1,6 @@
 // Builds all of the package but its types, in a few seconds: code, dashboard, and the licences of what they bundle.
 
-import { cpSync, readdirSync, rmSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { bundleCode } from "./build/code.js";
 import { bundleDashboard } from "./build/dashboard.js";
 import { isDeclaration, writeDist } from "./build/dist.js";
@@ -8,7 +8,6 @@ import { LICENSES_FILE, licensesText } from "./build/licenses.js";
 import { filesIn } from "./files-in.js";
 import { whenChanged } from "./when-changed.js";
 
-const AGENT = "packages/agent";
 
 await whenChanged({
   name: "dist",
@@ -30,10 +29,3 @@ await whenChanged({
     writeDist(files, (path) => !isDeclaration(path));
   },
 });
-
-// gossip-agent keeps the files of its releases at their paths, and npm packs no links.
-for (const path of ["LICENSE", "deploy", "proto", "schemas", "dist/dashboard", LICENSES_FILE]) {
-  rmSync(`${AGENT}/${path}`, { recursive: true, force: true });
-  cpSync(path, `${AGENT}/${path}`, { recursive: true });
-}
-cpSync(`${AGENT}/main.js`, `${AGENT}/dist/cli/main.js`);

@@ -1,4 +1,4 @@
-// `npm run release`: puts both tarballs into release/, with one SBOM: gossip-agent holds no code that gossip does not.
+// `npm run release`: puts the tarball and its SBOM into release/.
 
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { packBuilt } from "./npm.js";
@@ -11,4 +11,4 @@ await mkdir(FOLDER);
 const tarball = await packBuilt(".", FOLDER);
 const sbom = tarball.replace(/tgz$/, "cdx.json");
 await writeFile(sbom, `${JSON.stringify(await makeSbom(), null, 2)}\n`);
-console.log([tarball, await packBuilt("packages/agent", FOLDER), sbom].join("\n"));
+console.log([tarball, sbom].join("\n"));

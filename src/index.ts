@@ -17,6 +17,7 @@ export type { Logger } from "./base/logger.js";
 export type { WaitOptions } from "./base/time/waits.js";
 export type { TracedCall } from "./base/traces.js";
 export type { MessageHeaders } from "./base/values/headers.js";
+export { DEFAULT_LIMITS, type Limits } from "./base/core/limits.js";
 export { type Codec, json } from "./base/values/payload-encoding.js";
 export type {
   SchemaInput,
@@ -45,6 +46,10 @@ export type {
 } from "./membership/core/table/availability.js";
 export type {
   DeclaredFailed,
+  HistoryStep,
+  IndirectProbeAnswered,
+  RecordChanged,
+  TimedStep,
   LinkBroken,
   OutOfReach,
   ProbeMissed,
@@ -70,36 +75,22 @@ export type {
   SelfRefuted,
   SuspicionEnded,
 } from "./membership/core/table/member.js";
-export type { FrameKind } from "./membership/driver/frame-counters.js";
+export type { FrameCounts, FrameKind } from "./membership/driver/frame-counters.js";
 export type { LinkCandidate } from "./membership/driver/link-admission.js";
 export type { AskedMember, MemberFilter } from "./membership/member-filter.js";
 export type { MemberMap } from "./membership/member-map.js";
 export type { JoinStage } from "./mesh/core/join.js";
-export type {
-  Convicted,
-  EvidenceHeard,
-  ExplainedStep,
-  Finding,
-  FrameCounts,
-  HistoryStep,
-  IndirectProbeAnswered,
-  PeerStats,
-  RecordChanged,
-  TimedStep,
-} from "./peer/deprecated.js";
+export type { ExplainedStep } from "./peer/engine/explained-step.js";
 export { type DnsSrvOptions, dnsSrv } from "./peer/discovery/dns-srv.js";
 export { type KubernetesPodsOptions, kubernetesPods } from "./peer/discovery/kubernetes-pods.js";
 export type { SeedSource, SourceState } from "./peer/discovery/seed-source.js";
-export type { QueueName, StateFigures } from "./peer/engine/stats.js";
+export type { PeerStats, QueueName, StateFigures } from "./peer/engine/stats.js";
 export type { EventsDropped, PeerEvent, TimedEvent } from "./peer/members/event-queue.js";
 export type { AskLinksOptions } from "./peer/members/link-inquiry-waiters.js";
 export type { MemberChange, MovesOptions, WatchOptions } from "./peer/members/list-watchers.js";
 export type { SeedAttempt, SeedEnd } from "./peer/members/seeds.js";
 export type { SeenOptions } from "./peer/members/update-acks.js";
 export type { PeerHealth } from "./peer/network/peer-health.js";
-// `Limits` and `DEFAULT_LIMITS` come from deprecated-options.ts, so that they also include the deprecated limit names
-// of earlier releases.
-export { DEFAULT_LIMITS, type Limits } from "./peer/options/deprecated-options.js";
 export type { InfoChange } from "./peer/options/info-validation.js";
 export type { FailureDetection, PeerOptions, ReadyMode } from "./peer/options/options.js";
 export type { Profile } from "./peer/options/profiles.js";

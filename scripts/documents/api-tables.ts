@@ -3,7 +3,6 @@
 import { readFileSync } from "node:fs";
 import ts from "typescript";
 import { HISTOGRAM_DEFINITIONS, METRIC_DEFINITIONS } from "../../src/metrics/definitions.js";
-import { withDeprecatedMetrics } from "../../src/metrics/deprecated.js";
 import { REDIS_DEFINITIONS } from "../../src/metrics/redis-definitions.js";
 import { PAGES } from "../reference/pages.js";
 import { code, type Sections, table } from "./sections.js";
@@ -33,7 +32,7 @@ export function metricSections(): Sections {
     return table([title, "type", "labels", "meaning"], rows);
   };
   return {
-    metrics: tableOf("metric", [...withDeprecatedMetrics(METRIC_DEFINITIONS), ...histograms]),
+    metrics: tableOf("metric", [...METRIC_DEFINITIONS, ...histograms]),
     "redis metrics": tableOf("with `--redis`", REDIS_DEFINITIONS),
   };
 }

@@ -70,10 +70,8 @@ export function declarationText(head: string, type: SomeType): string {
   return [head, ...type.types.map(typeText)].join("\n  | ");
 }
 
-/** The type of a property, without the `undefined` that a question mark implies, and deprecated fields. */
+/** The type of a property, without the `undefined` that a question mark implies. */
 export function propertyType({ type, getSignature, flags }: DeclarationReflection): SomeType {
-  const added = type?.type === "intersection" ? type.types[1].declaration?.children : undefined;
-  if (added?.every((field) => field.isDeprecated())) return type.types[0];
   if (!flags.isOptional || type?.type !== "union") return type ?? getSignature.type;
   const types = type.types.filter((member) => `${member}` !== "undefined");
   return types.length === 1 ? types[0] : new UnionType(types);

@@ -48,7 +48,7 @@ export const PAGES: readonly Page[] = [
     "Diagnostics",
     "A peer's health, statistics and traces, and the history of a member.",
     "operate/monitoring",
-    /^peer\/(deprecated|engine|network)|^mesh|history|histogram|traces|core\/limits|caller-accounts|frame-counters|pending-probes|link-details|handshake-log|tls-refusal/,
+    /^peer\/(engine|network)|^mesh|history|histogram|traces|core\/limits|caller-accounts|frame-counters|pending-probes|link-details|handshake-log|tls-refusal/,
   ),
   feature(
     "Errors",

@@ -46,14 +46,13 @@ export class HeadingRouter extends ModuleRouter {
       const url = `${model.name}.md`;
       this.fullUrls.set(model, url);
       for (const exported of model.children) {
-        this.#route(exported, url, exported.isDeprecated() ? "Deprecated" : headingOf(exported));
+        this.#route(exported, url, headingOf(exported));
         const home = subclassOf(exported) ?? exported;
         for (const member of exported.children ?? []) {
-          const hasHeading = isMethod(member) && !member.isDeprecated();
           this.#route(
             member,
             url,
-            headingOf(hasHeading ? home.getChildByName([member.name]) : home),
+            headingOf(isMethod(member) ? home.getChildByName([member.name]) : home),
           );
         }
       }

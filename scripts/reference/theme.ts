@@ -66,8 +66,7 @@ class PageLayout extends MarkdownThemeContext {
     const { title, subject, entryPoint, guide } = PAGES.find((page) => page.name === name);
     const reExports = children.filter((child) => child.isReference());
     const own = children.filter((child) => !child.isReference());
-    const current = own.filter(isCurrent).sort((a, b) => rankOf(a) - rankOf(b) || byName(a, b));
-    const deprecated = own.flatMap((child) => this.#deprecations(child, child.name));
+    const current = own.sort((a, b) => rankOf(a) - rankOf(b) || byName(a, b));
     return [
       "<!-- Generated from the doc comments by `npm run generate`. Do not edit. -->",
       `# ${title}`,
@@ -78,7 +77,6 @@ class PageLayout extends MarkdownThemeContext {
         reExports.map((child) => child.getTargetReflectionDeep()),
       ),
       ...current.flatMap((child) => [`## ${headingOf(child)}`, ...this.#export(child)]),
-      ...(deprecated.length > 0 ? ["## Deprecated", deprecated.join("\n")] : []),
     ];
   }
 
@@ -86,7 +84,7 @@ class PageLayout extends MarkdownThemeContext {
     if (model.kindOf(ReflectionKind.Function)) return this.#call(model);
     const head = headingOf(model) + typeParametersText(model);
     if (model.type !== undefined) return this.#alias(model, head);
-    const members = (model.children ?? []).filter(isCurrent);
+    const members = model.children ?? [];
     if (subclassOf(model))
       return [...this.#comment(model.comment), this.#links("Members", members)];
     const methods = members
@@ -153,7 +151,6 @@ class PageLayout extends MarkdownThemeContext {
         oneLine(this.#comment(commentOf(property)).join(" ")),
       ],
       ...commentedFieldsIn(property.type)
-        .filter(isCurrent)
         .flatMap((field) => rowsOf(field, `${prefix}${property.name}.`)),
     ];
     const rows = properties.flatMap((property) => rowsOf(property, ""));
@@ -170,12 +167,6 @@ class PageLayout extends MarkdownThemeContext {
       .replaceAll("\\<`ArrayBufferLike`\\>", "");
   }
 
-  #deprecations(model: DeclarationReflection, path: string): string[] {
-    const tag = commentOf(model)?.getTag("@deprecated");
-    if (tag) return [`- ${code(path)}: ${oneLine(this.#text(tag.content))}`];
-    const members = model.children ?? commentedFieldsIn(model.type);
-    return members.flatMap((member) => this.#deprecations(member, `${path}.${member.name}`));
-  }
 
   #comment(comment: Comment | undefined): string[] {
     if (comment === undefined) return [];
@@ -233,9 +224,6 @@ function commentOf(model: DeclarationReflection): Comment | undefined {
   );
 }
 
-function isCurrent(model: DeclarationReflection): boolean {
-  return commentOf(model)?.getTag("@deprecated") === undefined;
-}
 
 function manualLink(path: string): string {
   const [file, anchor] = path.split("#");

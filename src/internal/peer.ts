@@ -90,7 +90,6 @@ export { KEY_BYTES } from "../peer/security/shared-keys.js";
 export { isTlsOptions, type TlsOptions } from "../peer/security/tls-files.js";
 export { PeerTls } from "../peer/security/tls-reload.js";
 export { dialPartners, type SelfReport } from "../peer/self-report.js";
-export { DEPRECATED_SETTINGS } from "../peer/settings/deprecated-settings.js";
 export { isDev, optionsFromEnv } from "../peer/settings/options-from-env.js";
 export {
   DEFAULT_LISTEN,

@@ -7,7 +7,6 @@ import { knownOptions } from "../base/input/call-options.js";
 import { queueMicrotask } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import { HISTOGRAM_DEFINITIONS, METRIC_DEFINITIONS } from "./definitions.js";
-import { withDeprecatedMetrics } from "./deprecated.js";
 import { HoldersFullness } from "./holders-fullness.js";
 import type { MeasuredPeer, MetricDefinition, Sample } from "./metric.js";
 import { NameLabels } from "./name-labels.js";
@@ -32,7 +31,7 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const holders = new HoldersFullness(peer);
   const measured = measuredOnce(peer, holders, known);
   const ofRedis = measured.redis === undefined ? [] : REDIS_DEFINITIONS;
-  for (const definition of [...withDeprecatedMetrics(METRIC_DEFINITIONS), ...ofRedis]) {
+  for (const definition of [...METRIC_DEFINITIONS, ...ofRedis]) {
     register(registry, definition, measured, holders);
   }
   for (const { name, help, read } of HISTOGRAM_DEFINITIONS) {

@@ -16,12 +16,8 @@ import type { KeyMove, OwnerOptions, OwnersOptions } from "../routing/ownership.
 import type { ShardStats } from "../shards/shard-stats.js";
 import { type StoreStats, storeStatsOf } from "../store/store-stats.js";
 import type { TopicStats } from "../topics/topic-stats.js";
-import {
-  type ExplainedStep,
-  type PeerStats,
-  withDeprecatedFields,
-  withDeprecatedStats,
-} from "./deprecated.js";
+import type { ExplainedStep } from "./engine/explained-step.js";
+import type { PeerStats } from "./engine/stats.js";
 import type { PeerEvent } from "./members/event-queue.js";
 import type { MemberChange, MovesOptions, WatchOptions } from "./members/list-watchers.js";
 import type { SeedAttempt } from "./members/seeds.js";
@@ -231,12 +227,12 @@ export class PeerView {
    * decisions. The peer keeps the latest 32 entries for each of the 256 most recently changed members.
    */
   explain(address: string): readonly ExplainedStep[] {
-    return this.#watched.engine.explain(address).map(withDeprecatedFields);
+    return this.#watched.engine.explain(address);
   }
 
   /** This peer's counters and queue lengths. */
   stats(): PeerStats {
-    return withDeprecatedStats(this.#watched.stats());
+    return this.#watched.stats();
   }
 
   /** Returns statistics for each topic whose messages this peer holds, has published or has read, sorted by name. */

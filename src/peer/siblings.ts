@@ -7,7 +7,6 @@ import { createHash } from "node:crypto";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { formatAddress, parseAddress, parseListenAddress } from "../base/core/members/address.js";
-import { builtinModule } from "../base/system/builtin-module.js";
 import { namedSource, type SeedSource } from "./discovery/seed-source.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import type { ResolvedOptions } from "./options/options.js";
@@ -27,7 +26,7 @@ export function mayMove({ listenRetryMs, advertiseAddress, isDev }: ResolvedOpti
   if ((listenRetryMs ?? advertisedPort) !== undefined) return false;
   if (isDev || process.env["pm_id"] !== undefined) return true;
   if (process.send === undefined) return false;
-  return (builtinModule("node:cluster") as unknown as Cluster).isWorker;
+  return (process.getBuiltinModule("node:cluster") as unknown as Cluster).isWorker;
 }
 
 /**

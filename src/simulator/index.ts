@@ -2,6 +2,7 @@
 
 export type { PeerRecord } from "../base/core/members/record.js";
 export type {
+  MemberRecord,
   MetadataEntry,
   RecordStatus,
 } from "../membership/core/table/member-record.js";
@@ -10,13 +11,8 @@ export { CheckerSet, type CheckerSetOptions } from "./checkers/checker-set.js";
 export type { RestWatch } from "./checkers/rest.js";
 export { SubscriberAccount } from "./checkers/subscribers.js";
 export { INVARIANTS, type Invariant, type Violation } from "./checkers/violation.js";
-export type {
-  Costs,
-  MemberRecord,
-  RecordChange,
-  RosterChange,
-  Verdict,
-} from "./world/deprecated.js";
+export type { Costs } from "./world/costs.js";
+export type { RecordChange } from "../legacy/core/legacy-table.js";
 export type { HostCounters } from "./world/host.js";
 export type { Latency, NetworkOptions } from "./world/network.js";
 export type { FaultKind, StepObserver } from "./world/observers.js";

@@ -2,7 +2,6 @@
 // of a given checkout. The program is not run under tsx, because tsx loads a compiler and resolves each stack trace
 // through source maps, and no real agent has that overhead.
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
@@ -13,15 +12,13 @@ import { build } from "esbuild";
  */
 export async function buildAgent(checkout: string): Promise<string> {
   const outfile = join(checkout, ".cache", "attack", "agent.mjs");
-  const hasTwoPackages = existsSync(join(checkout, "packages/gossip"));
   await build({
     entryPoints: [fileURLToPath(new URL("agent.ts", import.meta.url))],
     outfile,
     bundle: true,
     format: "esm",
     platform: "node",
-    external: ["gossip", "gossip-agent"],
-    alias: hasTwoPackages ? { "gossip/admin": "gossip-agent" } : {},
+    external: ["gossip"],
   });
   return outfile;
 }

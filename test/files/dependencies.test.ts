@@ -4,7 +4,7 @@ import { minVersion, satisfies } from "semver";
 import { expect, test } from "vitest";
 import { bundledPackages } from "../../scripts/build/licenses.js";
 import { makeSbom } from "../../scripts/sbom.js";
-import { AGENT, GOSSIP, readJson } from "./packages.js";
+import { GOSSIP, readJson } from "./packages.js";
 
 const locked = Object.entries(readJson("package-lock.json").packages).map(([path, entry]) => {
   const name = entry.name ?? path.replace(/^.*node_modules\//, "");
@@ -41,7 +41,3 @@ test("every runtime dependency in package.json has a caret range, so that an app
   for (const range of Object.values(GOSSIP.dependencies)) expect(range).toMatch(/^\^/);
 });
 
-test("gossip-agent has the same version as gossip, and requires exactly that version as a peer dependency", () => {
-  expect(AGENT).toMatchObject({ version: GOSSIP.version, engines: GOSSIP.engines });
-  expect(AGENT.peerDependencies).toEqual({ gossip: GOSSIP.version });
-});

@@ -1,4 +1,4 @@
-// The manifests of the two packages that this repository publishes.
+// The manifest of the package.
 
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -10,7 +10,6 @@ export function readJson(path: string) {
 }
 
 export const GOSSIP = readJson("package.json");
-export const AGENT = readJson("packages/agent/package.json");
 
 /** The public entry points of `gossip`, by name. */
 export const ENTRIES = Object.keys(GOSSIP.exports)

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findRelease, install } from "../../scripts/other-node.js";
-import { GOSSIP, ENTRIES as OWN_ENTRIES, ROOT } from "../files/packages.js";
+import { ENTRIES, GOSSIP, ROOT } from "../files/packages.js";
 import { start } from "../support/child.js";
 import { DOCUMENTS, linksOf } from "../support/markdown.js";
 import { makeProjects, newProject, node, npmInstall, run } from "./projects.js";
@@ -23,14 +23,13 @@ const FOLDER = mkdtempSync(join(tmpdir(), "gossip-packed-"));
 const BARE = join(FOLDER, "bare");
 const FULL = join(FOLDER, "full");
 const VERSION = GOSSIP.version;
-const ENTRIES = [...OWN_ENTRIES, "gossip-agent"];
 /** The commit that the git URL tests install. These tests do not see uncommitted changes. */
 const COMMIT = (await run("git", ROOT, "rev-parse", "HEAD")).trim();
 const GIT_URL = `git+${pathToFileURL(ROOT.slice(0, -1))}#${COMMIT}`;
 
-let tarballs: string[] = [];
+let tarball = "";
 beforeAll(async () => {
-  tarballs = await makeProjects(FOLDER);
+  tarball = await makeProjects(FOLDER);
 });
 afterAll(() => rmSync(FOLDER, { recursive: true }));
 
@@ -47,21 +46,14 @@ const INSTALLS = [
     manager: "npm",
     source: "the tarball",
     add: npmInstall,
-    specs: () => tarballs.slice(0, 1),
+    specs: () => [tarball],
     tags: [],
-  },
-  {
-    manager: "pnpm",
-    source: "both tarballs",
-    add: pnpmAdd,
-    specs: () => tarballs,
-    tags: ["release"],
   },
   {
     manager: "pnpm",
     source: "the tarball",
     add: pnpmAdd,
-    specs: () => tarballs.slice(0, 1),
+    specs: () => [tarball],
     tags: ["release"],
   },
   {
@@ -122,13 +114,6 @@ describe.concurrent("the installed packages", () => {
     const wanted = [...DOCUMENTS, ...DOCUMENTS.flatMap(linksOf).map(({ file }) => file)];
     const installed = join(BARE, "node_modules/gossip");
     expect(wanted.filter((path) => !existsSync(join(installed, path)))).toEqual([]);
-  });
-
-  test("the installed gossip-agent package contains the dashboard, proto files, schemas and deploy files, and its CLI runs", async () => {
-    const agent = join(FULL, "node_modules/gossip-agent");
-    const wanted = ["dist/dashboard/index.html", ...shipped("proto", "schemas", "deploy")];
-    expect(filesIn(agent)).toEqual(expect.arrayContaining(wanted));
-    expect(await node(agent, "dist/cli/main.js", "--version")).toBe(`${VERSION}\n`);
   });
 
   test.each([

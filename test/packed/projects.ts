@@ -1,4 +1,4 @@
-// Temporary projects that install the packed tarballs, as an application does.
+// Temporary projects that install the packed tarball, as an application does.
 
 import { execFile } from "node:child_process";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
@@ -31,26 +31,23 @@ const SHARED_TOOLS = ["@types/node", "esbuild", "rollup", "vite", "vitest"];
 const OPTIONAL_PEERS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
 
 /**
- * Creates two projects in `folder`. `bare` has only `gossip` installed. `full` has `gossip`, `gossip-agent` and the
- * tools that the tests need. Returns the paths of the two tarballs.
+ * Creates two projects in `folder`. `bare` has only `gossip` installed. `full` has `gossip` and the
+ * tools that the tests need. Returns the path of the tarball.
  */
-export async function makeProjects(folder: string): Promise<string[]> {
-  const tarballs = [
-    await packBuilt(ROOT, folder),
-    await packBuilt(`${ROOT}packages/agent`, folder),
-  ];
+export async function makeProjects(folder: string): Promise<string> {
+  const tarball = await packBuilt(ROOT, folder);
   const shared = [...SHARED_TOOLS, ...OPTIONAL_PEERS].map(asInstalledHere);
   await Promise.all([
-    npmInstall(newProject(join(folder, "bare")), tarballs[0]),
+    npmInstall(newProject(join(folder, "bare")), tarball),
     npmInstall(
       newProject(join(folder, "full")),
       "--ignore-scripts",
-      ...tarballs,
+      tarball,
       ...OWN_TOOLS,
       ...shared,
     ),
   ]);
-  return tarballs;
+  return tarball;
 }
 
 function asInstalledHere(name: string): string {

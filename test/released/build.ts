@@ -1,8 +1,8 @@
-// Helpers for using a build of the packages as a user would. A build is either a release or the packed tarballs of this
+// Helpers for using a build of the package as a user would. A build is either a release or the packed tarball of this
 // checkout.
 
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -17,7 +17,7 @@ const PATIENCE_MS = 60_000;
 interface Package {
   readonly name: string;
   readonly folder: string;
-  readonly bin?: { readonly gossip: string };
+  readonly bin: { readonly gossip: string };
   readonly exports: Record<string, string | Record<string, string>>;
 }
 
@@ -30,27 +30,16 @@ export async function packCheckout(): Promise<BuiltRevision> {
   rmSync(source, { recursive: true, force: true });
   mkdirSync(source, { recursive: true });
   writeFileSync(join(source, "package.json"), '{"private":true,"type":"module"}');
-  for (const [name, folder] of Object.entries({ gossip: ".", "gossip-agent": "packages/agent" })) {
-    const target = join(source, "node_modules", name);
-    mkdirSync(target, { recursive: true });
-    const tarball = await packBuilt(join(ROOT, folder), target);
-    execFileSync("tar", ["-xzf", tarball, "--strip-components=1"], { cwd: target });
-  }
+  const target = join(source, "node_modules/gossip");
+  mkdirSync(target, { recursive: true });
+  const tarball = await packBuilt(ROOT, target);
+  execFileSync("tar", ["-xzf", tarball, "--strip-components=1"], { cwd: target });
   return { name: "checkout", source };
 }
 
-/** Returns the manifest of `gossip`, and of `gossip-agent` if the build has that package. */
-export function packagesOf({ source }: BuiltRevision): Package[] {
-  const { resolve } = createRequire(join(source, "package.json"));
-  return ["gossip", "gossip-agent"].flatMap((name) => {
-    try {
-      const path = resolve(`${name}/package.json`);
-      if (!path.startsWith(realpathSync(source))) return [];
-      return [{ ...JSON.parse(readFileSync(path, "utf8")), folder: dirname(path) }];
-    } catch {
-      return [];
-    }
-  });
+function packageOf({ source }: BuiltRevision): Package {
+  const path = createRequire(join(source, "package.json")).resolve("gossip/package.json");
+  return { ...JSON.parse(readFileSync(path, "utf8")), folder: dirname(path) };
 }
 
 /**
@@ -59,13 +48,12 @@ export function packagesOf({ source }: BuiltRevision): Package[] {
  */
 export function entriesOf(build: BuiltRevision): Map<string, { types: string; url: string }> {
   const entries = new Map<string, { types: string; url: string }>();
-  for (const { name, folder, exports } of packagesOf(build)) {
+  const { name, folder, exports } = packageOf(build);
     for (const [key, target] of Object.entries(exports)) {
       if (typeof target === "string" || key.startsWith("./internal/")) continue;
       const { types = "", import: code = target["default"] ?? "" } = target;
       const url = pathToFileURL(join(folder, code)).href;
       entries.set(name + key.slice(1), { types: join(folder, types), url });
-    }
   }
   return entries;
 }
@@ -101,9 +89,9 @@ export async function checkedSettings(build: BuiltRevision): Promise<Record<stri
 
 /** Starts the build's `gossip` command, without inheriting this process's GOSSIP_ variables. */
 export function gossip(build: BuiltRevision, argv: readonly string[], env = {}): Child {
-  const { folder = "", bin } = packagesOf(build).find((each) => each.bin !== undefined) ?? {};
+  const { folder, bin } = packageOf(build);
   const inherited = Object.keys(process.env).filter((name) => name.startsWith("GOSSIP_"));
-  return startNode([join(folder, bin?.gossip ?? ""), ...argv], {
+  return startNode([join(folder, bin.gossip), ...argv], {
     env: { ...Object.fromEntries(inherited.map((name) => [name, undefined])), ...env },
   });
 }

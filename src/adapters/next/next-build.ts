@@ -1,7 +1,6 @@
 // Identifies a build of Next.js.
 
 import { createHash } from "node:crypto";
-import { builtinModule } from "../../base/system/builtin-module.js";
 
 const BUILD_FILES = ["BUILD_ID", "required-server-files.json", "build-manifest.json"];
 
@@ -12,7 +11,7 @@ const BUILD_FILES = ["BUILD_ID", "required-server-files.json", "build-manifest.j
  */
 export async function buildOf(serverDistDir: string): Promise<string> {
   // Load `fs` indirectly: a bundler that sees these calls would trace every file of the project.
-  const { readdir, readFile } = builtinModule("node:fs/promises");
+  const { readdir, readFile } = process.getBuiltinModule("node:fs/promises");
   const hash = createHash("sha256");
   const addScripts = async (folder: string): Promise<void> => {
     const entries = await readdir(folder, { withFileTypes: true });

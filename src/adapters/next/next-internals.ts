@@ -2,7 +2,6 @@
 
 import { kept } from "../../base/callbacks.js";
 import { warnOnce } from "../../base/logger.js";
-import { builtinModule } from "../../base/system/builtin-module.js";
 import { type PeerOrPromise, started } from "../common/starting-peer.js";
 
 /**
@@ -11,7 +10,7 @@ import { type PeerOrPromise, started } from "../common/starting-peer.js";
  */
 export function loadInternal<Exports>(folder: string, path: string): Partial<Exports> {
   try {
-    return builtinModule("node:module").createRequire(`${folder}/`)(`next/${path}`);
+    return process.getBuiltinModule("node:module").createRequire(`${folder}/`)(`next/${path}`);
   } catch {
     return {};
   }

@@ -1,8 +1,6 @@
 // Finds the `Session` and `Cookie` classes of the application's own copy of express-session, which the application may
 // have extended.
 
-import { builtinModule } from "../../base/system/builtin-module.js";
-
 export interface SessionClasses {
   readonly Session: new (request: object, data: object) => unknown;
   readonly cookiePrototype: object;
@@ -16,7 +14,7 @@ export function sessionClasses(
   generate: (request: object) => void,
   request: object,
 ): SessionClasses {
-  const { cache = {} } = builtinModule("node:module").createRequire(process.execPath);
+  const { cache = {} } = process.getBuiltinModule("node:module").createRequire(process.execPath);
   const [host, ...otherCopies] = Object.keys(cache)
     .filter((path) => /express-session[\\/]index\.js$/.test(path))
     .map((path) => cache[path]?.exports);

@@ -30,7 +30,6 @@ import { isSelective, isWantedBy, pickedBy } from "./cluster/member-query.js";
 import type { ReachFeed } from "./cluster/reach-feed.js";
 import { listShards } from "./cluster/shard-list.js";
 import type { AdminMethods } from "./common/admin-methods.js";
-import { deprecatedFigures } from "./common/deprecated.js";
 import type { FigureHistory } from "./common/figure-history.js";
 import { MAX_LIST_BYTES, MAX_OWNER_INFO_BYTES } from "./common/limits.js";
 import {
@@ -116,7 +115,6 @@ export function adminMethods(parts: AdminServiceParts): AdminMethods {
       const stats = peer.stats();
       const figures = {
         ...flatFigures(stats),
-        ...deprecatedFigures(stats),
         ...processFigures(peer.runtime.eventLoop),
       };
       return { figures };

@@ -1,9 +1,9 @@
 // The configurable limits of a peer, with their defaults. They bound state that grows with input from other peers.
 
 /**
- * The bounds on what a peer accepts, stores and does at once. Set them with the option `limits`.
- * Each is a whole number of at least 1, unless its comment gives another range. The defaults fit
- * clusters of a few thousand peers.
+ * Limits on the input that a peer accepts, the state that it keeps, and the work that it does concurrently. Override
+ * them with `Peer.start({ limits })`. Each is a whole number of at least 1, unless stated otherwise. A limit on a rate
+ * allows a burst of one second's worth.
  */
 export interface Limits {
   /**
@@ -280,4 +280,10 @@ export interface QueueFill {
   readonly length: number;
   /** The queue's maximum size. */
   readonly limit: number;
+}
+
+/** Fills in the default of each limit that is not given. */
+export function resolveLimits(given: Partial<Limits> = {}): Limits {
+  const entries = Object.entries(given).filter(([, value]) => value !== undefined);
+  return { ...DEFAULT_LIMITS, ...Object.fromEntries(entries) };
 }

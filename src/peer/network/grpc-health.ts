@@ -4,7 +4,7 @@
 import { onAbort } from "../../base/abort-listeners.js";
 import { pause } from "../../base/platform-timers.js";
 import type { ServingStatus } from "../../transport/services/health-check.js";
-import type { PeerHealth } from "./peer-health.js";
+import type { ServedHealth } from "./peer-health.js";
 
 /** How often a `Watch` call polls the health status. No client needs it more often. */
 const POLL_PERIOD_MS = 250;
@@ -14,11 +14,11 @@ export class HealthChecks {
   /** The number of open `Watch` calls of the gRPC health check. */
   watchers = 0;
   readonly #services: ReadonlySet<string>;
-  readonly #health: () => PeerHealth;
+  readonly #health: () => ServedHealth;
   readonly #shutdown: AbortSignal;
 
   /** Reports the health of `services`, and of the empty service name, which stands for the whole server. */
-  constructor(services: readonly string[], health: () => PeerHealth, shutdown: AbortSignal) {
+  constructor(services: readonly string[], health: () => ServedHealth, shutdown: AbortSignal) {
     this.#shutdown = shutdown;
     this.#services = new Set(["", ...services]);
     this.#health = health;

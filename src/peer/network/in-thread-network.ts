@@ -23,7 +23,7 @@ import { NO_TLS } from "../security/handshake-log.js";
 import { PeerKeys } from "../security/shared-keys.js";
 import { PeerTls } from "../security/tls-reload.js";
 import { AcceptErrors } from "./accept-errors.js";
-import type { PeerHealth } from "./peer-health.js";
+import type { ServedHealth } from "./peer-health.js";
 import type { NetworkFigures, PeerNetwork } from "./peer-setup.js";
 import { healthChecksOf, refusedService, standardServices } from "./standard-services.js";
 
@@ -39,7 +39,7 @@ const LEGACY_METHODS: readonly string[] = [PING_METHOD, SHARE_DATA_METHOD];
 const LEGACY_OFF =
   "this peer takes no calls of the legacy protocol: it has a cluster name, keys, TLS or an allow rule";
 
-const STARTING: PeerHealth = { isJoined: false, score: 0, reason: "it is still starting" };
+const STARTING: ServedHealth = { isJoined: false, score: 0, reason: "it is still starting" };
 
 /**
  * The network of a peer that runs in the current thread. It can open the listening port before the peer's protocol
@@ -55,7 +55,7 @@ export class InThreadNetwork implements PeerNetwork {
   readonly barrier: FaultBarrier;
   readonly #acceptance: AcceptErrors;
   #engine: Engine | undefined;
-  #health = (): PeerHealth => STARTING;
+  #health = (): ServedHealth => STARTING;
   readonly #shutdown = new AbortController();
   readonly #checks = healthChecksOf(() => this.#health(), this.#shutdown.signal);
   /** Resolves when HTTP/2 has written the final NOT_SERVING status to the clients that watch the health check. */
@@ -107,7 +107,7 @@ export class InThreadNetwork implements PeerNetwork {
   }
 
   /** Sets the function that supplies the status for the gRPC health check on this port. */
-  serveHealth(health: () => PeerHealth): void {
+  serveHealth(health: () => ServedHealth): void {
     this.#health = health;
   }
 

@@ -22,7 +22,7 @@ export interface PeerHealth {
    * The progress of the join. It normally ends in the stage `agreed` (this peer's member list has matched another
    * member's) or `alone` (the peer works without other members). Shards and maps wait for the join to complete.
    */
-  readonly stage?: JoinStage;
+  readonly stage: JoinStage;
   /** A description of what the join is waiting for, or undefined if it is not waiting. */
   readonly waitsFor?: string | undefined;
   /** Why the peer is not part of a cluster, and what to do about it. Undefined while `isJoined` is true. */
@@ -44,6 +44,9 @@ export interface PeerHealth {
    */
   readonly score: number;
 }
+
+/** The part of a peer's health that its gRPC health check serves. */
+export type ServedHealth = Pick<PeerHealth, "isJoined" | "score" | "reason">;
 
 /** The parts of a peer from which its health is computed. */
 export interface HealthSources {

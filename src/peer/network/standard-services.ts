@@ -15,12 +15,12 @@ import {
 } from "../../transport/services/server-reflection.js";
 import type { StreamRefusal, StreamService } from "../../transport/transport.js";
 import { HealthChecks } from "./grpc-health.js";
-import type { PeerHealth } from "./peer-health.js";
+import type { ServedHealth } from "./peer-health.js";
 
 const MALFORMED: StreamRefusal = { type: "malformed", reason: "the request cannot be read" };
 
 /** Creates the gRPC health checks for the services on the peer's own port. */
-export function healthChecksOf(health: () => PeerHealth, shutdown: AbortSignal): HealthChecks {
+export function healthChecksOf(health: () => ServedHealth, shutdown: AbortSignal): HealthChecks {
   return new HealthChecks([SEED_SERVICE, NATIVE_SERVICE], health, shutdown);
 }
 

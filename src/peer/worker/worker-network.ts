@@ -18,7 +18,7 @@ import type { Environment } from "../../transport/host/environment.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { EngineOrder, NewMesh } from "../engine/engine-setup.js";
 import { InThreadNetwork } from "../network/in-thread-network.js";
-import type { PeerHealth } from "../network/peer-health.js";
+import type { ServedHealth } from "../network/peer-health.js";
 import type { NetworkFigures, PeerNetwork } from "../network/peer-setup.js";
 import type { ResolvedOptions } from "../options/options.js";
 import { expiredMessage } from "../security/certificate-expiry.js";
@@ -49,7 +49,7 @@ export class WorkerNetwork implements PeerNetwork {
   readonly #channel: ApplicationChannel<WorkerHost>;
   readonly #worker: Worker;
   readonly #heartbeat: NodeJS.Timeout;
-  #health: (() => PeerHealth) | undefined;
+  #health: (() => ServedHealth) | undefined;
   #engine: WorkerEngine | undefined;
   #listener: EngineListener | undefined;
   #heartbeatAtMs = monotonicMs();
@@ -136,7 +136,7 @@ export class WorkerNetwork implements PeerNetwork {
     this.#channel.call("suggest", source, addresses);
   }
 
-  serveHealth(health: () => PeerHealth): void {
+  serveHealth(health: () => ServedHealth): void {
     this.#health = health;
     this.#sendHealthSoon();
   }

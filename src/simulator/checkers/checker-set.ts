@@ -5,9 +5,9 @@ import type { PeerInfo } from "../../base/core/members/record.js";
 import { knownOptions } from "../../base/input/call-options.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { TableChange } from "../../membership/core/table/membership-table.js";
-import type { HistoryStep } from "../../peer/deprecated.js";
-import { type Limits, resolveLimits } from "../../peer/options/deprecated-options.js";
-import type { RecordChange } from "../world/deprecated.js";
+import type { HistoryStep } from "../../membership/core/table/history.js";
+import { type Limits, resolveLimits } from "../../base/core/limits.js";
+import type { RecordChange } from "../../legacy/core/legacy-table.js";
 import type { FaultKind, StepObserver } from "../world/observers.js";
 import type { SimOriginal } from "../world/original.js";
 import type { SimProcess } from "../world/processes.js";
@@ -78,7 +78,7 @@ export class CheckerSet implements StepObserver {
   constructor(sim: Simulator, options: CheckerSetOptions = {}) {
     knownOptions("CheckerSet", options, ["pingPeriodMs", "probeTimeoutMs", "limits", "clusterOf"]);
     const { pingPeriodMs = 1_000, probeTimeoutMs = 500, clusterOf = () => 0 } = options;
-    const limits = resolveLimits(options.limits ?? {});
+    const limits = resolveLimits(options.limits);
     const { violate } = this;
     this.#sim = sim;
     this.#pingPeriodMs = pingPeriodMs;

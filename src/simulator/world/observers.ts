@@ -3,8 +3,8 @@
 import type { PeerInfo } from "../../base/core/members/record.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { TableChange } from "../../membership/core/table/membership-table.js";
-import type { HistoryStep } from "../../peer/deprecated.js";
-import type { RecordChange, RosterChange } from "./deprecated.js";
+import type { HistoryStep } from "../../membership/core/table/history.js";
+import type { RecordChange } from "../../legacy/core/legacy-table.js";
 import { SimOriginal } from "./original.js";
 import type { SimProcess } from "./processes.js";
 import type { Schedule } from "./schedule.js";
@@ -26,8 +26,6 @@ export interface StepObserver {
   onRecordChange?(observer: SimPeer, change: RecordChange): void;
   /** Called when `observer`'s native membership table changes, including its own record. */
   onTableChange?(observer: SimPeer, change: TableChange): void;
-  /** @deprecated Use `onTableChange`. */
-  onRosterChange?(observer: SimPeer, change: RosterChange): void;
   /** Called when a process starts at the peer's address. */
   onStart?(peer: SimPeer): void;
   /** Called when the peer's process exits, for any reason. */

@@ -23,7 +23,7 @@ import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { MemberRecord } from "../../membership/core/table/member-record.js";
 import type { TableChange } from "../../membership/core/table/membership-table.js";
 import type { SharedMembers } from "../../membership/core/table/shared-members.js";
-import { type HistoryStep, withDeprecatedFields } from "../../peer/deprecated.js";
+import type { HistoryStep } from "../../membership/core/table/history.js";
 import { LegacyEngine } from "../../peer/engine/legacy-engine.js";
 import type { PeerParts, PeerSetup } from "../../peer/network/peer-setup.js";
 import {
@@ -36,7 +36,7 @@ import { StoreFolder } from "../../store/disk/store-folder.js";
 import type { HeldLog } from "../../topics/core/state/log-table.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
-import { type RecordChange, type RosterChange, rosterChangeOf, withWasGone } from "./deprecated.js";
+import type { RecordChange } from "../../legacy/core/legacy-table.js";
 import type { Host, HostCounters } from "./host.js";
 import { SimDisk } from "./sim-disk.js";
 import { SimTransport, type SimWorld } from "./sim-transport.js";
@@ -50,7 +50,6 @@ interface SimPeerObserver {
   onEnd?(peer: SimPeer): void;
   onRecordChange?(peer: SimPeer, change: RecordChange): void;
   onTableChange?(peer: SimPeer, change: TableChange): void;
-  onRosterChange?(peer: SimPeer, change: RosterChange): void;
   onHistoryStep?(peer: SimPeer, address: string, step: HistoryStep): void;
   onMemberEvent?(peer: SimPeer, event: MemberEvent): void;
   onInfoWritten?(peer: SimPeer, info: PeerInfo): void;
@@ -327,10 +326,10 @@ export class SimPeer {
       beginning: initialStateOf(this.#snapshot, environment.wallClockMs()),
       observer: {
         onRecordChange: (change) =>
-          tellEach((each) => each.onRecordChange?.(this, withWasGone(change))),
+          tellEach((each) => each.onRecordChange?.(this, change)),
         onTableChange: (change) => this.#onTableChange(change),
         onHistoryStep: (address, step) =>
-          tellEach((each) => each.onHistoryStep?.(this, address, withDeprecatedFields(step))),
+          tellEach((each) => each.onHistoryStep?.(this, address, step)),
         onMemberEvent: (event) => tellEach((each) => each.onMemberEvent?.(this, event)),
         onInfoWritten: (info) => tellEach((each) => each.onInfoWritten?.(this, info)),
       },
@@ -367,18 +366,15 @@ export class SimPeer {
    */
   #onTableChange(change: TableChange): void {
     const { tellEach } = this.#context;
-    tellEach((each) => {
-      each.onTableChange?.(this, change);
-      each.onRosterChange?.(this, rosterChangeOf(change));
-    });
+    tellEach((each) => each.onTableChange?.(this, change));
     const { address, before, after, wasListed, isListed } = change;
     if (address === this.address || (!wasListed && !isListed)) return;
-    const recordChange = withWasGone({
+    const recordChange = {
       address,
       before: wasListed ? listed(before) : undefined,
       after: isListed ? listed(after) : undefined,
       wasDead: !wasListed && before !== undefined,
-    });
+    };
     tellEach((each) => each.onRecordChange?.(this, recordChange));
   }
 

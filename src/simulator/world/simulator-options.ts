@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { GossipError } from "../../base/core/errors.js";
 import { checkedOptions } from "../../base/input/read-once.js";
 import type { PeerOptions } from "../../peer/options/options.js";
-import type { Costs } from "./deprecated.js";
+import type { Costs } from "./costs.js";
 import type { NetworkOptions } from "./network.js";
 
 /** Options of a `Simulator`. */
@@ -46,7 +46,7 @@ export interface SimulatorOptions {
     index: number,
   ) => Omit<Partial<PeerOptions>, "address" | "info" | "seeds"> | undefined;
   /** The CPU time and bytes of each operation. Default: as measured on the real transport. */
-  readonly costs?: Costs;
+  readonly costs?: Partial<Costs>;
   /** The IP addresses to which each DNS name resolves, for seeds that are given by name. Default none. */
   readonly dns?: Readonly<Record<string, readonly string[]>>;
 }

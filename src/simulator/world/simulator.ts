@@ -8,13 +8,11 @@ import { linkMessageBytes } from "../../membership/core/replication/frame-batche
 import {
   type Limits,
   resolveLimits,
-  withDeprecatedLimits,
-} from "../../peer/options/deprecated-options.js";
+} from "../../base/core/limits.js";
 import type { FailureDetection } from "../../peer/options/options.js";
 import { firstDifference, listEachOther } from "./agreement.js";
 import { startConverged } from "./converged-start.js";
 import { MEASURED_COSTS } from "./costs.js";
-import { resolveCosts } from "./deprecated.js";
 import { addressOf, type Host } from "./host.js";
 import { Network } from "./network.js";
 import { type FaultKind, Observers, type StepObserver } from "./observers.js";
@@ -63,7 +61,7 @@ export class Simulator {
     enableAssertions();
     checkSimulatorOptions(options);
     this.seed = options.seed;
-    this.limits = withDeprecatedLimits(resolveLimits(options.options?.limits ?? {}));
+    this.limits = resolveLimits(options.options?.limits);
     this.failureDetection = options.options?.failureDetection ?? "suspicion";
     this.network = new Network(options.network ?? {}, forkRandom(options.seed, "network"));
     this.#dns = new Map(Object.entries(options.dns ?? {}));
@@ -421,7 +419,7 @@ export class Simulator {
     const world: SimWorld = {
       schedule: this.#schedule,
       network: this.network,
-      costs: resolveCosts(options.costs, MEASURED_COSTS),
+      costs: { ...MEASURED_COSTS, ...options.costs },
       hostAt: (address) => this.processAt(address)?.host,
       linkServiceOf: (host) => this.peerAt(host.address)?.links,
       handlerOf: (host) => this.processAt(host.address)?.handler,

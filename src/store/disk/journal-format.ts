@@ -6,10 +6,10 @@
 // little-endian. The content is a protobuf message whose fields are the entries, in order. A block is applied
 // atomically.
 
+import { crc32 } from "node:zlib";
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
-import { crc32 } from "../../base/system/crc32.js";
 import { readAll, readItem } from "../codec/item-fields.js";
 import { summaryOf, writeAll, writeSummary } from "../codec/store-codec.js";
 import * as items from "../codec/store-items.js";

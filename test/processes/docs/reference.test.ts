@@ -33,8 +33,8 @@ describe.each(Object.entries(ENTRY_POINTS))("the reference of %s", (entryPoint, 
   const pages = PAGES.filter((page) => page.includes(`Import from \`${entryPoint}\``));
   const text = pages.join("");
 
-  test("has each export as a heading, a deprecated alias or a re-export", () => {
-    const entries = text.match(/^## .+|^- `\w+`:|^\*\*Also exported.+/gm);
+  test("has each export as a heading or a re-export", () => {
+    const entries = text.match(/^## .+|^\*\*Also exported.+/gm);
     const listed = entries.join("\n").match(/\w+/g);
     expect(exportsOf(source)).not.toEqual([]);
     expect(exportsOf(source).filter((name) => !listed.includes(name))).toEqual([]);

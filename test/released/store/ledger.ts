@@ -23,6 +23,11 @@ export class StoreLedger {
   readonly #entries = new Map<string, Entry | undefined>();
   readonly #mapKeys: string[] = [];
   readonly #users = new Set<string>();
+  readonly #hasMap: boolean;
+
+  constructor({ hasMap = true } = {}) {
+    this.#hasMap = hasMap;
+  }
 
   /**
    * Makes one batch of writes of several kinds, and records them in the model of the expected contents. Calls must not
@@ -50,8 +55,8 @@ export class StoreLedger {
       this.#toggle(member, `toggled/${round % 16}`),
     ]);
     await this.#changeSessions(member, `user-${round}`, `user-${earlier - 1}`);
-    if (round % ROUNDS_PER_CLEAR === 0) {
-      await this.#clear(member, "cleared/");
+    if (round % ROUNDS_PER_CLEAR === 0) await this.#clear(member, "cleared/");
+    if (round % ROUNDS_PER_CLEAR === 0 && this.#hasMap) {
       await member.call("setEntry", String(round));
       this.#mapKeys.push(String(round));
     }

@@ -55,7 +55,8 @@ export async function recoverJournals(release: BuiltRevision, build: BuiltRevisi
 
 async function bootInTurn(builds: readonly BuiltRevision[], ending: Ending) {
   await using holders = new Holders(true);
-  const ledger = new StoreLedger();
+  // A crash of all processes may lose a map's writes of the last second.
+  const ledger = new StoreLedger({ hasMap: ending === "leave" });
   for (const [boot, next] of builds.entries()) {
     await explained(`boot ${boot}, of ${next.name}`, async () => {
       await holders.startAll(next);
@@ -136,13 +137,13 @@ class Holders implements AsyncDisposable {
   }
 
   /**
-   * Waits until every running holder has shards and every shard has a backup, so that one holder can crash without data
+   * Waits until every running holder is known and every shard has a backup, so that one holder can crash without data
    * loss.
    */
   backedUp(): Promise<void> {
     const running = this.all.filter(({ hasEnded }) => !hasEnded);
-    const isSettled = ({ holders, shardsWithoutBackup, own }: StoreStats) =>
-      holders.length === running.length && own?.heldShards !== 0 && shardsWithoutBackup === 0;
+    const isSettled = ({ holders, shardsWithoutBackup }: StoreStats) =>
+      holders.length === running.length && shardsWithoutBackup === 0;
     return settle(async () => {
       const stats = await Promise.all(running.map((child) => child.call<StoreStats[]>("stats")));
       return stats.flat().every(isSettled)

@@ -12,7 +12,6 @@ import {
 import type { Logger, Peer } from "gossip/internal/peer.js";
 import { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
 import type { AdminMethods } from "../common/admin-methods.js";
-import { LENIENT_SERVICE } from "../common/deprecated.js";
 import type { AdminLimits } from "../common/limits.js";
 import type { WatcherSlots } from "../common/watcher-slots.js";
 import type { CertifiedCallers } from "../http/certified-callers.js";
@@ -79,9 +78,6 @@ export class RpcHandler {
       interceptors: [errorInterceptor(logger)],
     });
     router.service(AdminService, methods);
-    // The methods that already existed in the first release ignore unknown JSON fields. Register those methods again
-    // with lenient handlers, which replace the strict handlers registered above.
-    router.service(LENIENT_SERVICE, methods, { jsonOptions: { ignoreUnknownFields: true } });
     // Raise the size limit for store writes, so that the largest allowed value fits.
     const roomy = { readMaxBytes: limits.maxRequestBytes + MAX_LINE_BYTES };
     router.rpc(AdminService.method.setStoreEntry, methods.setStoreEntry, roomy);

@@ -3,7 +3,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { testFolder } from "../../../../test/support/folder.js";
+import { makePipe, testFolder } from "../../../../test/support/folder.js";
 import { readConfigFile } from "./config-file.js";
 
 async function configOf(text: string | Buffer) {
@@ -87,4 +87,19 @@ test.each([
 test("a no-break space inside a value of an agent's config file is kept, and is not blamed for an unrelated error", async () => {
   expect((await configOf("name: a\u00a0b\n")).settings).toEqual({ name: "a\u00a0b" });
   await expect(configOf("name: a\u00a0b\nname: c\n")).rejects.toThrow(/give name once$/);
+});
+
+test("readConfigFile reads a large config file from a named pipe", { tags: "slow" }, async () => {
+  const path = join(testFolder(), "pipe");
+  makePipe(path);
+  const text = `allowedAddresses:\n${"  - 10.0.0.1\n".repeat(20_000)}`;
+  const [{ settings }] = await Promise.all([readConfigFile(path), writeFile(path, text)]);
+  expect(settings.allowedAddresses).toHaveLength(20_000);
+});
+
+test("readConfigFile rejects a named pipe that holds more than 1 MiB", async () => {
+  const path = join(testFolder(), "pipe");
+  makePipe(path);
+  writeFile(path, "x".repeat(2_000_000)).catch(() => {});
+  await expect(readConfigFile(path)).rejects.toThrow(/larger than 1048576 bytes/);
 });

@@ -1,6 +1,6 @@
 // The config file of an agent: YAML, which includes JSON. An invalid setting is reported with its line and key.
 
-import { DEPRECATED_SETTINGS, GossipError, shownValue, thrownText } from "gossip/internal/peer.js";
+import { GossipError, shownValue, thrownText } from "gossip/internal/peer.js";
 import * as v from "valibot";
 import {
   type Document,
@@ -97,7 +97,6 @@ function parseConfig(path: string, text: string): ConfigFile {
   if (document.contents !== null && !isMap(document.contents)) {
     throw usage(`${path}:1: the file must hold keys with values, like name: worker-1`);
   }
-  useCurrentKeys(document);
   useWrittenText(document);
   checkUniqueKeys(document, path, lineAt);
   const result = v.safeParse(SCHEMA, plainOf(document, path, lineAt) ?? {});
@@ -139,13 +138,6 @@ function useWrittenText(document: Document.Parsed): void {
   });
 }
 
-function useCurrentKeys({ contents }: Document.Parsed): void {
-  for (const { key } of isMap(contents) ? contents.items : []) {
-    for (const [current, deprecated] of DEPRECATED_SETTINGS) {
-      if (isScalar(key) && key.value === deprecated.key) key.value = current;
-    }
-  }
-}
 
 /** Rejects duplicate keys. The parser's own check is disabled because it takes quadratic time. */
 function checkUniqueKeys(

@@ -3,7 +3,6 @@
 
 import { type Command, Option } from "commander";
 import {
-  DEPRECATED_SETTINGS,
   GossipError,
   givenVariable,
   hasStrayCharacters,
@@ -98,9 +97,8 @@ export function mistypedVariables(variables: Variables): string[] {
     "GOSSIP_TIMEOUT",
   ];
   const names = known.map((name) => name.slice(PREFIX.length));
-  const deprecated = Array.from(DEPRECATED_SETTINGS.values(), ({ variable }) => variable);
   const others = Object.keys(variables).filter(
-    (name) => name.startsWith(PREFIX) && !known.includes(name) && !deprecated.includes(name),
+    (name) => name.startsWith(PREFIX) && !known.includes(name),
   );
   const misspelt = others.flatMap((name) => {
     if (hasStrayCharacters(name)) return [];

@@ -1,7 +1,6 @@
 // The settings of an agent as `gossip agent --check` shows them: each value, and where it came from.
 
 import {
-  DEPRECATED_SETTINGS,
   isUnspecified,
   resolveOptions,
   shownPath,
@@ -31,10 +30,9 @@ export function settingsTable({ settings, origins }: GivenSettings): string {
 /** Formats the settings as JSON, with durations in milliseconds. */
 export function settingsJson({ settings, origins }: GivenSettings): string {
   const effective = effectiveSettings(settings);
-  const entries = SETTING_KEYS.flatMap((key) => {
+  const entries = SETTING_KEYS.map((key) => {
     const entry = { value: effective[key] ?? null, from: origins.get(key) ?? "default" };
-    const deprecated = DEPRECATED_SETTINGS.get(key)?.key;
-    return [[key, entry], ...(deprecated === undefined ? [] : [[deprecated, entry]])];
+    return [key, entry];
   });
   return JSON.stringify(Object.fromEntries(entries), undefined, 2);
 }

@@ -1,6 +1,6 @@
 // `gossip members`: prints an agent's member list, and with `--watch` each later change.
 
-import util from "node:util";
+import { styleText } from "node:util";
 import { type Command, Option } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { Member, WatchMembersResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -184,8 +184,7 @@ function showAnswer(
 function shownTable(members: readonly Member[], flags: MembersFlags): string {
   const { header } = flags;
   const lines = fitted(memberTable(members, agentNowMs(flags), { header })).split("\n");
-  // `styleText` exists only in Node.js 20.12 and later.
-  if (!hasColors() || util.styleText === undefined) return lines.join("\n");
+  if (!hasColors()) return lines.join("\n");
   const offset = header ? 1 : 0;
   return lines.map((line, index) => colored(line, members[index - offset]?.status)).join("\n");
 }
@@ -193,11 +192,11 @@ function shownTable(members: readonly Member[], flags: MembersFlags): string {
 function colored(line: string, status: MemberStatus | undefined): string {
   switch (status) {
     case MemberStatus.SUSPECTED:
-      return util.styleText("yellow", line);
+      return styleText("yellow", line);
     case MemberStatus.FAILED:
-      return util.styleText("red", line);
+      return styleText("red", line);
     case MemberStatus.LEFT:
-      return util.styleText("dim", line);
+      return styleText("dim", line);
     default:
       return line;
   }

@@ -2,7 +2,6 @@
 
 import { Command } from "commander";
 import { VERSION, withoutPrivateKey } from "gossip/internal/peer.js";
-import { withDeprecatedFlags } from "./deprecated.js";
 
 /** Creates the root command with the given subcommands. */
 export function rootCommand(commands: readonly Command[]): Command {
@@ -11,7 +10,7 @@ export function rootCommand(commands: readonly Command[]): Command {
     .version(VERSION)
     .exitOverride()
     .configureOutput({ outputError: (text, write) => write(oneLine(text)) });
-  for (const command of commands) root.addCommand(inheriting(withDeprecatedFlags(command), root));
+  for (const command of commands) root.addCommand(inheriting(command, root));
   return root;
 }
 
