@@ -211,13 +211,13 @@ export class MapWaits {
    * is blocked may be skipped.
    */
   async #askAll(task: Task, { name, lifetimeMs }: MapId, wanted: Heads): Promise<Heads> {
-    const { askMembers, maps, environment } = this.#context;
+    const { askMembers, maps } = this.#context;
     const heads: Heads[] = [];
     task.answered.clear();
     const question: MembersQuestion = {
       name: MAP_REQUEST,
       value: Buffer.from(JSON.stringify([name, lifetimeMs, wanted])),
-      members: () => maps.members(environment.now()),
+      members: () => maps.members(),
       ...(wanted.length === 0 && { spares: ONCE_SUPPLIED }),
       onAnswer: (value, from) => {
         heads.push(headsOf(JSON.parse(Buffer.from(value).toString())));
@@ -252,8 +252,8 @@ export class MapWaits {
   }
 
   #timeoutReason({ answered }: Task): string {
-    const { join, maps, environment } = this.#context;
-    const awaited = [...maps.members(environment.now()).keys()].filter((at) => !answered.has(at));
+    const { join, maps } = this.#context;
+    const awaited = [...maps.members().keys()].filter((at) => !answered.has(at));
     if (!join.hasJoined())
       return `this peer has not joined its cluster: it waits for ${join.waitsFor}`;
     return awaited.length === 0 ? "the entries are still on their way" : noConfirmation(awaited);

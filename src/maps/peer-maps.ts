@@ -159,20 +159,20 @@ export class PeerMaps implements Feature {
     const { maps, waits, environment, logger, join, leaveTimeoutMs } = this.#parts;
     this.#isLeaving = true;
     if (maps.store.tables.size === 0) return onDone();
-    const stateAt = maps.handOver(environment.now());
+    const currentState = maps.handOver(environment.now());
     // A peer that has not found its cluster yet has the only copy of its writes, so it waits for at least one member.
     const needsMember = join.isLearning;
-    const hasMember = (now: number): boolean =>
-      [...maps.members(now).keys()].some((address) => this.#context.isWitnessAt(address));
+    const hasMember = (): boolean =>
+      [...maps.members().keys()].some((address) => this.#context.isWitnessAt(address));
     const isDone = (): boolean => {
       const now = environment.now();
-      return (!needsMember || hasMember(now)) && stateAt(now).lacking.length === 0;
+      return (!needsMember || hasMember()) && currentState().lacking.length === 0;
     };
     const goOn = (hasProgressed: boolean): void => {
       if (this.#isStopped) return;
       if (isDone()) return onDone();
-      const { lacking: members, progress } = stateAt(environment.now());
-      const hasMoved = (): boolean => stateAt(environment.now()).progress > progress || isDone();
+      const { lacking: members, progress } = currentState();
+      const hasMoved = (): boolean => currentState().progress > progress || isDone();
       if (hasProgressed) return void waits.arrives(hasMoved, leaveTimeoutMs / 2).then(goOn);
       const who = members.length === 0 ? "any member" : members.join(", ");
       logger.warn({ members }, `leaving without a confirmation of the maps from ${who}`);

@@ -1,12 +1,10 @@
 // The message streams of all links: encodes and paces what is sent, and decodes what arrives.
 
-import { CAPABILITIES } from "../base/core/capabilities.js";
 import { LinkedQueue } from "../base/core/collections/linked-queue.js";
 import type { Limits } from "../base/core/limits.js";
 import { RejectionCounter } from "../base/core/rejection.js";
 import { RateLimit } from "../base/core/throttling/rate-limit.js";
 import { thrownText } from "../base/core/thrown.js";
-import type { ReadyLink } from "../membership/core/links/link-details.js";
 import { FRAME_BYTES, LONG_FRAME_BYTES } from "../membership/core/replication/frame-batches.js";
 import type { MessageLinks } from "../membership/driver/message-links.js";
 import { MESSAGE_FRAMES_FACTOR } from "../membership/driver/message-links.js";
@@ -69,12 +67,12 @@ interface MessageStream {
   readonly carrier: StreamLinks;
   readonly outbox: MessageOutbox<Message>;
   readonly inbox: MessageInbox;
-  rate: RateLimit;
+  readonly rate: RateLimit;
   /**
    * Measures whether the link is fast enough for long frames. It is a token bucket that sent bytes drain, so the link
-   * counts as fast while the bucket is less than half full. Undefined if the other end does not support long frames.
+   * counts as fast while the bucket is less than half full.
    */
-  slowBytes: RateLimit | undefined;
+  readonly slowBytes: RateLimit;
   /** Whether messages have been queued since the last attempt to send. */
   isUnsent: boolean;
   /** Whether the link is applying backpressure: data is queued that the link cannot accept yet. */
@@ -105,16 +103,6 @@ export class LinkStreams {
   /** Whether all queued messages have been handed to their links. */
   get isIdle(): boolean {
     return [...this.#streams.values()].every(({ outbox }) => outbox.byteLength === 0);
-  }
-
-  onLinkReady({ linkId, capabilities }: ReadyLink): void {
-    const stream = this.#streamOf(linkId);
-    if (stream === undefined) return;
-    const now = this.#context.environment.now();
-    if ((capabilities & CAPABILITIES.requestHeaders) !== 0)
-      stream.rate = new RateLimit(this.#framesPerSecond * MESSAGE_FRAMES_FACTOR, now);
-    if ((capabilities & CAPABILITIES.longFrames) !== 0)
-      stream.slowBytes = new RateLimit(FAST_BYTES_PER_SECOND, now);
   }
 
   onLinkOver(linkId: number): void {
@@ -182,13 +170,14 @@ export class LinkStreams {
     if (held !== undefined) return held;
     const carrier = linkId < FIRST_TUNNEL_ID ? this.#context.links : this.#context.tunnels;
     if (!carrier.isOpen(linkId)) return undefined;
+    const now = this.#context.environment.now();
     const stream: MessageStream = {
       linkId,
       carrier,
       outbox: new MessageOutbox(this.#context.codec),
       inbox: new MessageInbox(),
-      rate: new RateLimit(this.#framesPerSecond, this.#context.environment.now()),
-      slowBytes: undefined,
+      rate: new RateLimit(this.#framesPerSecond * MESSAGE_FRAMES_FACTOR, now),
+      slowBytes: new RateLimit(FAST_BYTES_PER_SECOND, now),
       isUnsent: false,
       isFull: false,
       heldBytes: 0,
@@ -199,10 +188,10 @@ export class LinkStreams {
   }
 
   #nextPiece({ outbox, slowBytes }: MessageStream, now: number): Uint8Array {
-    const isFast = slowBytes !== undefined && slowBytes.left(now) < FAST_BYTES_PER_SECOND / 2;
+    const isFast = slowBytes.left(now) < FAST_BYTES_PER_SECOND / 2;
     const frameBytes = Math.min(this.#windowBytes, isFast ? LONG_FRAME_BYTES : FRAME_BYTES);
     const piece = outbox.take(frameBytes - FRAME_HEAD_BYTES);
-    slowBytes?.take(now, piece.length);
+    slowBytes.take(now, piece.length);
     return piece;
   }
 

@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import { LoneMessagesCore, OTHER, requestOf } from "../../test/support/lone-messages-core.js";
 import { wholeCodec } from "../../test/support/mesh-core.js";
 import { UNREACHABLE_TRANSPORT } from "../../test/support/unreachable-transport.js";
-import { CAPABILITIES, OWN_CAPABILITIES } from "../base/core/capabilities.js";
+import { OWN_CAPABILITIES } from "../base/core/capabilities.js";
 import { DEFAULT_LIMITS } from "../base/core/limits.js";
 import { FRAME_BYTES, LONG_FRAME_BYTES } from "../membership/core/replication/frame-batches.js";
 import { RequestsCore } from "../requests/core/requests-core.js";
@@ -38,7 +38,7 @@ function meshOn(links, maxUnsentBytes = DEFAULT_LIMITS.maxUnsentBytes) {
   return { mesh, ask };
 }
 
-test("the mesh sends messages in frames larger than FRAME_BYTES only on a fast link to a peer with the longFrames capability", () => {
+test("the mesh sends messages in frames larger than FRAME_BYTES only on a fast link", () => {
   const longestFrame = (capabilities, frameMs) => {
     const lengths = [];
     using _ = vi.spyOn(ENVIRONMENT, "now").mockImplementation(() => lengths.length * frameMs);
@@ -53,7 +53,6 @@ test("the mesh sends messages in frames larger than FRAME_BYTES only on a fast l
   expect(longestFrame(OWN_CAPABILITIES, 1)).toBeGreaterThan(FRAME_BYTES);
   expect(longestFrame(OWN_CAPABILITIES, 1)).toBeLessThan(LONG_FRAME_BYTES);
   expect(longestFrame(OWN_CAPABILITIES, 10)).toBeLessThan(FRAME_BYTES);
-  expect(longestFrame(OWN_CAPABILITIES - CAPABILITIES.longFrames, 1)).toBeLessThan(FRAME_BYTES);
 });
 
 test("the mesh keeps a link's unsent bytes below a maxUnsentBytes of 64 KiB during a burst of large messages", () => {

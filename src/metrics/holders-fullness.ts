@@ -16,12 +16,12 @@ const TIMEOUT_MS = 5_000;
 /** The maximum number of holders to query, because each query opens a link. */
 const MAX_ASKED = 64;
 
-/** The schema of a holder's answer. Release 0.3.0 omits the optional fields. */
+/** The schema of a holder's answer. */
 const SHARES = v.array(
   v.object({
     name: v.string(),
-    fullness: v.optional(v.pipe(v.number(), v.finite()), 0),
-    isEvicting: v.optional(v.boolean(), false),
+    fullness: v.pipe(v.number(), v.finite()),
+    isEvicting: v.boolean(),
   }),
 );
 

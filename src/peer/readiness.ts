@@ -213,7 +213,7 @@ export class Readiness {
   }
 
   get #phase(): MemberPhase {
-    // A one-off peer announces itself as cordoned, so that members on older releases also give it no work.
+    // A one-off peer announces itself as cordoned, so that members give it no work.
     if (this.#cordonReason !== undefined || this.#context.isOneOff) return "cordoned";
     if (this.#context.mode === undefined) return "ready";
     return this.#hasAgreed && this.#isApplicationReady ? "ready" : "joining";

@@ -61,14 +61,14 @@ export interface SelfReport {
   /** The seed sources whose latest poll failed, each with its error. */
   readonly sourceFaults?: readonly string[] | undefined;
   readonly queues: Readonly<Record<string, { readonly length: number; readonly limit: number }>>;
-  /** The warnings as sentences, for the doctor of releases up to 0.10.0. Those releases report no `warningDetails`. */
+  /** Always empty. The doctor of 0.11.0 refuses a report without it. */
   readonly warnings: readonly string[];
-  readonly warningDetails?: readonly MemberWarning[] | undefined;
+  readonly warningDetails: readonly MemberWarning[];
   /** The member's latest reports of lost shard state, from the last hour. */
   readonly losses?: readonly { readonly message: string; readonly at: number }[] | undefined;
   /** Why the member still waits for its seeds, if it does. */
   readonly seeking?: string | undefined;
-  readonly setup?: SetupReport | undefined;
+  readonly setup: SetupReport;
   /** What the member's Redis port has refused in the last hour. */
   readonly redisRefusals?: readonly string[] | undefined;
 }
@@ -136,8 +136,14 @@ async function selfReport(
     problem: shortened(warning.problem),
     remedy: shortened(warning.remedy),
   }));
-  const warnings = warningDetails.map(({ problem, remedy }) => shortened(`${problem}: ${remedy}`));
-  const measured = { blockedMs, unreachable, exposedAt, certificateExpiresAt, queues, warnings };
+  const measured = {
+    blockedMs,
+    unreachable,
+    exposedAt,
+    certificateExpiresAt,
+    queues,
+    warnings: [],
+  };
   const keyIds = await peer.setup.network.keys?.ids();
   const sourceFaults = peer.seeds.latest.flatMap(({ seed, source }) =>
     source?.error === undefined ? [] : [shortened(`${seed}: ${source.error}`)],

@@ -118,7 +118,7 @@ export class SkippedMembers<Client> {
       const request = requests.prepare(MISSED_AGE, null, options);
       return Number(await requests.request(address, request));
     } catch {
-      // The query for missed messages failed, for example because the member is gone, runs release 0.5.0, or has no
+      // The query for missed messages failed, for example because the member is gone, or has no
       // pub/sub client. If the member has or had a client, assume the worst: that a message was missed just now (age
       // 0).
       return hadClient || this.#directory.hasClient(address) ? 0 : Number.POSITIVE_INFINITY;

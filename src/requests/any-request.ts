@@ -1,8 +1,5 @@
-// Sends a request to any one member that has a handler for it. Members of older releases do not announce their
-// handlers, so they are simply tried: a member without the handler answers `no-handler`, and the request is retried at
-// another member.
+// Sends a request to any one member that has announced a handler for it.
 
-import { setLatest } from "../base/core/collections/latest-entries.js";
 import { GossipError } from "../base/core/errors.js";
 import { randomIndex } from "../base/core/random.js";
 import type { WaitOptions } from "../base/time/waits.js";
@@ -14,7 +11,6 @@ import type { MemberMap } from "../membership/member-map.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
-import { HandlerDirectory } from "./handler-directory.js";
 import type { AskOptions, PreparedRequest, Requests } from "./requests.js";
 
 /** Options of {@link Peer.requestAny}. */
@@ -37,18 +33,9 @@ export interface AnyRequestsContext extends FeatureContext {
   waitFor(isReached: () => boolean, options: WaitOptions): Promise<unknown>;
 }
 
-/**
- * How long `requestAny` ranks a member last for a request name, after the member has answered that request with
- * `no-handler`. It does not apply to a member that announces the handler.
- */
-const LACKING_MS = 5_000;
-const MAX_LACKING = 16_384;
-
 /** Implements `Peer.requestAny`: chooses a member for each request, and retries at other members. */
 export class AnyRequests {
   readonly #context: AnyRequestsContext;
-  /** The time until which a member is assumed to lack a handler, keyed by its address and the request's name. */
-  readonly #lacking = new Map<string, number>();
 
   constructor(context: AnyRequestsContext) {
     this.#context = context;
@@ -85,13 +72,6 @@ export class AnyRequests {
         if (!(error instanceof GossipError) || !mayRetryElsewhere(error, options.idempotent))
           throw error;
         if (error.reason !== "no-handler") fault = error;
-        else
-          setLatest(
-            this.#lacking,
-            `${address} ${name}`,
-            environment.now() + LACKING_MS,
-            MAX_LACKING,
-          );
       }
     }
     const message = `no known member handles "${name}": call peer.handle on a member, or check the option where`;
@@ -116,7 +96,7 @@ export class AnyRequests {
 
   /**
    * Chooses the next recipient of a request. Members in `tried`, and members known to lack the handler, are excluded.
-   * The other members are ranked by recent `no-handler` answers, readiness and zone. Two of the top-ranked members are
+   * The other members are ranked by readiness and zone. Two of the top-ranked members are
    * drawn at random, and the less busy member is returned.
    */
   #choose(
@@ -124,22 +104,17 @@ export class AnyRequests {
     { where, near }: Pick<AnyRequestOptions, "where" | "near">,
     tried: ReadonlySet<string>,
   ): string | undefined {
-    const { address: own, members, mesh, environment, requests } = this.#context;
-    const { capabilitiesOf } = mesh.context.membership;
+    const { address: own, members, environment, requests } = this.#context;
     const handlers = requests.handlers.directory.handlersOf(name);
-    const now = environment.now();
     const zone = zoneOf(members().get(own), near);
     let best: string[] = [];
     let bestRank = Number.POSITIVE_INFINITY;
     for (const member of members(where).values()) {
       const { address, phase, health } = member;
-      const isAnnounced = handlers.has(address);
-      if (tried.has(address) || isOneOff(member.info)) continue;
-      if (!isAnnounced && HandlerDirectory.covers(name, capabilitiesOf(address))) continue;
-      const isLacking = !isAnnounced && (this.#lacking.get(`${address} ${name}`) ?? now) > now;
+      if (!handlers.has(address) || tried.has(address) || isOneOff(member.info)) continue;
       const isUnfit = phase !== "ready" || health !== "serving";
       const isFar = zone !== undefined && zoneOf(member, near) !== zone;
-      const rank = 4 * Number(isLacking) + 2 * Number(isUnfit) + Number(isFar);
+      const rank = 2 * Number(isUnfit) + Number(isFar);
       if (rank < bestRank) [best, bestRank] = [[], rank];
       if (rank === bestRank) best.push(address);
     }
@@ -155,7 +130,7 @@ function zoneOf(member: Member | undefined, key: string | undefined): unknown {
 }
 
 function mayRetryElsewhere({ reason, handlerCode }: GossipError, idempotent = false): boolean {
-  if (reason === "not-sent" || reason === "no-handler" || reason === "unsupported") return true;
+  if (reason === "not-sent" || reason === "no-handler") return true;
   if (reason === "refused") return handlerCode === "busy";
   return idempotent && (reason === "member-failed" || reason === "member-left");
 }

@@ -1,6 +1,5 @@
 // Uses the registry to track which members have a handler for which request.
 
-import { CAPABILITIES } from "../base/core/capabilities.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 
 const TABLE = "handlers";
@@ -18,11 +17,6 @@ export class HandlerDirectory {
 
   constructor(registry: PeerRegistry) {
     this.#registry = registry;
-  }
-
-  /** Whether a member with these capabilities would announce a handler with this name, if it had one. */
-  static covers(name: string, capabilities: number): boolean {
-    return (capabilities & CAPABILITIES.registry) !== 0 && !name.startsWith(RESERVED_PREFIX);
   }
 
   handlersOf(name: string): Pick<ReadonlySet<string>, "has"> {

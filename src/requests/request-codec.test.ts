@@ -159,12 +159,10 @@ describe("the codec for request messages", () => {
     expect(taken({ ...requestTo(ADDRESS), payload })).toBe(undefined);
   });
 
-  test("the request decoder caps a timeout at one hour, and rejects a relayed request with an odd id, which marks an older release's request to a single member", () => {
+  test("the request decoder caps a timeout at one hour", () => {
     const request = { ...requestTo(ADDRESS), timeoutMs: 2 ** 32 - 1 };
     const taken = (message: RequestMessage) => decode(encodeMessage(message)).message;
     expect(taken(request)).toMatchObject({ timeoutMs: MAX_REQUEST_TIMEOUT_MS });
-    expect(taken({ ...request, asker: OTHER })).toBe(undefined);
-    expect(taken({ ...request, asker: OTHER, id: 2 })).not.toBe(undefined);
   });
 
   test("the decoder truncates an overlong error code and reason in an answer", () => {

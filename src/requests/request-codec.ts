@@ -12,7 +12,6 @@ import {
   type Answer,
   type Answers,
   type Hop,
-  isToOne,
   MAX_CODE_LENGTH,
   MAX_ENDED,
   MAX_EPOCH_LENGTH,
@@ -163,9 +162,7 @@ class RequestReader {
 }
 
 function checkRequest(request: Request): void {
-  const { asker, route } = request;
-  if (asker !== "" && isToOne(request))
-    throw new Error("A request's caller differs from its sender.");
+  const { route } = request;
   // Reject a route that repeats an address. It would loop, or deliver to one member many times.
   if (route.length > 1 && new Set(route.map(({ address }) => address)).size < route.length) {
     throw new Error("A question goes to a member twice.");

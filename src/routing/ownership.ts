@@ -1,6 +1,5 @@
 // Finds the owners of keys in this peer's member list.
 
-import { CAPABILITIES } from "../base/core/capabilities.js";
 import { GossipError } from "../base/core/errors.js";
 import { optionText, typeText } from "../base/input/wrong-input.js";
 import { type Logger, warnOnce } from "../base/logger.js";
@@ -62,9 +61,8 @@ const NOBODY = new OwnerSet([]);
 
 export interface OwnershipContext {
   members(): MemberMap;
-  /** Returns false for members that do not support requests, and so cannot own keys. */
+  /** Returns false for legacy peers, which cannot own keys. */
   mayOwn(address: string): boolean;
-  capabilitiesOf(address: string): number;
   /** Whether this peer's member list may be incomplete. While it is, no key has an owner. */
   isJoining(): boolean;
   readonly minMembers: number;
@@ -130,12 +128,11 @@ export class Ownership {
    * Builds the data that lets the receiver of a request check that it owns the request's key. Returns undefined if the
    * request has no key.
    *
-   * @throws GossipError INVALID_OPTION; REQUEST_FAILED if the receiver cannot apply `where`.
+   * @throws GossipError INVALID_OPTION
    */
   claimed(
     { key, epoch }: Pick<RequestOptions, "key" | "epoch">,
     where: string | undefined,
-    receiver: string,
   ): RequestOwnership | undefined {
     const isEpoch = typeof epoch === "string" && epoch !== "" && epoch.length <= MAX_EPOCH_LENGTH;
     if (epoch !== undefined && !isEpoch) {
@@ -145,12 +142,6 @@ export class Ownership {
       if (epoch === undefined) return undefined;
       throw new GossipError("INVALID_OPTION", "epoch needs the option key: give both");
     }
-    if (where !== undefined && this.#isOlder(receiver)) {
-      const message = `${receiver} runs a release that cannot check where on a request: update it`;
-      throw new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
-    }
-    // Send our `epoch` (the hash of the set of key owners) even if the caller gave none. Older releases ignore
-    // `isAnyEpoch`, and always compare the epoch with their own.
     const isAnyEpoch = epoch === undefined;
     return { epoch: epoch ?? this.epoch, keyHash: keyHashIn(key), where, isAnyEpoch };
   }
@@ -196,23 +187,13 @@ export class Ownership {
   #newSet(where: MemberFilter | undefined): OwnerSet {
     const isPicked = memberPredicateOf(where);
     const members = this.#capable();
-    const hasOlderMember = members.some(({ address }) => this.#isOlder(address));
     const { minMembers } = this.#context;
-    return new OwnerSet(ownerCandidates(members, { isPicked, minMembers, hasOlderMember }));
+    return new OwnerSet(ownerCandidates(members, { isPicked, minMembers }));
   }
 
   #capable(): readonly Member[] {
     this.#members ??= this.#context.members();
     return [...this.#members.values()].filter(({ address }) => this.#context.mayOwn(address));
-  }
-
-  /**
-   * Whether the member runs a release that has requests but no shards. Such a release computes key owners without
-   * `ownerId` and `ownsKeys`.
-   */
-  #isOlder(address: string): boolean {
-    const { requests, shards } = CAPABILITIES;
-    return (this.#context.capabilitiesOf(address) & (requests | shards)) === requests;
   }
 }
 

@@ -18,8 +18,7 @@ export const MAX_STATE_BYTES = 64 * 1_024 * 1_024;
 const HEAD_BYTES = 16;
 const WINDOW_BYTES = 1_024 * 1_024;
 /**
- * The maximum size of one transferred chunk of a shard's state. A holder of release 0.2.0 may send less, because it is
- * limited by its `maxPayloadBytes`.
+ * The maximum size of one transferred chunk of a shard's state.
  */
 const PIECE_BYTES = 250_000;
 const MIN_FIRST_PIECE_BYTES = 4_096;

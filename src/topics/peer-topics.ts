@@ -13,7 +13,6 @@ import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { patternFault, type Selector, selectorOf } from "./core/model/topic-patterns.js";
 import { FOUND_WITHIN_MS, HEAD_KEPT_MS } from "./core/model/topic-timing.js";
-import { knowsBatches } from "./core/model/topics-context.js";
 import type { ReadFrom } from "./core/subscribing/local-subscribers.js";
 import type { SubscriberQueue } from "./core/subscribing/subscriber-queue.js";
 import { TopicPositions } from "./core/subscribing/topic-positions.js";
@@ -256,14 +255,14 @@ export class PeerTopics implements Feature {
 
   #confirmation(): Confirmation {
     const { members, mesh } = this.#context;
-    const { capabilitiesOf } = mesh.context.membership;
-    return { unsupported: [...members().keys()].filter((at) => !knowsBatches(capabilitiesOf(at))) };
+    const { statusOf } = mesh.context.membership;
+    return { unsupported: [...members().keys()].filter((at) => statusOf(at) === "legacy") };
   }
 
   #whyUnconfirmed(): string {
     const awaited = Array.from(this.core.queue.channels.linked, ({ address }) => address);
     if (awaited.length > 0) return noConfirmation(awaited);
-    return "this peer has not joined its cluster, or an older member is slow";
+    return "this peer has not joined its cluster";
   }
 }
 

@@ -31,7 +31,7 @@ export type { ReceivedMessage, TopicEvent, TopicGap, UnreadableMessage } from ".
 /** The result of {@link Peer.flush} and {@link Subscription.ready}. */
 export interface Confirmation {
   /**
-   * The addresses of the live members that are legacy peers or run an older release. These members cannot send
+   * The addresses of the live members that are legacy peers. These members cannot send
    * confirmations. They also cannot send or receive messages on topics that have no retention.
    */
   readonly unsupported: readonly string[];
@@ -156,8 +156,7 @@ export class TopicSubscription implements Subscription<unknown> {
     if (codec === undefined && schema !== undefined && encoding === "json")
       return jsonIn(batch.bytes, end - message.payloadLength, end);
     // The batch is shared with other subscribers, so the application gets a copy of the payload. A raw payload of a
-    // retained topic gets its own `ArrayBuffer`. Programs written for an early release (commit 070bc21) may assume that
-    // `value.buffer` contains only the value.
+    // retained topic gets its own `ArrayBuffer`, so `value.buffer` contains only the value.
     const mayBeView = codec !== undefined || log.isDirect === true;
     const data = mayBeView ? message.viewOfCopy() : message.copyPayload();
     const isRaw = schema === undefined && codec === undefined;

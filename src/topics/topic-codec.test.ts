@@ -30,11 +30,11 @@ const message = fc.record({
   headers: fc.option(fc.uint8Array(), { nil: undefined }),
 });
 const batch = fc
-  .tuple(fc.array(message, { minLength: 1, maxLength: 4 }), fc.nat(), age, fc.boolean())
-  .map(([messages, clock, ageMs, isStripped]): SentBatch => {
+  .tuple(fc.array(message, { minLength: 1, maxLength: 4 }), fc.nat(), age)
+  .map(([messages, clock, ageMs]): SentBatch => {
     const writer = new BatchWriter();
     for (const [index, each] of messages.entries()) writer.add(each, clock + 100 * index);
-    return { entries: { ...writer.take(), isStripped }, ageMs };
+    return { entries: writer.take(), ageMs };
   });
 const heads = fc.array(fc.record({ ...logId, ...base, head: fc.integer({ min: 999 }) }));
 const directRun = fc.record({
@@ -74,7 +74,6 @@ const frames: fc.Arbitrary<TopicFrame> = fc.oneof(
         retention: fc.record({ messages: whole, bytes: whole, forMs: whole }),
         first: fc.integer({ min: 1_000 }),
         batches: fc.array(batch, { minLength: 1, maxLength: 4 }),
-        isPacked: fc.constant(true),
         isSpare: fc.boolean(),
       }),
       { maxLength: 4 },
@@ -99,8 +98,8 @@ function theirHead(one: TopicHead) {
   return { ...theirId(one), ...theirBase(one), head: BigInt(one.head) };
 }
 
-function theirBatch({ entries: { clock, isStripped, bytes }, ageMs }: SentBatch) {
-  return { clock: BigInt(clock), ageMs: BigInt(ageMs), stripped: isStripped, entries: bytes };
+function theirBatch({ entries: { clock, bytes }, ageMs }: SentBatch) {
+  return { clock: BigInt(clock), ageMs: BigInt(ageMs), entries: bytes };
 }
 
 function theirKind(frame: TopicFrame): TheirKind {
@@ -189,7 +188,6 @@ function rejectionOf(run: {
           origin,
           first,
           base: lowest,
-          isPacked: false,
           messages: [{ clock: 1, ageMs: 0, encoding: "bytes", payload }],
         }),
       ],
@@ -201,7 +199,7 @@ function rejectionOf(run: {
   return rejection?.reason;
 }
 
-it("the topic codec drops messages with an invalid topic, publisher address, sequence number or payload size, and reports the matching rejection reason", () => {
+it("the topic codec drops messages with an invalid topic, publisher address or sequence number, and reports the matching rejection reason", () => {
   expect(rejectionOf({})).toBe(undefined);
   expect(rejectionOf({ topic: "" })).toBe("topic-malformed");
   expect(rejectionOf({ topic: "t".repeat(MAX_TOPIC_BYTES) })).toBe(undefined);
@@ -211,7 +209,6 @@ it("the topic codec drops messages with an invalid topic, publisher address, seq
   expect(rejectionOf({ first: 7, base: 7 })).toBe(undefined);
   expect(rejectionOf({ first: 7, base: 8 })).toBe("sequence-out-of-range");
   expect(rejectionOf({ payload: new Uint8Array(MAX_PAYLOAD_BYTES) })).toBe(undefined);
-  expect(rejectionOf({ payload: new Uint8Array(MAX_PAYLOAD_BYTES + 1) })).toBe("payload-too-long");
 });
 
 it("the topic codec rejects a log announcement whose lowest available sequence number is more than one above its highest", () => {
@@ -237,34 +234,6 @@ it("the topic codec caps an excessive message age at 2^40 ms when decoding", () 
   expect(wholeCodec().decode(bytes, new RejectionCounter())).toMatchObject({
     runs: [{ lostAgeMs: most, bornAgeMs: most, batches: [{ ageMs: most }] }],
   });
-});
-
-it("the topic codec can write the unbatched, headerless message format of an earlier release (070bc21), and decodes that format into batches", () => {
-  const sent = {
-    ageMs: 0,
-    encoding: "json",
-    payload: Uint8Array.of(49),
-    headers: Uint8Array.of(7),
-  } as const;
-  const messages = [5, 7, 3].map((clock) => ({ ...sent, clock }));
-  const bytes = new Uint8Array(
-    encodeMessage({ type: "topic-messages", runs: [runOf({ messages, isPacked: false })] }),
-  );
-  expect(fromBinary(MessageSchema, bytes).kind.value).toMatchObject({
-    runs: [
-      {
-        batches: [],
-        messages: [5n, 7n, 3n].map((clock) => ({ clock, encoding: 2, data: sent.payload })),
-      },
-    ],
-  });
-  const frame = wholeCodec().decode(bytes, new RejectionCounter());
-  const read: unknown[] = [];
-  for (const { entries } of (frame?.type === "topic-messages" && frame.runs[0]?.batches) || []) {
-    for (const reader = new BatchReader({ ...entries, first: 1 }); reader.advance(); )
-      read.push([reader.clock, reader.headers]);
-  }
-  expect(read).toEqual([5, 7, 3].map((clock) => [clock, undefined]));
 });
 
 it("the topic codec reports a batch as undecodable if its last message is truncated", () => {

@@ -1,15 +1,14 @@
 // Decodes and validates topic frames, as proto/gossip/v1/gossip.proto defines them. The code that receives a decoded
 // frame assumes that it is well-formed.
 
-import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
 import { type AddressLimits, addressRejection } from "../base/core/members/address-limits.js";
-import { ENCODINGS, MAX_TOPIC_BYTES } from "../base/core/payload.js";
+import { MAX_TOPIC_BYTES } from "../base/core/payload.js";
 import type { RejectionCounter, RejectionReason } from "../base/core/rejection.js";
 import type { ByteReader } from "../base/protobuf/byte-reader.js";
 import { NativeFields } from "../base/protobuf/native-fields.js";
 import { isTooLong } from "../base/protobuf/utf8.js";
 import type { FrameCodec } from "../mesh/message-codec.js";
-import { BatchWriter, checkedEntries } from "./core/model/message-batch.js";
+import { checkedEntries } from "./core/model/message-batch.js";
 import type {
   DirectRun,
   LogId,
@@ -164,9 +163,7 @@ function readRun(
 ): TopicRun | RejectionReason {
   const first = Math.max(1, fields.safeInteger(tags.TOPIC_RUN.first));
   const base = Math.max(1, fields.safeInteger(tags.TOPIC_RUN.base));
-  const packed = readBatches(fields, tags.TOPIC_RUN.batches);
-  const batches = packed.length > 0 ? packed : readUnpacked(fields);
-  if (typeof batches === "string") return batches;
+  const batches = readBatches(fields, tags.TOPIC_RUN.batches);
   if (batches.length > MAX_RUN_PARTS) return "too-many-records";
   if (base > first || !endsSafely(first, batches)) return "sequence-out-of-range";
   const retention = {
@@ -179,7 +176,6 @@ function readRun(
     ageOf(fields, tags.TOPIC_RUN.bornAgeMs),
   ];
   const isSpare = fields.flag(tags.TOPIC_RUN.spare);
-  const isPacked = packed.length > 0;
   return {
     topic,
     origin,
@@ -191,7 +187,6 @@ function readRun(
     first,
     batches,
     isSpare,
-    isPacked,
   };
 }
 
@@ -230,49 +225,13 @@ function readBatches(run: NativeFields, tag: number): SentBatch[] {
   const batches: SentBatch[] = [];
   run.each(tag, (reader, end) => {
     const fields = new NativeFields(reader, end);
-    const isStripped = fields.flag(tags.TOPIC_BATCH.stripped);
     const entries = checkedEntries(
       fields.view(tags.TOPIC_BATCH.entries),
       fields.safeInteger(tags.TOPIC_BATCH.clock),
-      isStripped,
     );
     return batches.push({ entries, ageMs: ageOf(fields, tags.TOPIC_BATCH.ageMs) }) <= MAX_RUN_PARTS;
   });
   return batches;
-}
-
-/**
- * Converts the individually encoded messages of release 070bc21 to batches. Consecutive messages of the same age share
- * a batch.
- */
-function readUnpacked(run: NativeFields): SentBatch[] | RejectionReason {
-  const batches: SentBatch[] = [];
-  const writer = new BatchWriter();
-  let fault: RejectionReason | undefined;
-  let count = 0;
-  let ageMs = 0;
-  run.each(tags.TOPIC_RUN.messages, (reader, end) => {
-    const fields = new NativeFields(reader, end);
-    const encoding = ENCODINGS[fields.safeInteger(tags.TOPIC_MESSAGE.encoding)] ?? "bytes";
-    const content = { encoding, payload: fields.view(tags.TOPIC_MESSAGE.data) };
-    const [clock, ownAgeMs] = [
-      fields.safeInteger(tags.TOPIC_MESSAGE.clock),
-      ageOf(fields, tags.TOPIC_MESSAGE.ageMs),
-    ];
-    // Check against the protocol's fixed payload limit, not our configured limit, so that peers with different
-    // configurations accept the same messages.
-    if (content.payload.length > MAX_PAYLOAD_BYTES) fault = "payload-too-long";
-    if (++count > MAX_RUN_PARTS) fault = "too-many-records";
-    if (fault !== undefined) return false;
-    if (writer.count > 0 && (ownAgeMs !== ageMs || !writer.fits(content, clock))) {
-      batches.push({ entries: writer.take(), ageMs });
-    }
-    ageMs = ownAgeMs;
-    writer.add(content, clock);
-    return true;
-  });
-  if (writer.count > 0) batches.push({ entries: writer.take(), ageMs });
-  return fault ?? batches;
 }
 
 function endsSafely(first: number, batches: readonly SentBatch[]): boolean {

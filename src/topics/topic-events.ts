@@ -33,8 +33,6 @@ interface MessageHead extends EventHead {
   readonly clock: number;
   /** The headers, if the message was published with any. */
   readonly headers?: MessageHeaders;
-  /** Set if the message had headers, and a relay of an older release dropped them. */
-  readonly headersLost?: true;
 }
 
 /** A message of a topic. */
@@ -131,25 +129,19 @@ export interface PartialMessageEvent {
   value?: unknown;
   reason?: string;
   headers?: MessageHeaders;
-  headersLost?: true;
 }
 
 /** Creates the event that a subscriber receives for a queued message. The event's value and headers are not set yet. */
 export function openMessage(
-  { log, batch, message }: MessagesItem,
+  { log, message }: MessagesItem,
   place: Cursor | string,
 ): PartialMessageEvent {
   const { topic, origin: from } = log;
   const { clock } = message;
   const id = messageId(log, message.sequence);
-  const event: PartialMessageEvent =
-    typeof place === "string"
-      ? { type: "message", topic, from, id, clock, value: undefined, cursor: place }
-      : withCursor({ type: "message", topic, from, id, clock, value: undefined }, place);
-  // A publisher marks a message that has headers by making its `clock` value odd. If a relay stripped the headers from
-  // this batch, an odd value therefore shows that this message has lost its headers.
-  if (batch.isStripped && clock % 2 === 1) event.headersLost = true;
-  return event;
+  return typeof place === "string"
+    ? { type: "message", topic, from, id, clock, value: undefined, cursor: place }
+    : withCursor({ type: "message", topic, from, id, clock, value: undefined }, place);
 }
 
 /** Creates the event for a gap that was taken from the queue. */

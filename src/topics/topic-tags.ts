@@ -27,11 +27,9 @@ export const TOPIC_RUN = {
   retainedBytes: 0x48,
   retainedMs: 0x50,
   spare: 0x58,
-  messages: 0x62,
   batches: 0x6a,
 } as const;
-export const TOPIC_BATCH = { clock: 0x08, ageMs: 0x10, stripped: 0x18, entries: 0x22 } as const;
-export const TOPIC_MESSAGE = { clock: 0x08, ageMs: 0x10, encoding: 0x18, data: 0x22 } as const;
+export const TOPIC_BATCH = { clock: 0x08, ageMs: 0x10, entries: 0x22 } as const;
 export const TOPIC_HEADS = { heads: 0x0a, urgent: 0x10, asking: 0x18 } as const;
 /**
  * The protobuf tags of `TopicHead`, which announces how many messages of a topic log the sender has. The field `base`

@@ -1,8 +1,6 @@
 // Encodes the frames of topics, as proto/gossip/v1/gossip.proto defines them.
 
-import { ENCODINGS } from "../base/core/payload.js";
 import type { ByteWriter } from "../base/protobuf/byte-writer.js";
-import { BatchReader } from "./core/model/message-batch.js";
 import type {
   DirectRun,
   LogId,
@@ -74,10 +72,7 @@ function writeRun(writer: ByteWriter, run: TopicRun): void {
   writer.number(tags.TOPIC_RUN.retainedBytes, run.retention.bytes);
   writer.number(tags.TOPIC_RUN.retainedMs, run.retention.forMs);
   writer.flag(tags.TOPIC_RUN.spare, run.isSpare);
-  for (const batch of run.batches) {
-    if (run.isPacked) writeBatch(writer, tags.TOPIC_RUN.batches, batch);
-    else writeUnpacked(writer, batch);
-  }
+  for (const batch of run.batches) writeBatch(writer, tags.TOPIC_RUN.batches, batch);
   writer.close(start);
 }
 
@@ -99,22 +94,8 @@ function writeBatch(writer: ByteWriter, tag: number, { entries, ageMs }: SentBat
   const start = writer.open(tag);
   writer.number(tags.TOPIC_BATCH.clock, entries.clock);
   writer.number(tags.TOPIC_BATCH.ageMs, Math.floor(ageMs));
-  writer.flag(tags.TOPIC_BATCH.stripped, entries.isStripped);
   writer.bytes(tags.TOPIC_BATCH.entries, entries.bytes);
   writer.close(start);
-}
-
-/** Writes a batch's messages one by one, for release 070bc21, which supports neither batches nor headers. */
-function writeUnpacked(writer: ByteWriter, { entries: { bytes, clock }, ageMs }: SentBatch): void {
-  const message = new BatchReader({ bytes, clock, first: 1 });
-  while (message.advance()) {
-    const start = writer.open(tags.TOPIC_RUN.messages);
-    writer.number(tags.TOPIC_MESSAGE.clock, message.clock);
-    writer.number(tags.TOPIC_MESSAGE.ageMs, Math.floor(ageMs));
-    writer.number(tags.TOPIC_MESSAGE.encoding, ENCODINGS.indexOf(message.encoding));
-    if (message.payloadLength > 0) writer.bytes(tags.TOPIC_MESSAGE.data, message.payload);
-    writer.close(start);
-  }
 }
 
 function writeHead(writer: ByteWriter, tag: number, head: TopicHead): void {

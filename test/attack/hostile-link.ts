@@ -2,6 +2,7 @@
 // send arbitrary frames.
 
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
+import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { RejectionCounter } from "../../src/base/core/rejection.js";
 import { LINK_METHOD, NativeCodec } from "../../src/membership/codec/native-dialect.js";
@@ -145,9 +146,9 @@ function helloOf(address: string): Hello {
     maxVersion: 1,
     originals: [],
     clock: now,
-    process: 0,
+    process: 1,
     clusterIds: [],
     isMerging: true,
-    capabilities: 0,
+    capabilities: OWN_CAPABILITIES,
   };
 }

@@ -177,7 +177,7 @@ export const MEMBER_ATTACKS = {
       process: 1,
       clusterIds,
       isMerging: true,
-      capabilities: 0,
+      capabilities: OWN_CAPABILITIES,
     });
   }, 10),
   "links in the name of a member, each of a later boot": async (round) => {

@@ -85,7 +85,7 @@ export const drawnFrame: fc.Arbitrary<Frame> = fc.oneof(
     process: fc.oneof(fc.constant(0), generation),
     clusterIds: fc.array(fc.integer({ min: 1, max: 2 ** 52 })),
     isMerging: fc.boolean(),
-    capabilities: fc.nat(),
+    capabilities: fc.oneof(fc.nat(), fc.constant(2 ** 31 - 1)),
   }),
   fc.record({
     type: fc.constant("probe" as const),

@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { findingsOf } from "../../src/agent/admin/doctor/findings.js";
+import { memberWarnings } from "../../src/peer/member-warnings.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { machineOf } from "../../src/verification/faults/crowded-machines.js";
 
@@ -124,8 +125,8 @@ function congested(): Simulator {
 test("`gossip doctor` reports a peer's congestion warning, and advises checking the CPU load", () => {
   const { peer, address } = congested().peers.find(seesCongestion);
   // Build the peer's diagnostic report by hand, because collecting a complete report needs real network ports.
-  const { warnings } = peer.runtime.engine;
-  const report = { warnings, askedAt: 0, answeredAt: 0, unreachable: [], queues: {} };
+  const warningDetails = memberWarnings(peer.runtime.engine, peer.runtime.features);
+  const report = { warningDetails, askedAt: 0, answeredAt: 0, unreachable: [], queues: {} };
   const examined = new Map([[address, { type: "reported", report, sentAt: 0, receivedAt: 0 }]]);
   const findings = findingsOf(peer.details(), examined);
   expect(findings.filter(({ check }) => check === "warning")).toMatchObject([

@@ -80,6 +80,6 @@ testEach({ quick: [[12, false]], slow: [[64, true]] })(
     expect(reader.runtime.features.registry.core.ownersOf("t", "key").size).toBe(1);
     expect(owner.stats().queues.links.length > 12).toBe(isDirect);
     const announced = reader.runtime.engine.capabilitiesOf(owner.address);
-    expect((announced & CAPABILITIES.registryBundles) !== 0).toBe(isDirect);
+    expect((announced & CAPABILITIES.directLinks) !== 0).toBe(isDirect);
   },
 );

@@ -4,7 +4,6 @@
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { CAPABILITIES, OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { json } from "../../src/index.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { MessagesNet } from "../support/messages-net.js";
@@ -110,22 +109,16 @@ test("a subscription that is announced ahead of normal replication survives its 
   expect(core.registry.keys("topics")).toEqual(["b"]);
 });
 
-test.each([
-  [1, "a current member", OWN_CAPABILITIES],
-  [0, "an older release", OWN_CAPABILITIES & ~CAPABILITIES.topicOrder],
-])(
-  "a peer sends %i frame(s) to announce a new subscription ahead of normal replication, if the receiver is %s",
-  (count, _, capabilities) => {
-    const net = new MessagesNet(1);
-    net.link(0, net.add(), capabilities);
-    net.subscribe(0);
-    const [{ core, pipes }] = net.nodes;
-    core.registry.sendAhead(pipes.get(1).linkId);
-    core.registry.sendAhead(pipes.get(1).linkId);
-    net.run(10);
-    expect(net.frames.filter(({ type }) => type === "registry-ahead")).toHaveLength(count);
-  },
-);
+test("a peer sends one frame to announce a new subscription ahead of normal replication", () => {
+  const net = new MessagesNet(1);
+  net.link(0, net.add());
+  net.subscribe(0);
+  const [{ core, pipes }] = net.nodes;
+  core.registry.sendAhead(pipes.get(1).linkId);
+  core.registry.sendAhead(pipes.get(1).linkId);
+  net.run(10);
+  expect(net.frames.filter(({ type }) => type === "registry-ahead")).toHaveLength(1);
+});
 
 test("a pattern subscriber that keeps reading loses no message of a burst that is larger than its queue", async () => {
   const { sim, got } = await burst(20_000, { maxQueuedMessages: 12_000 });

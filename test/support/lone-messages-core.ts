@@ -30,8 +30,6 @@ export class LoneMessagesCore {
   /** The neighbours of each member, by address. */
   overlay: Readonly<Record<string, readonly string[]>> = {};
   neighbours: ReadonlySet<string> = new Set([OTHER]);
-  /** The capability bits, by address, of members that lack some of this release's capabilities. */
-  readonly capabilities = new Map<string, number>();
   liveMembers = new Map([[OTHER, { generation: GENERATION, capabilities: OWN_CAPABILITIES }]]);
   now = 1_000;
 
@@ -45,7 +43,7 @@ export class LoneMessagesCore {
           address: OWN,
           generation: () => GENERATION,
           generationOf: (address) => this.generations.get(address) ?? GENERATION,
-          capabilitiesOf: (address) => this.capabilities.get(address) ?? OWN_CAPABILITIES,
+          capabilitiesOf: () => OWN_CAPABILITIES,
           liveMembers: () => this.liveMembers,
           overlay: () => new Map(Object.entries(this.overlay)),
           wallMs: (now) => now,
@@ -67,7 +65,7 @@ export class LoneMessagesCore {
   }
 
   /** Notifies the core that a link to `address` is ready. */
-  link(linkId = 1, address = OTHER, capabilities = 3) {
+  link(linkId = 1, address = OTHER, capabilities = OWN_CAPABILITIES) {
     return this.tell("onLinkReady", { linkId, address, process: 2, capabilities });
   }
 
@@ -152,7 +150,6 @@ export function runOf({
     first: 1,
     batches,
     isSpare: false,
-    isPacked: true,
     ...run,
   };
 }

@@ -15,7 +15,7 @@ import type { MemberEvent } from "../../src/membership/core/table/member.js";
 import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
 import type { TableChange } from "../../src/membership/core/table/membership-table.js";
 import { wholeRecord } from "../../src/membership/core/table/own-member.js";
-import { olderHello } from "./older-hello.js";
+import { CLUSTER_IDS, helloOf } from "./hello.js";
 import { seededRandom } from "./seeded-random.js";
 
 /** An arbitrary start time. It is not 0, so that code which assumes that time starts at 0 fails. */
@@ -140,6 +140,7 @@ export class LoneNode {
         probeTimeoutMs: 500,
         random: seededRandom(1),
         uniqueId: () => 1,
+        clusterIds: CLUSTER_IDS,
         observer: onTableChange === undefined ? undefined : { onTableChange },
       },
       this.now,
@@ -154,7 +155,7 @@ export class LoneNode {
     const linkId = this.#lastInboundId;
     const peer = this.#peerOn(linkId, address);
     this.#handle({ type: "link-accepted", linkId });
-    peer.sends({ ...olderHello(address, generation), cluster, clock });
+    peer.sends({ ...helloOf(address, generation), cluster, clock });
     return peer;
   }
 
@@ -167,7 +168,7 @@ export class LoneNode {
     const linkId = this.#outbound.get(address);
     if (linkId === undefined) throw new Error(`no link was opened to ${address}`);
     const peer = this.#peerOn(linkId, address);
-    peer.sends(olderHello(address, GENERATION));
+    peer.sends(helloOf(address, GENERATION));
     return peer;
   }
 

@@ -96,7 +96,7 @@ export async function claimAsStandIn(
 
 /**
  * Records this stand-in's due time at the owner, and returns whether another stand-in has already recorded the same
- * time. The record is an ordinary claim under a special key, so that owners on older releases store it too.
+ * time. The record is an ordinary claim under a special key.
  */
 async function isDueElsewhere(
   peer: Peer,

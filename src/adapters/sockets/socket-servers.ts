@@ -1,6 +1,5 @@
 // The transport between socket.io servers. The registry records which members have each namespace. Messages are sent on
-// a topic without retention, and responses are sent as requests. Members that run the older gossip release 070bc21
-// support neither the registry nor topics without retention.
+// a topic without retention, and responses are sent as requests.
 
 import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
@@ -17,18 +16,6 @@ import { type PendingCall, RESPONSE, SocketResponses } from "./socket-responses.
 
 const TABLE = "socket.io";
 const TOPIC = "socket.io/direct";
-/**
- * The topic that socket.io servers on the older gossip release 070bc21 use. It retains messages. Those servers discover
- * each other by sending the query `HAS_NAMESPACE` to all members.
- */
-const OLDER_TOPIC = "socket.io";
-const HAS_NAMESPACE = "socket.io has namespace";
-/**
- * The prefix of a socket.io server's uid on gossip releases after 070bc21. While the cluster has older members, such a
- * server also publishes each message on `OLDER_TOPIC`, so that older servers receive it. Newer servers recognise these
- * duplicates by the prefix, and skip them.
- */
-const UID_PREFIX = "gossip ";
 
 /**
  * The key under which a peer stores its current socket.io server. The symbol is global because a hot reload may create
@@ -74,12 +61,11 @@ export class SocketServers {
   readonly #host: AdapterHost;
   /** All namespaces share one topic, because clients may open any number of namespaces. */
   readonly #topic: Topic;
-  readonly #olderTopic: Topic;
   /** Records which members have each namespace. */
   readonly #namespaces: RegistryTable;
   readonly #calls: SocketResponses["calls"];
   readonly #receivers = new Map<string, Receiver>();
-  readonly #uid = UID_PREFIX + randomBytes(6).toString("base64");
+  readonly #uid = randomBytes(6).toString("base64");
   readonly #assembly = new Assembly();
   /** For each member with a request in flight, the encoded responses that are queued behind that request. */
   readonly #responses = new Map<string, string[]>();
@@ -87,7 +73,6 @@ export class SocketServers {
   readonly #receive = keepContext((message: ClusterMessage): void => {
     this.#receivers.get(keyOf(message.nsp))?.receive(message);
   });
-  #older: { readonly among: unknown; readonly addresses: ReadonlySet<string> } | undefined;
   #lastId = 0;
   #queuedBytes = 0;
   #hasGreeted = false;
@@ -101,7 +86,6 @@ export class SocketServers {
     this.#peer = peer;
     this.#host = new AdapterHost(peer);
     this.#topic = peer.topic(TOPIC, { retain: false });
-    this.#olderTopic = peer.topic(OLDER_TOPIC);
     this.#namespaces = this.#host.registryTable(TABLE);
     this.#begin();
     const responses =
@@ -151,15 +135,6 @@ export class SocketServers {
     if (peer.isEnding) return new Set();
     const having = new Set(this.#namespaces.ownersOf(keyOf(name)));
     having.delete(peer.address);
-    const older = this.#olderMembers();
-    if (older.size === 0) return having;
-    await peer.callOut("asking older members for socket.io servers", async () => {
-      const where = ({ address }: { address: string }): boolean => older.has(address);
-      for await (const reply of peer.ask(HAS_NAMESPACE, Buffer.from(name), { where })) {
-        if (reply.type === "answered" && (reply.value as Uint8Array)?.[0] === 1)
-          having.add(reply.from);
-      }
-    });
     return having;
   }
 
@@ -189,8 +164,7 @@ export class SocketServers {
     while (waiting.length > 0) {
       const batch = waiting.splice(0, MAX_BATCH);
       await this.#peer.callOut(what, () => {
-        const texts = this.#olderMembers().has(address) ? batch : [`[${batch.join()}]`];
-        const pieces = texts.flatMap((text) => this.#piecesOf(text));
+        const pieces = this.#piecesOf(`[${batch.join()}]`);
         return Promise.all(
           pieces.map((piece) => this.#peer.request(address, RESPONSE, piece, options)),
         );
@@ -202,12 +176,7 @@ export class SocketServers {
   #send(text: string): Promise<unknown> {
     if (this.#queuedBytes > MAX_QUEUED_BYTES)
       throw new Error(`${MAX_QUEUED_BYTES} bytes are waiting already: emit less`);
-    const hasOlder = this.#olderMembers().size > 0;
-    const sends: Promise<string>[] = [];
-    for (const piece of this.#piecesOf(text)) {
-      sends.push(this.#topic.send(piece));
-      if (hasOlder) sends.push(this.#olderTopic.send(piece));
-    }
+    const sends = this.#piecesOf(text).map((piece) => this.#topic.send(piece));
     const { length } = text;
     this.#queuedBytes += length;
     return Promise.all(sends).finally(() => {
@@ -218,15 +187,6 @@ export class SocketServers {
   #piecesOf(text: string): Uint8Array[] {
     this.#lastId += 1;
     return piecesOf(Buffer.from(text), this.#lastId, this.#peer.limits.maxPayloadBytes);
-  }
-
-  #olderMembers(): ReadonlySet<string> {
-    const among = this.#peer.members();
-    if (this.#older?.among !== among) {
-      const isOlder = (address: string): boolean => this.#host.predatesRegistry(address);
-      this.#older = { among, addresses: new Set([...among.keys()].filter(isOlder)) };
-    }
-    return this.#older.addresses;
   }
 
   #announce(key: string, isPresent: boolean): void {
@@ -240,9 +200,6 @@ export class SocketServers {
   #begin(): void {
     const peer = this.#peer;
     const removals = [
-      peer.handle(HAS_NAMESPACE, {}, (name) => {
-        return Uint8Array.of(this.#receivers.has(keyOf(Buffer.from(name).toString())) ? 1 : 0);
-      }),
       this.#namespaces.observe((_key, owner, value) => {
         if (value !== undefined && owner !== peer.address) this.#warmUpTopic();
       }),
@@ -256,8 +213,7 @@ export class SocketServers {
     });
     const subscription = this.#topic.subscribe({ signal });
     inEmptyContext(() => {
-      void this.#follow(subscription, false);
-      void this.#follow(this.#olderTopic.subscribe({ signal }), true);
+      void this.#follow(subscription);
     });
     const onStarted = (): void => {
       this.starting = undefined;
@@ -277,7 +233,7 @@ export class SocketServers {
     queueMicrotask(() => void this.#topic.send(NOTHING).catch(() => {}));
   }
 
-  async #follow(events: Subscription<Uint8Array>, isOlderTopic: boolean): Promise<void> {
+  async #follow(events: Subscription<Uint8Array>): Promise<void> {
     const what = "receiving from another socket.io server";
     for await (const event of events) {
       const { from } = event;
@@ -286,10 +242,9 @@ export class SocketServers {
         if (event.type === "gap" && event.missed > 0)
           throw new Error(`${event.missed} messages of ${from} were lost (${event.reason})`);
         if (event.type !== "message") return;
-        const bytes = this.#assembly.add(isOlderTopic ? `${from} older` : from, event.value);
+        const bytes = this.#assembly.add(from, event.value);
         if (bytes === undefined) return;
         const message = decodeMessage(bytes) as ClusterMessage;
-        if (isOlderTopic && message.uid.startsWith(UID_PREFIX)) return;
         message.uid = from;
         this.#receive(message);
       });

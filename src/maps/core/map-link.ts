@@ -51,11 +51,6 @@ interface Offer {
   readonly id: MapId;
   /** The version vector that the remote peer announced for this map: the latest sequence number of each writer. */
   readonly seqs: Map<number, number>;
-  /**
-   * Set if the remote peer abandoned a transfer of this map. Release 0.2.0 abandons a multi-frame transfer when the
-   * next fetch request arrives. When we retry such a transfer, we therefore request no other map until it completes.
-   */
-  wasDropped?: boolean;
 }
 
 /** A pending fetch, with the part of its answer that has arrived so far. */
@@ -172,8 +167,7 @@ export class MapLink extends ReplicaLink<Fetch> {
    */
   fetchMore(isBusy: (text: string) => boolean, now: number): void {
     for (const offer of now < this.pausedUntilMs ? [] : this.#unchecked) {
-      const isHeldBack = this.#lastFetch?.offer.wasDropped === true;
-      if (isHeldBack || this.#askedBytes >= MAX_ASKED_BYTES) return;
+      if (this.#askedBytes >= MAX_ASKED_BYTES) return;
       const { id, seqs } = offer;
       const text = mapIdKey(id);
       if (this.fetches.has(text) || (offer !== this.#marker && isBusy(text))) continue;
@@ -217,7 +211,6 @@ export class MapLink extends ReplicaLink<Fetch> {
     this.#hasAnswered = true;
     for (const earlier of this.fetches.values()) {
       if (earlier === fetch) break;
-      earlier.offer.wasDropped = true;
       this.#unchecked.add(earlier.offer);
       this.#endFetch(earlier);
     }

@@ -192,23 +192,3 @@ test("a peer clears its map fetch timer when its only link closes during the fet
   net.run(1);
   expect(reader.nextAtMs()).toBe(Infinity);
 });
-
-test("a peer finishes retrying a map transfer that a release 0.2.0 sender abandoned before it fetches other maps", () => {
-  const net = new MessagesNet(2);
-  const [large, small, later] = ["large", "small", "later"].map((name) => ({
-    name,
-    lifetimeMs: 0,
-  }));
-  const heads = [{ writer: 1, seq: 1, keptMs: 0 }];
-  const deliver = (type, id, hasMore?) =>
-    net.deliver(0, 1, { type, id, heads, entries: [], hasMore });
-  const fetched = () => net.frames.flatMap(({ type, id }) => (type === "map-fetch" ? id : []));
-  deliver("map-heads", large);
-  deliver("map-heads", small);
-  deliver("map-page", large, true);
-  deliver("map-page", small);
-  deliver("map-heads", later);
-  expect(fetched()).toEqual([large, small, large]);
-  deliver("map-page", large);
-  expect(fetched()).toEqual([large, small, large, later]);
-});

@@ -2,9 +2,8 @@
 // Neighbours announce their heads (version vectors) on each new link and after each change, and a member that is behind
 // fetches exactly what it lacks. Idle maps send nothing.
 
-import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
-import { CapableMembers } from "../../mesh/core/capable-members.js";
+import { LiveMembers } from "../../mesh/core/live-members.js";
 import { ReplicaLinks } from "../../mesh/core/replica-links.js";
 import type {
   Service,
@@ -48,13 +47,12 @@ export interface MapsListener extends StoreListener {
 
 /** Replicates one peer's maps with its neighbours. */
 export class Maps implements Service<MapFrame> {
-  readonly capability = CAPABILITIES.maps;
   readonly store: MapStore;
   readonly #context: ServiceContext;
   readonly #listener: MapsListener;
   readonly #wallMs: (now: number) => number;
   readonly #sleep: SleepWatch;
-  readonly #members: CapableMembers;
+  readonly #members: LiveMembers;
   readonly #links: ReplicaLinks<MapLink>;
   /**
    * The local writes since the last `update`, which normally pushes them to the neighbours. If the writes exceed
@@ -101,7 +99,7 @@ export class Maps implements Service<MapFrame> {
     this.#wallMs = wallMs;
     this.#context = context;
     this.#listener = listener;
-    this.#members = new CapableMembers(context, this.capability);
+    this.#members = new LiveMembers(context.membership);
     const onChange = (): void => listener.onProgress();
     this.#links = new ReplicaLinks(context, {
       open: (link, now) => this.#open(link, now),
@@ -139,9 +137,9 @@ export class Maps implements Service<MapFrame> {
     return this.#merge(saved, now);
   }
 
-  /** Returns the other live members that support maps, each with its generation. */
-  members(now: number): ReadonlyMap<string, number> {
-    this.#members.update(now);
+  /** Returns the other live members, each with its generation. */
+  members(): ReadonlyMap<string, number> {
+    this.#members.update();
     return this.#members.generations;
   }
 
@@ -164,7 +162,7 @@ export class Maps implements Service<MapFrame> {
    * begins to leave. The returned function reports `lacking`, the neighbours that still miss some of the contents, and
    * `progress`, a counter that grows whenever a neighbour receives a complete map or a transfer frame.
    */
-  handOver(now: number): (now: number) => { lacking: string[]; progress: number } {
+  handOver(now: number): () => { lacking: string[]; progress: number } {
     const held = Array.from(
       this.store.tables.values(),
       (table) => [table, table.heads(now)] as const,
@@ -176,8 +174,8 @@ export class Maps implements Service<MapFrame> {
     const maxPages =
       this.#pagesTaken + (this.#links.used.size + 1) * (this.store.byteLength / PAGE_BYTES);
     let count = 0;
-    return (at) => {
-      const members = this.members(at);
+    return () => {
+      const members = this.members();
       // If no neighbours are known yet, wait for all members. When membership runs in a worker thread, the member list
       // arrives before the first list of neighbours.
       const { neighbours } = this.#members;
@@ -255,7 +253,7 @@ export class Maps implements Service<MapFrame> {
     return ({ linkId }: ReadyLink, frame: MapFrame, now: number): void => {
       const link = this.#links.use(linkId, now);
       if (link === undefined) return;
-      this.#members.update(now);
+      this.#members.update();
       const { clockMs } = frame;
       const lateMs =
         clockMs === undefined ? 0 : this.#sleep.onClock(link.process, clockMs, !link.hasClock, now);
@@ -323,7 +321,7 @@ export class Maps implements Service<MapFrame> {
   }
 
   #followMembers(now: number): void {
-    this.#members.update(now);
+    this.#members.update();
     this.#links.follow(this.#members.neighbours, now);
   }
 

@@ -134,8 +134,8 @@ export function readRecord(
 
 /**
  * Returns the cause of a member's failure and the address of the member that declared the failure. Returns undefined if
- * that address is missing or malformed. A bad address does not invalidate the record, because older releases skip these
- * fields and would accept the record.
+ * that address is missing or malformed. A bad address does not invalidate the record, because the note only
+ * informs operators.
  */
 function failureNoteOf(
   { failureCause, declaredBy }: ReadRecord,
@@ -151,7 +151,7 @@ function failureNoteOf(
  */
 function recordOf(read: ReadRecord, status: RecordStatus): SentRecord {
   const { address, generation, incarnation, version, name, expiresAt, sinceVersion } = read;
-  // Ignore the metadata and metadata changes of a dead member, which earlier releases still send.
+  // Ignore the metadata and metadata changes of a dead member.
   const isLive = status === "live";
   return {
     address,

@@ -13,6 +13,7 @@ import type { Member, MemberDetail } from "./table/member.js";
 import type { MemberCapabilities } from "./table/member-capabilities.js";
 import type { MemberRecord } from "./table/member-record.js";
 import { isMember } from "./table/member-views.js";
+import type { MembershipTable } from "./table/membership-table.js";
 import type { CodedSymbol } from "./table/sketch.js";
 import type { TableEntry } from "./table/table-entry.js";
 import type { Wiring } from "./wiring.js";
@@ -116,6 +117,11 @@ export class NodeView {
   /** The optional protocol features that each member supports, besides membership itself. */
   get capabilities(): MemberCapabilities {
     return this.#parts.capabilities;
+  }
+
+  /** The overlay graph, as our member list defines it. */
+  get graph(): Pick<MembershipTable, "overlay" | "neighbours"> {
+    return this.#parts.table;
   }
 
   /** The ids of our cluster, the current one first; empty until we are part of one. */

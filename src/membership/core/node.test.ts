@@ -1,10 +1,10 @@
 // Tests how a node handles its inputs and the application's calls.
 
 import { expect, test } from "vitest";
+import { helloOf } from "../../../test/support/hello.js";
 import { forged, GENERATION, LoneNode } from "../../../test/support/lone-node.js";
 import { ALICE, BOB } from "../../../test/support/lone-parts.js";
 import { addressOf } from "../../../test/support/native-records.js";
-import { olderHello } from "../../../test/support/older-hello.js";
 
 test("forget() with the peer's own address is a no-op, even after the peer has left", () => {
   const lone = new LoneNode();
@@ -66,7 +66,7 @@ test("a peer's estimate of the cluster's time counts all links from one IP addre
         type: "frame",
         linkId,
         remoteIp,
-        frame: { ...olderHello(addressOf(10 + index), GENERATION), clock },
+        frame: { ...helloOf(addressOf(10 + index), GENERATION), clock },
       },
       now,
     );

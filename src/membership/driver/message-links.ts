@@ -6,8 +6,7 @@ import type { ReadyLink } from "../core/links/link-details.js";
 
 /**
  * Frames that carry application messages have their own rate limit: this factor times `maxFramesPerSecond`. That limit
- * is higher than for other frames, because sequential requests need one frame each. Older peers, which lack the
- * `requestHeaders` capability, do not apply the factor.
+ * is higher than for other frames, because sequential requests need one frame each.
  */
 export const MESSAGE_FRAMES_FACTOR = 25;
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
+import { helloOf } from "../../../test/support/hello.js";
 import { forged, LoneNode } from "../../../test/support/lone-node.js";
 import { addressOf } from "../../../test/support/native-records.js";
-import { olderHello } from "../../../test/support/older-hello.js";
 import { UNREACHABLE_TRANSPORT } from "../../../test/support/unreachable-transport.js";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
 import { CallerAccounts } from "../../base/core/throttling/caller-accounts.js";
@@ -15,7 +15,7 @@ import type { Hello } from "../core/links/frames.js";
 import { NativeDriver } from "./native-driver.js";
 
 const NOTHING = (): void => {};
-const HELLO: Hello = { ...olderHello("10.0.0.9:7946", 1), clock: 1 };
+const HELLO: Hello = { ...helloOf("10.0.0.9:7946", 1), clock: 1, isMerging: true };
 
 /** Builds a driver whose clock is frozen at `nowMs`. */
 function driverAt(nowMs: number, limits = DEFAULT_LIMITS) {

@@ -20,8 +20,7 @@ export interface Membership {
   generationOf(address: string): number;
   /**
    * The optional protocol features that a member supports, as a sum of `CAPABILITIES` flags. Returns 0 for an address
-   * that is not a live member of the native protocol. A member whose metadata lists no capabilities counts as
-   * supporting requests and topics until its hello arrives.
+   * that is not a live member of the native protocol.
    */
   capabilitiesOf(address: string): number;
   /**
@@ -29,12 +28,12 @@ export interface Membership {
    * capabilities.
    */
   liveMembers(): ReadonlyMap<string, LiveMember>;
-  /** Returns the overlay graph, restricted to the members that support requests. A call may rebuild the whole graph. */
+  /** Returns the overlay graph. A call may rebuild the whole graph. */
   overlay(): Overlay;
   /** The wall-clock time, in milliseconds since the start of 2024. */
   wallMs(now: number): number;
   /** The wall-clock time, taken as the median of our clock and the clocks of linked members. */
   commonMs(now: number): number;
-  /** Our neighbours, whatever their capabilities. The set is replaced when they change. */
+  /** Our neighbours. The set is replaced when they change. */
   neighbours(): ReadonlySet<string>;
 }

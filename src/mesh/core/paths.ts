@@ -2,7 +2,6 @@
 // like any link. It opens only after an offer has been accepted over its route, so it never opens to a member that
 // crashed before the offer. A tunnel closes when a direct link becomes ready, and sends nothing while it is idle.
 
-import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { FIRST_TUNNEL_ID, LINK_CHECK_MS } from "./ready-links.js";
 import type { Service, ServiceContext, ServiceFacts, ServiceFrames } from "./service.js";
@@ -142,7 +141,7 @@ export class Paths implements Service<TunnelFrame> {
   }
 
   #onWanted(address: string, now: number): void {
-    const { membership, random, send, report } = this.#context;
+    const { membership, random, send } = this.#context;
     const tunnel = this.#to(address).at(-1);
     if (tunnel !== undefined) {
       if (now - tunnel.sentAtMs >= LINK_CHECK_MS) this.send(tunnel, undefined, now);
@@ -153,12 +152,10 @@ export class Paths implements Service<TunnelFrame> {
     this.#searches.set(address, search);
     if (now < search.dueAtMs) return;
     search.dueAtMs = now + SEARCH_AFTER_MS;
-    report({ type: "member-unreached", address }, now);
-    if ((membership.capabilitiesOf(address) & CAPABILITIES.tunnels) === 0) return;
     // Each attempt to open a tunnel sends offers to the member over several routes. Keep the previous attempt's offer
     // IDs, because the member's acceptance may still arrive over a slow connection.
     search.offers = search.offers.slice(-WAYS_TRIED_AT_ONCE);
-    for (const [link, way] of routesToTry(this.#context, address, CAPABILITIES.tunnels)) {
+    for (const [link, way] of routesToTry(this.#context, address)) {
       const id = Math.floor(random() * 2 ** 52);
       search.offers.push(id);
       send(link.linkId, { type: "tunnel-offer", id, route: [membership.address, ...way, address] });
@@ -187,7 +184,7 @@ export class Paths implements Service<TunnelFrame> {
   #forward(source: ReadyLink, frame: TunnelFrame, next: string): void {
     const { links, hasRoom, send } = this.#context;
     const link = links.directTo(next);
-    if (link !== undefined && (link.capabilities & CAPABILITIES.tunnels) !== 0) {
+    if (link !== undefined) {
       if (hasRoom(link.linkId)) return send(link.linkId, frame);
       const bytes = (this.#backlogs.get(link.linkId) ?? 0) + (frame.data?.length ?? 0);
       this.#backlogs.set(link.linkId, bytes + FRAME_OVERHEAD_BYTES);

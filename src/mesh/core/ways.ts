@@ -30,17 +30,15 @@ export function shortestRoutes(
 }
 
 /**
- * Yields a few routes to a member, each starting on a different random link. Only members that have the capability are
- * used as relays.
+ * Yields a few routes to a member, each starting on a different random link.
  */
 export function* routesToTry(
   { membership, links, random }: ServiceContext,
   address: string,
-  capability: number,
 ): Generator<[ReadyLink, Way]> {
   const overlay = membership.overlay();
   const canRelay = (each: string): boolean =>
-    each !== membership.address && (membership.capabilitiesOf(each) & capability) !== 0;
+    each !== membership.address && membership.statusOf(each) === "live";
   const linked = links.addressesWhere((link) => link.address !== address && canRelay(link.address));
   for (let tried = 0; tried < WAYS_TRIED_AT_ONCE && linked.length > 0; tried++) {
     const first = linked.splice(randomIndex(linked.length, random), 1);

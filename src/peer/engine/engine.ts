@@ -46,7 +46,6 @@ export const OPERATIONS = {
   self: { kind: "cached", isProperty: true },
   isAlone: { kind: "cached", isProperty: true },
   whyUnlisted: { kind: "cached", isProperty: true },
-  nonOwners: { kind: "cached" },
   isListComplete: { kind: "cached", isProperty: true },
   warnings: { kind: "read", isProperty: true },
   healthScore: { kind: "read", isProperty: true },
@@ -171,18 +170,9 @@ export abstract class Engine {
     return this.native?.healthScore ?? 0;
   }
 
-  /**
-   * Whether the member may be chosen as the owner of keys. In the native protocol, this is false for legacy peers, and
-   * normally also for members that do not support requests.
-   */
+  /** Whether the member may be chosen as the owner of keys. In the native protocol, legacy peers may not. */
   mayOwn(address: string): boolean {
-    return address === this.address || this.native?.capabilities.mayOwn(address) !== false;
-  }
-
-  /** The live members that may not own keys. */
-  nonOwners(): ReadonlySet<string> {
-    const addresses = this.members().map((member) => member.address);
-    return new Set(addresses.filter((address) => !this.mayOwn(address)));
+    return this.native === undefined || this.capabilitiesOf(address) !== 0;
   }
 
   /**

@@ -216,10 +216,10 @@ export class NativeEngine extends Engine {
       generationOf: (address) => native.recordOf(address)?.generation ?? 0,
       capabilitiesOf: (address) => native.capabilities.of(address),
       liveMembers: () => native.capabilities.live(),
-      overlay: () => native.capabilities.requestOverlay(),
+      overlay: () => native.graph.overlay(),
       wallMs: (now) => native.wallMs(now),
       commonMs: (now) => native.commonMs(now),
-      neighbours: () => native.capabilities.neighbours(),
+      neighbours: () => native.graph.neighbours(),
       statusOf: (address) => {
         if (native.lists(address)) return "live";
         const member = this.detail(address);

@@ -62,10 +62,10 @@ export class WorkerEngine {
       // `checkWake` is a no-op in the application's thread, because the worker thread checks its own timers.
       checkWake: () => {},
       capabilitiesOf: (address) => this.#capabilitiesOf(address),
-      // Callers call `mayOwn` for every member in a loop. So fetch all members that are barred from owning keys in a
-      // single call to the worker.
       mayOwn: (address) =>
-        this.#final ? proxy.detail(address)?.dialect === "native" : !proxy.nonOwners().has(address),
+        this.#final
+          ? proxy.detail(address)?.dialect === "native"
+          : this.#capabilitiesOf(address) !== 0,
       forget: (address) => {
         forget(address);
         this.#seeOwnWrite();

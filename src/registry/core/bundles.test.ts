@@ -2,7 +2,6 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { encodeMessage, wholeCodec } from "../../../test/support/mesh-core.js";
 import { MessagesNet } from "../../../test/support/messages-net.js";
-import { CAPABILITIES, OWN_CAPABILITIES } from "../../base/core/capabilities.js";
 import { RejectionCounter } from "../../base/core/rejection.js";
 import { bundled, unbundled } from "./bundles.js";
 import { MAX_ENTRY_BYTES } from "./registry-frames.js";
@@ -58,15 +57,6 @@ it("all registry entries are replicated even if they are too large in total for 
   const net = new MessagesNet(2);
   claim(net, 64, new Uint8Array(MAX_ENTRY_BYTES / 32));
   expect(net.nodes[1].core.registry.keyCount("t")).toBe(64);
-});
-
-it("a member that joins without support for bundles (batches of registry entries) receives each entry as a separate change", () => {
-  const net = new MessagesNet(1);
-  claim(net, 64, Uint8Array.of(1));
-  net.link(0, net.add(), OWN_CAPABILITIES & ~CAPABILITIES.registryBundles);
-  net.run(1_000);
-  claim(net, 64, Uint8Array.of(2));
-  expect(sentIn(net)).toHaveLength(128);
 });
 
 it("the registry codec rejects a bundle (a batch of entries) if its unpacked entries together exceed the size limit of one entry", () => {

@@ -77,10 +77,7 @@ export class DirectMembers {
   #findFollowers(): string[] {
     const others = this.#context.membership.liveMembers();
     if (this.addresses === undefined && others.size >= FULL_MESH_MEMBERS) return [];
-    const sorted = [...others]
-      .filter(([, { capabilities }]) => (capabilities & CAPABILITIES.registry) !== 0)
-      .map(([address]) => address)
-      .sort();
+    const sorted = [...others.keys()].sort();
     const later = sorted.filter((address) => address > this.#context.membership.address);
     return [...later, ...sorted].slice(0, FOLLOWERS);
   }
@@ -90,10 +87,8 @@ export class DirectMembers {
     const others = membership.liveMembers();
     if (others.size < FULL_MESH_MEMBERS || !hasRoomForDirectLinks(limits)) return undefined;
     if (others.size >= Math.min(MAX_DIRECT_MEMBERS, limits.maxLinks / 2)) return undefined;
-    // Use direct links only if all members have the `registryBundles` capability, because older releases do not flag
-    // changes that need relaying. A member whose limits are too low for direct links also withholds this capability.
     for (const { capabilities } of others.values())
-      if ((capabilities & CAPABILITIES.registryBundles) === 0) return undefined;
+      if ((capabilities & CAPABILITIES.directLinks) === 0) return undefined;
     return new Set(others.keys());
   }
 }

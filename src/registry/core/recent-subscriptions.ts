@@ -6,7 +6,6 @@
 // ahead and that the copy does not contain yet. Those subscriptions are never written into the copy, so replication and
 // confirmations do not depend on them.
 
-import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { pageAt } from "../../mesh/core/transfer-window.js";
 import { latestOf, type OwnerEntries } from "./owner-entries.js";
@@ -105,7 +104,7 @@ export class RecentSubscriptions {
    */
   send(link: ReadyLink, owner: string): void {
     const recent = this.#byOwner.get(owner);
-    if (recent === undefined || (link.capabilities & CAPABILITIES.topicOrder) === 0) return;
+    if (recent === undefined) return;
     const { context, index } = this.#parts;
     const { generation, entries, round, sentRounds } = recent;
     const sentRound = sentRounds.get(link) ?? 0;

@@ -1,7 +1,7 @@
 // What the registry's parts need from the peer around them.
 
 import type { RejectionReason } from "../../base/core/rejection.js";
-import type { CapableMembers } from "../../mesh/core/capable-members.js";
+import type { LiveMembers } from "../../mesh/core/live-members.js";
 import type { Membership } from "../../mesh/core/member-lookup.js";
 import type { DirectMembers } from "./direct-members.js";
 import type { RegistryFrame } from "./registry-frames.js";
@@ -11,7 +11,7 @@ export interface RegistryContext extends Pick<Membership, "statusOf"> {
   readonly address: string;
   readonly blocked: ReadonlySet<string>;
   readonly maxMembers: number;
-  readonly members: CapableMembers;
+  readonly members: LiveMembers;
   readonly direct: DirectMembers;
   generation(): number;
   /** The wall-clock time, in milliseconds since 2024. */

@@ -214,9 +214,7 @@ export class RegistryCopies {
     // must relay a later change, because the owner's direct send evidently failed.
     if (source.address !== head.owner)
       return from > 0 || context.direct.addresses === undefined || !links.reaches([head.owner]);
-    // Older releases do not set `isRelayed`. For changes from such a sender, relay unless we have a link to every
-    // member.
-    return source.takesBundles ? isRelayed : !links.reachesAll;
+    return isRelayed;
   }
 
   #apply({ head, from, changes: given }: Delta, needsRelay: boolean, now: number): void {

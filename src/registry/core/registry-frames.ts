@@ -29,7 +29,7 @@ export interface Sibling {
 
 /**
  * A registry change as it is sent on a link. `siblings` packs in further changes whose keys differ from this key only
- * in their numeric prefix. `siblings` is used only if the receiver has the capability `registryBundles`.
+ * in their numeric prefix.
  */
 export interface Bundle extends Change {
   readonly siblings?: readonly Sibling[];

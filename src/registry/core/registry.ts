@@ -2,12 +2,11 @@
 // the owner writes its entries, so there are no conflicts and no tombstones. An idle or empty registry sends nothing.
 
 import { textOfBytes } from "../../base/core/byte-text.js";
-import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { GossipError } from "../../base/core/errors.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { FULL_MESH_MEMBERS } from "../../membership/core/table/rings.js";
-import { CapableMembers } from "../../mesh/core/capable-members.js";
 import type { Spares } from "../../mesh/core/confirmation.js";
+import { LiveMembers } from "../../mesh/core/live-members.js";
 import type {
   Service,
   ServiceContext,
@@ -45,7 +44,6 @@ const LINGER_MS = 100;
 
 /** One peer's registry: its own entries, its copies of other members' entries, and their replication. */
 export class Registry extends RegistryIndex implements Service<RegistryFrame> {
-  readonly capability = CAPABILITIES.registry;
   readonly timesOutAlone = true;
   readonly #context: RegistryContext;
   readonly #own: OwnerEntries;
@@ -99,7 +97,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       ...mesh,
       ...membership,
       maxMembers: mesh.limits.maxMembers,
-      members: new CapableMembers(mesh, this.capability),
+      members: new LiveMembers(membership),
       direct: new DirectMembers(mesh),
     };
     this.#context = context;
@@ -340,7 +338,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   #followMembers(now: number): void {
-    const hasChanged = this.#context.members.update(now);
+    const hasChanged = this.#context.members.update();
     const generation = this.#context.generation();
     // A clock correction gives this peer a new generation. Other members then drop their copies of our entries, so
     // announce the entries again.

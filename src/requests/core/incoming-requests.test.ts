@@ -53,25 +53,6 @@ describe("a request to one member", () => {
     expect(answer(lone, serveId)).toMatchObject([{ type: "send", linkId: 1 }]);
     expect(lone.hear(requestOf(1), 2)).toMatchObject([{ type: "send", linkId: 2 }]);
   });
-
-  test("a member that reuses another member's odd request id (as older releases send) does not get that request's cached answer", () => {
-    const lone = serving();
-    lone.link(2, THIRD);
-    answer(lone, served(lone.hear(requestOf(1)))[0] ?? 0);
-    const effects = lone.hear(requestOf(1), 2);
-    expect(sent(effects)).toEqual([]);
-    expect(served(effects)).toHaveLength(1);
-  });
-
-  test("a request with an odd id (as older releases send) cannot be cancelled or acknowledged by a member other than its sender", () => {
-    const lone = serving();
-    lone.link(2, THIRD);
-    const [serveId = 0] = served(lone.hear(requestOf(1)));
-    expect(lone.hear({ type: "cancel", process, id: 1 }, 2)).toEqual([]);
-    answer(lone, serveId);
-    lone.hear(requestOf(3, { ended: [1] }), 2);
-    expect(served(lone.hear(requestOf(1)))).toEqual([]);
-  });
 });
 
 describe("requests that their sender has abandoned", () => {

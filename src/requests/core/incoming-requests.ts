@@ -9,7 +9,6 @@ import type { ServiceContext } from "../../mesh/core/service.js";
 import {
   BUILT_IN_REQUESTS,
   type FailedOutcome,
-  isToOne,
   type Outcome,
   type QuestionId,
   type Request,
@@ -43,18 +42,11 @@ export interface IncomingContext extends ServiceContext {
 }
 
 /**
- * The scope in which a request id is unique. It is the requester's process number. For older releases, whose ids are
- * sequential, it also includes the requester's address. See `ownerOf`.
- */
-type Owner = string | number;
-
-/**
  * The state of one incoming request. It is "open" until it has an outcome. After that it is remembered for a while, so
  * that a duplicate does not run.
  */
 interface Incoming extends QuestionId {
   readonly serveId: number;
-  readonly owner: Owner;
   readonly asker: string;
   readonly deadlineMs: number;
   readonly handler: Handler;
@@ -105,7 +97,7 @@ export class IncomingRequests {
   hasServed = false;
   readonly #context: IncomingContext;
   readonly #handlers = new Map<string, Handler>();
-  readonly #held = new Map<Owner, BusyMap<number, Incoming>>();
+  readonly #held = new Map<number, BusyMap<number, Incoming>>();
   /** For each requesting member, the number of its requests that are queued or running. */
   readonly #openOf = new Map<string, number>();
   /**
@@ -118,7 +110,7 @@ export class IncomingRequests {
    * The most recently refused requests, by request id. A duplicate of a refused request must be refused too, because
    * the requester has been told that the request did not run.
    */
-  readonly #refusals = new Map<number, { readonly owner: Owner; readonly outcome: Outcome }>();
+  readonly #refusals = new Map<number, { readonly process: number; readonly outcome: Outcome }>();
   readonly #running = new BusyMap<number, Incoming>();
   /** The number of incoming requests that are queued, running, or remembered for deduplication. */
   size = 0;
@@ -157,13 +149,12 @@ export class IncomingRequests {
    */
   onRequest(replyTo: string, request: Request, now: number): void {
     const { process, id } = request;
-    for (const ended of request.ended) this.#forget(this.#find(replyTo, { process, id: ended }));
-    const owner = ownerOf(replyTo, request);
-    const held = this.#held.get(owner)?.get(id);
+    for (const ended of request.ended) this.#forget(this.#find({ process, id: ended }));
+    const held = this.#find(request);
     if (held !== undefined) held.replyTo = replyTo;
     const refused = this.#refusals.get(id);
-    const known = held ?? (refused?.owner === owner ? refused : undefined);
-    if (known === undefined) this.#accept(replyTo, request, owner, now);
+    const known = held ?? (refused?.process === process ? refused : undefined);
+    if (known === undefined) this.#accept(replyTo, request, now);
     else if (known.outcome !== undefined) this.#context.reply(replyTo, request, known.outcome, now);
   }
 
@@ -181,10 +172,10 @@ export class IncomingRequests {
    * Aborts a request that its sender has cancelled. If the request is unknown, it is recorded as refused, because the
    * cancel may have overtaken the request on another link.
    */
-  onCancel(from: string, question: QuestionId, now: number): void {
-    const incoming = this.#find(from, question);
+  onCancel(question: QuestionId, now: number): void {
+    const incoming = this.#find(question);
     if (incoming !== undefined) return this.#abort(incoming, "the caller no longer waits", now);
-    const refusal = { owner: ownerOf(from, question), outcome: refused("too-late", TOO_LATE) };
+    const refusal = { process: question.process, outcome: refused("too-late", TOO_LATE) };
     setLatest(this.#refusals, question.id, refusal, MAX_REMEMBERED_REFUSALS);
   }
 
@@ -212,7 +203,7 @@ export class IncomingRequests {
       if (now >= incoming.deadlineMs) this.#abort(incoming, TOO_LATE, now);
       if (now >= incoming.forgetAtMs) this.#forget(incoming);
     }
-    for (const [owner, held] of this.#held) if (held.size === 0) this.#held.delete(owner);
+    for (const [process, held] of this.#held) if (held.size === 0) this.#held.delete(process);
     for (const [from, queue] of this.#remembered)
       if (queue.size === 0) this.#remembered.delete(from);
     this.#sweepAtMs = this.size === 0 ? Number.POSITIVE_INFINITY : nextTickMs(now, SWEEP_MS);
@@ -222,14 +213,19 @@ export class IncomingRequests {
     return this.#sweepAtMs;
   }
 
-  #accept(replyTo: string, request: Request, owner: Owner, now: number): void {
+  #accept(replyTo: string, request: Request, now: number): void {
     const asker = request.asker === "" ? replyTo : request.asker;
     const handler = this.#handlers.get(request.name);
     if (handler !== undefined) this.#evictForFairness(replyTo, handler, now);
     const refusal = this.#refusal(request, asker, handler);
     if (refusal !== undefined || handler === undefined) {
       const outcome = refusal ?? noHandler(request.name);
-      setLatest(this.#refusals, request.id, { owner, outcome }, MAX_REMEMBERED_REFUSALS);
+      setLatest(
+        this.#refusals,
+        request.id,
+        { process: request.process, outcome },
+        MAX_REMEMBERED_REFUSALS,
+      );
       return this.#context.reply(replyTo, request, outcome, now);
     }
     this.#lastId += 1;
@@ -237,7 +233,6 @@ export class IncomingRequests {
       process: request.process,
       id: request.id,
       serveId: this.#lastId,
-      owner,
       asker,
       deadlineMs: now + request.timeoutMs,
       handler,
@@ -250,9 +245,9 @@ export class IncomingRequests {
       outcome: undefined,
       forgetAtMs: Number.POSITIVE_INFINITY,
     };
-    const held = this.#held.get(owner);
+    const held = this.#held.get(request.process);
     if (held === undefined)
-      this.#held.set(owner, new BusyMap<number, Incoming>().set(request.id, incoming));
+      this.#held.set(request.process, new BusyMap<number, Incoming>().set(request.id, incoming));
     else held.set(request.id, incoming);
     add(this.#openOf, asker, 1);
     this.size += 1;
@@ -386,8 +381,8 @@ export class IncomingRequests {
     incoming.outcome = NOT_KEPT;
   }
 
-  #find(from: string, question: QuestionId): Incoming | undefined {
-    return this.#held.get(ownerOf(from, question))?.get(question.id);
+  #find(question: QuestionId): Incoming | undefined {
+    return this.#held.get(question.process)?.get(question.id);
   }
 
   #forget(incoming: Incoming | undefined): void {
@@ -395,11 +390,11 @@ export class IncomingRequests {
     this.#remembered.get(incoming.deliveredBy)?.remove(incoming.node);
     incoming.node = undefined;
     this.#dropAnswer(incoming);
-    const held = this.#held.get(incoming.owner);
+    const held = this.#held.get(incoming.process);
     held?.take(incoming.id);
     // Delete the sender's empty table of requests right away if empty tables are piling up, as they could if a sender
     // forged many process IDs. Normally the periodic sweep deletes empty tables.
-    if (held?.size === 0 && this.#held.size > this.size + 1) this.#held.delete(incoming.owner);
+    if (held?.size === 0 && this.#held.size > this.size + 1) this.#held.delete(incoming.process);
     this.size -= 1;
   }
 
@@ -444,15 +439,6 @@ const RESTARTED: FailedOutcome = {
   code: "",
   reason: "the member restarted before it answered",
 };
-
-/**
- * Returns the scope in which a request's id is unique, which is normally the requester's process. Requests from older
- * releases, recognisable by their odd ids, have sequential ids that can be guessed. For those requests the scope also
- * includes the sender's address, so that no other member can cancel the request or fetch its answer.
- */
-function ownerOf(from: string, question: QuestionId): Owner {
-  return isToOne(question) ? `${question.process} ${from}` : question.process;
-}
 
 function refused(code: string, reason: string): FailedOutcome {
   return { type: "refused", code, reason };

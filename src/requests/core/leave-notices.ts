@@ -1,7 +1,7 @@
 // The handshake that lets a peer leave without losing a request. A leaving peer that has had handlers announces its
 // leave on its links, with a "leave notice". A member that receives the notice normally sends no new requests to that
 // peer, and acknowledges the notice when all its earlier requests have been answered. The notice is itself a request
-// with a reserved name, so an older release acknowledges it immediately, with "no-handler".
+// with a reserved name.
 
 import { NO_PAYLOAD } from "../../base/core/payload.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";

@@ -1,37 +1,17 @@
 // The frames of requests. src/requests/request-codec.ts encodes them, and
 // proto/gossip/v1/gossip.proto says what each field means.
 
-import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { Payload } from "../../base/core/payload.js";
 import { NO_PAYLOAD } from "../../base/core/payload.js";
 import type { Random } from "../../base/core/random.js";
 import { REQUEST_TIMEOUT_MS } from "./message-timing.js";
 
-/**
- * Whether the peer on a link supports requests. The request service is notified of all links, so that a request to a
- * peer without support can fail immediately.
- */
-export function knowsRequests({ capabilities }: { readonly capabilities: number }): boolean {
-  return (capabilities & CAPABILITIES.requests) !== 0;
-}
-
 /** Identifies a request. Ids are unique within the process that sent the request. */
 export interface QuestionId {
   /** The number that identifies the requesting process, as sent in its hello frame. */
   readonly process: number;
-  /**
-   * The request's id, a random even number. An odd id marks a request from an older release to a single member; such
-   * ids are sequential, and such a request must not be forwarded.
-   */
+  /** A random number. It is even, because release 0.11.0 does not forward a request with an odd id. */
   readonly id: number;
-}
-
-/**
- * Whether the request has an odd id, which marks a request from an older release to a single member. Only its original
- * sender may retry such a request or receive its answer.
- */
-export function isToOne({ id }: Pick<QuestionId, "id">): boolean {
-  return id % 2 === 1;
 }
 
 /**

@@ -1,14 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, OWN } from "../../../test/support/lone-messages-core.js";
-import { CAPABILITIES, OWN_CAPABILITIES } from "../../base/core/capabilities.js";
+import { OWN_CAPABILITIES } from "../../base/core/capabilities.js";
 import { NO_PAYLOAD } from "../../base/core/payload.js";
 import type { Answer, Outcome, Request } from "./message.js";
 import { ANSWER_KEPT_MS } from "./message-timing.js";
-import {
-  MAX_ASKED_BY_OWN_LINK,
-  MAX_ASKED_BYTES,
-  OLDER_RELEASE_WINDOW,
-} from "./outgoing-requests.js";
+import { MAX_ASKED_BY_OWN_LINK, MAX_ASKED_BYTES } from "./outgoing-requests.js";
 
 const ANSWERED: Outcome = { type: "answered", payload: NO_PAYLOAD };
 const LOST: Outcome = { type: "lost" };
@@ -147,17 +143,14 @@ describe("a request to one member", () => {
     expect(failure(true, dead("failed"))).toBe("member-failed");
   });
 
-  test("a request fails immediately if the recipient is unknown, has failed or lacks request support, or if a request to self has no handler", () => {
+  test("a request fails immediately if the recipient is unknown, has failed or is a legacy peer, or if a request to self has no handler", () => {
     const lone = new LoneMessagesCore();
     lone.statuses.set(addressOf(3), "legacy");
     lone.statuses.set(addressOf(4), "failed");
-    lone.statuses.set(addressOf(5), "live");
-    lone.link(5, addressOf(5), 0);
-    const { effects } = lone.ask([3, 4, 5, 6].map(addressOf).concat(OWN));
+    const { effects } = lone.ask([3, 4, 6].map(addressOf).concat(OWN));
     expect(replies(effects)).toEqual({
       [addressOf(3)]: "unsupported",
       [addressOf(4)]: "not-sent",
-      [addressOf(5)]: "unsupported",
       [addressOf(6)]: "not-sent",
       [OWN]: "no-handler",
     });
@@ -313,15 +306,6 @@ describe("a question to many members", () => {
 });
 
 describe("a burst of requests", () => {
-  test("a requester queues further requests when a member of an older release has OLDER_RELEASE_WINDOW unanswered requests", () => {
-    const lone = new LoneMessagesCore();
-    lone.link(1, OTHER, 3);
-    const asked = Array.from({ length: OLDER_RELEASE_WINDOW + 1 }, () => lone.ask([OTHER]));
-    expect(asked.filter(({ effects }) => effects.length === 0)).toEqual(asked.slice(-1));
-    const effects = lone.hear(answers(asked[0]?.id ?? 0, { address: "", outcome: ANSWERED }));
-    expect(requests(effects).get(1)?.id).toBe(asked.at(-1)?.id);
-  });
-
   test("a new request fails with not-sent if it would take the total payload of pending requests above MAX_ASKED_BYTES", () => {
     const lone = new LoneMessagesCore();
     const payload = { encoding: "bytes", data: new Uint8Array(MAX_ASKED_BYTES / 512) } as const;
@@ -331,50 +315,9 @@ describe("a burst of requests", () => {
   });
 });
 
-test("a request with headers fails as unsupported if the recipient runs a release without headers", () => {
-  const lone = new LoneMessagesCore();
-  lone.link(1, OTHER, 3);
-  const { effects } = lone.ask([OTHER], { headers: Buffer.from('{"a":"b"}') });
-  expect(replies(effects)).toEqual({ [OTHER]: "unsupported" });
-});
-
 test("an unanswered request to a member of the current release is retried on a new link, even if the old link is still open", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER, OWN_CAPABILITIES);
   const { id } = lone.ask([OTHER]);
   expect(requests(lone.link(2, OTHER, OWN_CAPABILITIES)).get(2)?.id).toBe(id);
-});
-
-describe("a request to an unreachable member that runs 0.2.0", () => {
-  const relay = addressOf(3);
-
-  function searching() {
-    const lone = new LoneMessagesCore();
-    lone.overlay = { [relay]: [OTHER], [OTHER]: [relay] };
-    lone.capabilities.set(OTHER, OWN_CAPABILITIES & ~CAPABILITIES.tunnels);
-    lone.link(3, relay, OWN_CAPABILITIES);
-    const { id } = lone.ask([OTHER]);
-    const trial = requests(lone.tell("onFact", { type: "member-unreached", address: OTHER })).get(
-      3,
-    );
-    expect(trial?.name).toBe("");
-    return { lone, id, trialId: trial?.id ?? 0 };
-  }
-
-  test("a request to an unreachable member running version 0.2.0 is relayed through a third member once a trial request along that route succeeds", () => {
-    const { lone, id, trialId } = searching();
-    const outcome: Outcome = { type: "no-handler", code: "", reason: "" };
-    const sent = requests(lone.hear(answers(trialId, { address: OTHER, outcome }), 3)).get(3);
-    expect(sent?.route.map(({ address }) => address)).toEqual([relay, OTHER]);
-    const effects = lone.hear(answers(id, { address: OTHER, outcome: ANSWERED }), 3);
-    expect(replies(effects)).toEqual({ [OTHER]: "answered" });
-    expect(requests(lone.ask([OTHER]).effects).has(3)).toBe(true);
-  });
-
-  test("a request to an unreachable member running version 0.2.0 fails with not-sent if the member is declared failed before a working relay is found", () => {
-    const { lone, trialId } = searching();
-    lone.hear(answers(trialId, { address: OTHER, outcome: LOST }), 3);
-    const effects = lone.tell("onFact", { type: "member-dead", address: OTHER, status: "failed" });
-    expect(replies(effects)).toEqual({ [OTHER]: "not-sent" });
-  });
 });

@@ -1,14 +1,12 @@
 // The sending side of requests. It tracks each request until every recipient has answered, failed or left, or until the
 // request times out.
 
-import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { BusyMap } from "../../base/core/collections/busy-map.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
 import { shortestRoutes, type Way } from "../../mesh/core/ways.js";
 import { AnswerAcks } from "./answer-acks.js";
-import { Detours, routeOver } from "./detours.js";
-import { type Answers, drawQuestionId, knowsRequests, type RequestMessage } from "./message.js";
+import { type Answers, drawQuestionId, type RequestMessage } from "./message.js";
 import {
   type Asked,
   bytesOf,
@@ -25,7 +23,7 @@ import {
   type Target,
   targetsOf,
 } from "./question-target.js";
-import { dead, excess, type Failure, late, leaving, noMember, tooOld } from "./request-failures.js";
+import { dead, excess, type Failure, late, leaving, noMember } from "./request-failures.js";
 import { RequestWindows } from "./request-windows.js";
 import { treesOf } from "./routes.js";
 
@@ -46,18 +44,12 @@ export interface OutgoingContext extends ServiceContext {
 export const MAX_ASKED_BY_OWN_LINK = 8;
 /** The maximum total size of the payloads of all pending outgoing requests, including queued ones. */
 export const MAX_ASKED_BYTES = 512 * 1_024 * 1_024;
-/**
- * The maximum number of unanswered requests to a member of an older release. By default, the handlers of such a release
- * queue this many requests and refuse the rest.
- */
-export const OLDER_RELEASE_WINDOW = 1_024;
 
 /** Sends this peer's requests, each to one or more members. Retries them, and collects their replies. */
 export class OutgoingRequests {
   readonly #context: OutgoingContext;
   readonly #asked = new BusyMap<number, Asked>();
   readonly #windows: RequestWindows<Target>;
-  readonly #detours: Detours;
   readonly #acks = new AnswerAcks();
   /**
    * The recipients that are not in the member list yet. Their requests are held, because this peer is still joining and
@@ -73,11 +65,6 @@ export class OutgoingRequests {
     this.#context = context;
     this.#windows = new RequestWindows({
       limits,
-      sizeOf: (address) =>
-        Math.min(
-          limits.maxRequestsPerMember,
-          this.#supportsHeaders(address) ? Infinity : OLDER_RELEASE_WINDOW,
-        ),
       onAdmitted: (target, now) => this.#send(target, now),
       onBusy: (address, now) => {
         if (address !== membership.address) links.want(address, now);
@@ -87,7 +74,6 @@ export class OutgoingRequests {
         context.onIdle(address);
       },
     });
-    this.#detours = new Detours(context);
   }
 
   /** The number of pending outgoing requests. A request to several members counts once. */
@@ -141,30 +127,20 @@ export class OutgoingRequests {
 
   /**
    * Sends the waiting requests on a new link. It also resends the unanswered requests, because the old link may be dead
-   * without our knowledge. Nothing is resent to a member of an older release: such a member does not remember refusals,
-   * and might run the second copy of a request after refusing the first.
+   * without our knowledge.
    */
   onLinkReady({ address }: ReadyLink, now: number): void {
     for (const id of this.#acks.abandonedAt(address, now)) this.#cancelAt(id, [address]);
-    this.#detours.forget(address);
-    this.#sendAdmitted(address, this.#supportsHeaders(address), now);
-    this.#windows.onResized(address);
+    this.#sendAdmitted(address, now);
     this.#windows.admit(now);
   }
 
   /** Retries the requests that were sent on the closed link, and those whose answer may have been sent on it. */
   onLinkOver({ linkId, address }: ReadyLink, now: number): void {
-    const isCurrent = this.#supportsHeaders(address);
-    this.#detours.avoid(address);
     const isConcerned = (target: Target): boolean =>
-      target.linkId === linkId ||
-      (isCurrent && target.linkId !== undefined && target.address === address);
+      target.linkId === linkId || (target.linkId !== undefined && target.address === address);
     for (const asked of this.#asked.values()) this.#askAgain(asked, [address], now, isConcerned);
     this.#windows.admit(now);
-  }
-
-  onUnreached(address: string): void {
-    if (this.loadOf(address) > 0) this.#detours.search(address);
   }
 
   /** Fails the unsent requests to a leaving member, so that their callers can try another member. */
@@ -177,8 +153,6 @@ export class OutgoingRequests {
   }
 
   onMemberDead(address: string, status: "failed" | "left", now: number): void {
-    this.#detours.forget(address);
-    this.#detours.avoid(address);
     for (const asked of this.#asked.values()) {
       const target = asked.targets.get(address);
       if (target !== undefined) this.#fail(target, dead(target, status));
@@ -195,10 +169,7 @@ export class OutgoingRequests {
   onAnswers(from: string, message: Answers, now: number): void {
     if (message.process !== this.#context.process) return;
     const asked = this.#asked.get(message.id);
-    if (asked === undefined) {
-      const reached = this.#detours.onAnswers(from, message);
-      if (reached !== undefined) this.#sendAdmitted(reached, false, now);
-    } else this.#takeAnswers(from, asked, message, now);
+    if (asked !== undefined) this.#takeAnswers(from, asked, message, now);
     this.#windows.admit(now);
   }
 
@@ -233,16 +204,6 @@ export class OutgoingRequests {
    */
   nextAtMs(): number {
     return this.#dueAtMs;
-  }
-
-  /**
-   * Whether a member's release supports request headers. Such a release also remembers which requests it has refused.
-   */
-  #supportsHeaders(address: string): boolean {
-    const { membership, links } = this.#context;
-    if (address === membership.address) return true;
-    const capabilities = links.to(address)?.capabilities ?? membership.capabilitiesOf(address);
-    return (capabilities & CAPABILITIES.requestHeaders) !== 0;
   }
 
   #excess(): Failure | undefined {
@@ -294,13 +255,8 @@ export class OutgoingRequests {
     const unlinked = others.filter((address) => links.to(address) === undefined);
     if (unlinked.length <= MAX_ASKED_BY_OWN_LINK) return undefined;
     const overlay = membership.overlay();
-    // If the request has headers, do not relay it through members of older releases, which would drop the headers.
-    const hasHeaders = asked.question.headers !== undefined;
-    const older = hasHeaders
-      ? [...overlay.keys()].filter((each) => !this.#supportsHeaders(each))
-      : [];
-    const avoided = new Set([...asked.avoided, ...older, membership.address]);
-    const linked = links.addressesWhere((link) => knowsRequests(link) && !isLeaving(link));
+    const avoided = new Set([...asked.avoided, membership.address]);
+    const linked = links.addressesWhere((link) => !isLeaving(link));
     const ways = shortestRoutes(linked, overlay, (address) => !avoided.has(address));
     const wanted = new Set(others);
     for (const tree of treesOf(wanted, ways)) {
@@ -320,50 +276,31 @@ export class OutgoingRequests {
   }
 
   /**
-   * Sends the requests to a member that have passed flow control and were only waiting for a link. With `isRepeating`,
-   * it also resends the requests that were already sent.
+   * Sends the requests to a member that have passed flow control, including those that were already sent.
    */
-  #sendAdmitted(address: string, isRepeating: boolean, now: number): void {
+  #sendAdmitted(address: string, now: number): void {
     if (this.loadOf(address) === 0) return;
     for (const asked of this.#asked.values()) {
       const target = asked.targets.get(address);
-      if (target?.slot === undefined || target.slot.node !== undefined) continue;
-      if (isRepeating || target.linkId === undefined) this.#send(target, now);
+      if (target?.slot !== undefined && target.slot.node === undefined) this.#send(target, now);
     }
   }
 
   /**
-   * Sends the request on the link to the target, or through relays. If neither is available, the request keeps waiting.
+   * Sends the request on the link to the target. Without a link, the request keeps waiting.
    */
   #send(target: Target, now: number): void {
     const { asked, address } = target;
-    const { links, membership, process, send } = this.#context;
+    const { links, membership, process, send, isLeaving } = this.#context;
     if (isOver(asked, now)) return;
     if (address === membership.address) return this.#sendToSelf(target, now);
-    const direct = links.to(address);
-    const way = direct === undefined ? this.#detours.ways.get(address) : NOBODY;
-    const link = direct ?? links.to(way?.[0] ?? "");
-    if (link === undefined || way === undefined) return;
-    if (target.generation === undefined && !this.#checkAccepts(target, direct)) return;
-    const route = direct === undefined ? routeOver(way, hopTo(target)) : [hopTo(target)];
-    markSent(target, link, way, membership);
+    const link = links.to(address);
+    if (link === undefined) return;
+    if (target.generation === undefined && isLeaving(link))
+      return this.#fail(target, leaving(address));
+    const route = [hopTo(target)];
+    markSent(target, link, NOBODY, membership);
     send(link.linkId, requestOf(process, asked, route, this.#acks.take(address), now));
-  }
-
-  /**
-   * Returns true if the recipient can accept this new request. If its release is too old for the request, or it is
-   * leaving, fails the request for that recipient and returns false.
-   */
-  #checkAccepts(target: Target, link: ReadyLink | undefined): boolean {
-    const { asked, address } = target;
-    if (link !== undefined && !knowsRequests(link)) {
-      this.#fail(target, tooOld(address, "requests"));
-    } else if (asked.question.headers !== undefined && !this.#supportsHeaders(address)) {
-      this.#fail(target, tooOld(address, "headers"));
-    } else if (link !== undefined && this.#context.isLeaving(link)) {
-      this.#fail(target, leaving(address));
-    } else return true;
-    return false;
   }
 
   #sendToSelf(target: Target, now: number): void {
@@ -412,7 +349,6 @@ export class OutgoingRequests {
     asked.isRepeated = true;
     for (const target of concerned) {
       target.linkId = undefined;
-      if (target.way.length > 0) this.#detours.forget(target.address);
       for (const hop of [...target.way, target.address]) {
         if (hops.has(hop)) asked.avoided = including(asked.avoided, hop);
       }

@@ -3,15 +3,7 @@
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
-import {
-  type Answer,
-  type Answers,
-  type Hop,
-  knowsRequests,
-  type Outcome,
-  type QuestionId,
-  type Request,
-} from "./message.js";
+import type { Answer, Answers, Hop, Outcome, QuestionId, Request } from "./message.js";
 import { ANSWERS_FLUSH_MS } from "./message-timing.js";
 import { treesBelow } from "./routes.js";
 
@@ -210,7 +202,7 @@ export class RelayedQuestions {
     const link = links.to(child.address);
     // Do not forward on a link whose send buffer is full. A link that stays full is closed, and relaying other peers'
     // requests must not make us lose a neighbour.
-    if (link === undefined || !knowsRequests(link) || !hasRoom(link.linkId)) {
+    if (link === undefined || !hasRoom(link.linkId)) {
       return this.#add(relayed, lost(child.address), now);
     }
     const waiting = relayed.waiting.get(child.address) ?? [];

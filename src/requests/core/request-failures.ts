@@ -20,11 +20,6 @@ export function noMember(address: string, status: PeerStatus): Failure {
   return ["not-sent", `${address} ${what}: ${advice.join("; ")}`];
 }
 
-/** Returns the failure for a recipient whose release lacks a feature that the request needs. */
-export function tooOld(address: string, feature: string): Failure {
-  return ["unsupported", `${address} runs a version of this package without ${feature}: update it`];
-}
-
 /** Returns the failure for a recipient that has announced that it is leaving. */
 export function leaving(address: string): Failure {
   return ["not-sent", `${address} is leaving: nothing was sent`];

@@ -5,9 +5,7 @@ import { LinkedQueue, type QueueNode } from "../../base/core/collections/linked-
 import type { Limits } from "../../base/core/limits.js";
 
 export interface WindowsContext<Item> {
-  readonly limits: Pick<Limits, "maxUnsentBytesOfAll">;
-  /** The maximum number of unanswered requests that the member at `address` accepts. */
-  sizeOf(address: string): number;
+  readonly limits: Pick<Limits, "maxRequestsPerMember" | "maxUnsentBytesOfAll">;
   /** Called when a queued request (`item`) has been admitted to its member's flow-control window, and may be sent. */
   onAdmitted(item: Item, now: number): void;
   /** Called when a request is added for a member that had no queued or unanswered requests. */
@@ -91,12 +89,6 @@ export class RequestWindows<Item> {
     }
   }
 
-  /** Call this when a member's limit on unanswered requests may have grown, so that queued requests can be sent. */
-  onResized(address: string): void {
-    const window = this.#windows.get(address);
-    if (window !== undefined) this.#changed.push(window);
-  }
-
   /**
    * Releases queued requests for sending while their members' flow-control windows have capacity. The `onAdmitted`
    * callback may release slots and re-enter this method.
@@ -123,9 +115,9 @@ export class RequestWindows<Item> {
     }
   }
 
-  #hasRoom({ address, admitted, admittedBytes }: Window<Item>, bytes: number): boolean {
+  #hasRoom({ admitted, admittedBytes }: Window<Item>, bytes: number): boolean {
     const sharedBytes = this.#context.limits.maxUnsentBytesOfAll * UNSENT_BYTES_SHARE;
     if (admittedBytes + bytes > sharedBytes / this.#windows.size) return false;
-    return admitted < this.#context.sizeOf(address);
+    return admitted < this.#context.limits.maxRequestsPerMember;
   }
 }

@@ -10,13 +10,7 @@ import type {
 } from "../../mesh/core/service.js";
 import { IncomingRequests, type ServedRequest } from "./incoming-requests.js";
 import { LEAVE_NOTICE, LeaveNotices } from "./leave-notices.js";
-import {
-  knowsRequests,
-  type Outcome,
-  type QuestionId,
-  type Request,
-  type RequestMessage,
-} from "./message.js";
+import type { Outcome, QuestionId, Request, RequestMessage } from "./message.js";
 import { ANSWER_KEPT_MS } from "./message-timing.js";
 import { OutgoingRequests } from "./outgoing-requests.js";
 import type { Reply } from "./question-target.js";
@@ -74,7 +68,6 @@ export class RequestsCore implements Service<RequestMessage> {
       this.relayed.onLinkOver(link, now);
       this.outgoing.onLinkOver(link, now);
     },
-    "member-unreached": ({ address }) => this.outgoing.onUnreached(address),
     "member-dead": ({ address, status }, now) => {
       this.outgoing.onMemberDead(address, status, now);
       this.incoming.onMemberDead(address, now);
@@ -161,7 +154,7 @@ export class RequestsCore implements Service<RequestMessage> {
   }
 
   #notify(link: ReadyLink): void {
-    if (this.#isNotifying && knowsRequests(link)) this.#notices.send(link);
+    if (this.#isNotifying) this.#notices.send(link);
   }
 
   #onLeaveNotice(link: ReadyLink, notice: Request, now: number): void {
@@ -184,7 +177,7 @@ export class RequestsCore implements Service<RequestMessage> {
         break;
       case "cancel":
         this.relayed.onCancel(message);
-        this.incoming.onCancel(from, message, now);
+        this.incoming.onCancel(message, now);
         break;
       default:
         message satisfies never;

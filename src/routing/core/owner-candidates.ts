@@ -13,23 +13,13 @@ export interface CandidateRules {
   readonly isPicked: (member: Member) => boolean;
   /** The minimum number of members that must be accepting work. With fewer, no key has an owner. */
   readonly minMembers: number;
-  /**
-   * Whether some live member runs a release that lacks `ownerId` and `ownsKeys`. If so, this peer must compute key
-   * owners by that release's rules, or the older member would refuse requests for keys.
-   */
-  readonly hasOlderMember: boolean;
 }
 
-/** Returns the members that may own keys. `members` are the live members that support requests. */
+/** Returns the members that may own keys. `members` are the live members that are not legacy peers. */
 export function ownerCandidates(
   members: readonly Member[],
-  { isPicked, minMembers, hasOlderMember }: CandidateRules,
+  { isPicked, minMembers }: CandidateRules,
 ): readonly OwnerCandidate[] {
-  if (hasOlderMember) {
-    const working = members.filter(isTakingWork);
-    const picked = working.length < minMembers ? [] : withoutDegraded(working.filter(isPicked));
-    return picked.map((member) => ({ address: member.address, weight: weightOf(member) }));
-  }
   if (!hasMinMembers(members, minMembers)) return [];
   return withoutDegraded(workingMembers(eligibleOwners(members.filter(isPicked)))).map(candidateOf);
 }

@@ -208,8 +208,7 @@ export class ShardCandidate {
 
   /**
    * Whether this member must close its copy of a shard, because `rival` holds the same shard and wins the conflict.
-   * `compareCopies` decides. On a tie, a stalled holder loses, and otherwise rendezvous hashing picks the winner, as in
-   * release 0.2.0.
+   * `compareCopies` decides. On a tie, a stalled holder loses, and otherwise rendezvous hashing picks the winner.
    */
   yieldsTo(rival: string, shard: number, wasStalled: boolean): boolean {
     const { directory, group, address } = this.#context;

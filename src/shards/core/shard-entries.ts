@@ -92,7 +92,7 @@ export interface Claim {
   readonly fault?: string | undefined;
   /**
    * When and how this shard copy was first created. If two members hold the same shard, their origins decide which copy
-   * is kept. Absent while the claim's state is `wanted`, and in the claims of release 0.2.0.
+   * is kept. Absent while the claim's state is `wanted`.
    */
   readonly origin?: Origin | undefined;
   /**
@@ -147,7 +147,7 @@ export function shardHashOf(group: GroupId, shard: number): number {
 
 /**
  * Encodes a claim for the registry. For compatibility, append new fields at the end, and never add a claim state:
- * release 0.2.0 discards a claim with an unknown state.
+ * the previous release discards a claim with an unknown state.
  */
 export function encodeClaim({ state, id, fault, origin, isLost, merged = [] }: Claim): Uint8Array {
   const rank = origin && [

@@ -1,7 +1,6 @@
 // The topics core of one peer. It handles the messages that the application publishes and reads, and those that the
 // peer retains and relays for other members.
 
-import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../base/core/members/own-record.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../../mesh/core/service.js";
@@ -22,7 +21,6 @@ import type { DirectRun, LogId, Retention, SpreadFrame, TopicFrame } from "./mod
 import type { Selector } from "./model/topic-patterns.js";
 import { JOIN_MS, SWEEP_PERIOD_MS } from "./model/topic-timing.js";
 import type { TopicsContext } from "./model/topics-context.js";
-import { knowsBatches } from "./model/topics-context.js";
 import { backdated, DirectPositions } from "./publishing/direct-positions.js";
 import { positionOf } from "./publishing/member-channel.js";
 import { PublishQueue } from "./publishing/publish-queue.js";
@@ -58,7 +56,6 @@ const MAX_SPARE_WRITERS = 64;
 
 /** The state machine for all topics of one peer. It publishes, relays, retains and delivers their messages. */
 export class Topics implements Service<TopicFrame> {
-  readonly capability = CAPABILITIES.topics;
   readonly table: LogTable;
   readonly queue: PublishQueue;
   readonly positions: DirectPositions;
@@ -90,7 +87,6 @@ export class Topics implements Service<TopicFrame> {
    * was set back.
    */
   #wallOffsetMs = Number.NEGATIVE_INFINITY;
-  #olderMembers: { readonly among: unknown; readonly exist: boolean } | undefined;
 
   readonly #toOverlay = this.#handler<SpreadFrame>(({ linkId }, frame, now) =>
     this.#overlay.onFrame(linkId, frame, now),
@@ -177,11 +173,7 @@ export class Topics implements Service<TopicFrame> {
       latestGeneration: (origin, at) => this.#latestGeneration(origin, at),
     };
     this.#local = new LocalSubscribers({ ...shared, query: (log, at) => this.#query(log, at) });
-    this.queue = new PublishQueue({
-      ...shared,
-      neighbours: (at) => this.#overlay.neighbours(at),
-      hasSent: (heads) => this.#spread.hasSent(heads),
-    });
+    this.queue = new PublishQueue(shared);
     this.positions = new DirectPositions(shared, this.#own, this.queue);
     const spreadContext: SpreadContext = {
       ...shared,
@@ -231,7 +223,7 @@ export class Topics implements Service<TopicFrame> {
       retention === undefined
         ? this.#directStage(topic, content, now)
         : this.#retainedStage(topic, content, retention, now);
-    this.queue.reserve(stage.writer.add(content, this.#clock.tick(content.headers !== undefined)));
+    this.queue.reserve(stage.writer.add(content, this.#clock.tick()));
     stage.head += 1;
     return { log: stage.target.id, sequence: stage.head };
   }
@@ -426,7 +418,7 @@ export class Topics implements Service<TopicFrame> {
   #query({ topic, origin }: LogId, now: number): void {
     const { membership } = this.#context;
     if (origin === membership.address) this.#answerQuery(origin, topic, now);
-    else if (knowsBatches(membership.capabilitiesOf(origin)))
+    else if (membership.statusOf(origin) === "live")
       this.queue.addFor(origin, { type: "query", topic }, now);
   }
 
@@ -446,25 +438,12 @@ export class Topics implements Service<TopicFrame> {
   /**
    * Whether a log must be kept although its messages have expired, because its topic has a subscriber. If the log were
    * dropped, the subscriber would mistake the publisher's next log on that topic for a restart of the publisher.
-   * Members that run older releases do not announce their subscriptions, so they count as subscribers of our own logs.
    */
   #isFollowed({ id, isOwn, publisher }: HeldLog): boolean {
-    if (isOwn) return this.#remote.isNamed(id.topic) || this.#hasOlderMembers();
+    if (isOwn) return this.#remote.isNamed(id.topic);
     if (!this.#local.index.hasExact(id.topic) || publisher.logs.get(id.topic)?.id !== id)
       return false;
     return this.#context.membership.statusOf(id.origin) === "live";
-  }
-
-  #hasOlderMembers(): boolean {
-    const { membership } = this.#context;
-    const among = membership.liveMembers();
-    if (this.#olderMembers?.among !== among) {
-      this.#olderMembers = {
-        among,
-        exist: [...among.values()].some(({ capabilities }) => !knowsBatches(capabilities)),
-      };
-    }
-    return this.#olderMembers.exist;
   }
 
   #onDropped(held: HeldLog): void {

@@ -2,6 +2,7 @@
 // answers probes like any other member. This wrapper rewrites the frames that the normal code sends, and injects false
 // frames.
 
+import { OWN_CAPABILITIES } from "../../base/core/capabilities.js";
 import type { Frame, Hello } from "../../membership/core/links/frames.js";
 import { PROTOCOL_VERSION } from "../../membership/core/links/hello-validation.js";
 import type { NodeEffect, NodeInput } from "../../membership/core/links/node-io.js";
@@ -86,7 +87,7 @@ export class HostileMember {
       process: own.generation,
       clusterIds,
       isMerging: false,
-      capabilities: 0,
+      capabilities: OWN_CAPABILITIES,
     };
   }
 

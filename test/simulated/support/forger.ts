@@ -9,7 +9,7 @@ import type { ProbeResult } from "../../../src/membership/core/table/history.js"
 import type { MemberRecord, SentRecord } from "../../../src/membership/core/table/member-record.js";
 import { wholeRecord } from "../../../src/membership/core/table/own-member.js";
 import { EPOCH_MS, type SimPeer } from "../../../src/simulator/world/sim-peer.js";
-import { olderHello } from "../../support/older-hello.js";
+import { helloOf } from "../../support/hello.js";
 
 /**
  * The generation (process start time) of scripted members: the moment at which virtual time starts, expressed in
@@ -149,9 +149,14 @@ export class Forger {
   }
 
   /** Opens a link to a peer, and sends a hello that claims to come from `address`. */
-  links({ address: to }: SimPeer, address: string, hello: Partial<Hello> = {}): ForgedLink {
+  links({ address: to, native }: SimPeer, address: string, hello: Partial<Hello> = {}): ForgedLink {
     const link = this.#open(to, address);
-    link.sends({ ...olderHello(address, GENERATION), ...hello });
+    link.sends({
+      ...helloOf(address, GENERATION),
+      clusterIds: native.clusterIds,
+      isMerging: native.clusterIds.length === 0,
+      ...hello,
+    });
     return link;
   }
 
@@ -204,7 +209,8 @@ export class Forger {
     if (link === undefined) return;
     link.received.push(frame);
     if (frame.type === "goodbye") this.#end(linkId);
-    if (frame.type === "hello" && linkId < 0) link.sends(olderHello(link.address, GENERATION));
+    if (frame.type === "hello" && linkId < 0)
+      link.sends({ ...helloOf(link.address, GENERATION), clusterIds: frame.clusterIds });
     if (frame.type === "indirect-probe" && link.finds !== undefined) {
       link.sends({ type: "indirect-result", seq: frame.seq, result: link.finds, late: link.late });
     }

@@ -9,7 +9,7 @@ import { LINK_METHOD, NativeCodec } from "../../../src/membership/codec/native-d
 import type { Frame } from "../../../src/membership/core/links/frames.js";
 import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../../support/eventually.js";
-import { olderHello } from "../../support/older-hello.js";
+import { helloOf } from "../../support/hello.js";
 import { startPeer } from "../../support/peers.js";
 
 /** Two frames: one of an unknown type (field 500), and one of a known type that lacks a required field. */
@@ -36,7 +36,7 @@ test("a peer drops and counts a frame of an unknown type and a malformed frame, 
     },
   );
   const send = (frame: Frame): void => link.send(codec.encode(frame).slice());
-  send(olderHello("127.0.0.1:1", 1));
+  send({ ...helloOf("127.0.0.1:1", 1), isMerging: true });
   for (const bytes of LATER) link.send(bytes);
   send({ type: "probe", seq: 77, fingerprint: undefined });
   await eventually(() => {

@@ -34,10 +34,10 @@ import { HEALTH_WATCH_METHOD } from "../../../src/transport/services/health-chec
 import { TestAuthority } from "../../support/certificates.js";
 import { eventually } from "../../support/eventually.js";
 import { testFolder } from "../../support/folder.js";
+import { helloOf } from "../../support/hello.js";
 import { record } from "../../support/lone-core.js";
 import { forged, GENERATION, LoneNode } from "../../support/lone-node.js";
 import { addressOf, nativeRecord } from "../../support/native-records.js";
-import { olderHello } from "../../support/older-hello.js";
 import { startPeer } from "../../support/peers.js";
 import { needsPosix } from "../../support/platform.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
@@ -216,7 +216,7 @@ async function dialsOriginals(count: number): Promise<boolean> {
   const { peer, links } = Peer.startIn({ options, environment, port: 7_946, codec, nativeCodec });
   const link = { unsentBytes: 0, send: NOTHING, close: NOTHING, refuse: NOTHING };
   const originals = Array.from({ length: count }, (_, index) => addressOf(index + 100));
-  const hello = { ...olderHello(addressOf(9), 1), clock: 1, originals };
+  const hello = { ...helloOf(addressOf(9), 1), clock: 1, isMerging: true, originals };
   links?.onLink(link).onFrame(nativeCodec.encode(hello));
   await eventually(() => {
     const { exchangesFailed, candidates } = peer.stats();

@@ -12,8 +12,8 @@ import { type TlsMaterial, TransportTls } from "../../../src/transport/tls/trans
 import type { LinkEnd } from "../../../src/transport/transport.js";
 import { TestAuthority } from "../../support/certificates.js";
 import { eventually } from "../../support/eventually.js";
+import { helloOf } from "../../support/hello.js";
 import { unusedAddress } from "../../support/hosts.js";
-import { olderHello } from "../../support/older-hello.js";
 import { errorOf, expectAllSeeAll, startPeer } from "../../support/peers.js";
 import { expectWarning, startTlsPeer } from "../../support/tls-peers.js";
 
@@ -150,5 +150,5 @@ async function claimBy(material: TlsMaterial, to: string, address: string) {
 }
 
 function helloBytes(address: string): Uint8Array {
-  return codec.encode(olderHello(address, 1));
+  return codec.encode({ ...helloOf(address, 1), isMerging: true });
 }

@@ -68,9 +68,9 @@ const REPORT = v.object({
   sourceFaults: v.optional(TEXTS),
   queues: v.record(TEXT, v.object({ length: v.number(), limit: v.number() })),
   warnings: TEXTS,
-  warningDetails: v.optional(v.pipe(v.array(WARNING), v.maxLength(1_000))),
+  warningDetails: v.pipe(v.array(WARNING), v.maxLength(1_000)),
   seeking: v.optional(TEXT),
-  setup: v.optional(SETUP),
+  setup: SETUP,
   redisRefusals: v.optional(TEXTS),
   losses: v.optional(v.pipe(v.array(v.object({ message: TEXT, at: NUMBER })), v.maxLength(100))),
 });

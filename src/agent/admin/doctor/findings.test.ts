@@ -6,7 +6,7 @@ import { findingsOf } from "./findings.js";
 
 const DAY_MS = 86_400_000;
 const LOOP = { address: "a:1", crashes: 3, spanMs: 60_000 };
-const HEALTHY = { version: "1", blockedMs: 0, unreachable: [], queues: {}, warnings: [] };
+const HEALTHY = { version: "1", blockedMs: 0, unreachable: [], queues: {}, warningDetails: [] };
 
 /**
  * Returns the findings for three members. `report`, `other` and `third` override the self-reports of `a:1`, `b:1` and
@@ -70,7 +70,10 @@ test.each([
   ["warning keys", { report: { keyIds: ["old"] } }],
   ["warning seeds", { report: { sourceFaults: ["no such file"] } }],
   ["warning lost-state", { report: { losses: [{ message: "lost", at: 0 }] } }],
-  ["warning warning", { report: { warnings: ["a problem: a remedy"] } }],
+  [
+    "warning warning",
+    { report: { warningDetails: [{ problem: "a problem", remedy: "a remedy" }] } },
+  ],
 ])(
   'gossip doctor reports exactly one finding, "%s", for an otherwise healthy cluster with the fault %j',
   (finding, fault) => {
@@ -103,7 +106,6 @@ test.each([
   ["a crash loop", true, { member: { status: "failed" }, other: { crashLoops: [LOOP] } }],
   ["a warning that is marked harmless", false, detailed({ problem: "any", isHarmless: true })],
   ["an unmarked warning, whatever its words,", true, detailed({ problem: REFUSED })],
-  ["a refused write at release 0.10.0", false, { report: { warnings: [`${REFUSED}: raise`] } }],
 ])("%s fails gossip check: %s", (_, counts, fault) => {
   expect(findingsFor(fault).map(({ harmless }) => !harmless)).toEqual([counts]);
 });
@@ -119,7 +121,10 @@ test.each([
  * The members' reports for a cluster in which nobody can dial `a:1` or `b:1`, but those two can dial the agent `c:1`.
  */
 const UNDIALABLE = {
-  report: { unreachable: ["b:1"], warnings: ["a:1 cannot reach b:1, though c:1 can: check"] },
+  report: {
+    unreachable: ["b:1"],
+    warningDetails: [{ problem: "a:1 cannot reach b:1", remedy: "check", unreachable: "b:1" }],
+  },
   other: { unreachable: ["a:1"] },
   third: { unreachable: ["a:1", "b:1"] },
 };
@@ -140,7 +145,7 @@ test("gossip doctor reports a critical finding for a member that can neither dia
 
 test.each(["live", "failed"])("a %s one-off member causes no finding", (status) => {
   const member = { status, isSelf: true, info: { name: "gossip/one-off" } };
-  const warnings = ["b:1 cannot reach a:1, though others can: check the network"];
-  const other = { unreachable: ["a:1"], crashLoops: [LOOP], warnings };
+  const warningDetails = [{ problem: "b:1 cannot reach a:1", remedy: "check", unreachable: "a:1" }];
+  const other = { unreachable: ["a:1"], crashLoops: [LOOP], warningDetails };
   expect(found({ member, other, notJoined: "it has met no member" })).toEqual([]);
 });

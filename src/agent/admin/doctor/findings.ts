@@ -13,7 +13,6 @@ import {
   type SelfReport,
 } from "gossip/internal/peer.js";
 import { timestampOf } from "../common/messages.js";
-import { olderWarningOf } from "./older-warnings.js";
 
 const SKEW_MS = 1_000;
 /**
@@ -182,7 +181,7 @@ function* answerProblems(examination: Examination, usual: string | undefined): G
     const remedy = "check for a blocked event loop, and the network between it and this agent";
     yield ["no-answer", "critical", `it gave no report: ${examination.reason}`, remedy];
   } else if (examination.type === "older") {
-    const problem = "it runs an older release or the legacy protocol, and cannot be examined";
+    const problem = "it speaks the legacy protocol, and cannot be examined";
     yield ["version", "warning", problem, "upgrade it"];
   } else if (examination.report.version !== usual) {
     const problem = `it runs ${examination.report.version}, and most members run ${usual}`;
@@ -329,8 +328,7 @@ function* warningProblems(
   report: SelfReport,
   dialable: ReadonlyMap<string, MemberDetail>,
 ): Generator<Problem> {
-  const warnings = report.warningDetails ?? report.warnings.map(olderWarningOf);
-  for (const { problem, remedy, isHarmless, unreachable } of warnings) {
+  for (const { problem, remedy, isHarmless, unreachable } of report.warningDetails) {
     // Skip warnings about a member that can dial out but cannot be dialled, because that member already has its own
     // finding. A one-off member need not be dialled at all.
     if (unreachable !== undefined && !dialable.has(unreachable)) continue;

@@ -28,11 +28,10 @@ export function topicMessage(
   const head = { from: event.from, topic: isPattern ? event.topic : "" };
   switch (event.type) {
     case "message": {
-      const { id, clock, headers = {}, headersLost = false } = event;
+      const { id, clock, headers = {} } = event;
       const value = {
         id,
         headers,
-        headersLost,
         clock: BigInt(clock),
         value: valueMessage(event.value),
       };

@@ -14,15 +14,15 @@ import { isWithoutHandler, MAX_EXAMINED, NUMBER } from "../cluster/member-report
 
 const TIMEOUT_MS = 2_000;
 const SUMMED = ["keys", "bytes", "hits", "misses", "evictions", "lostShards"] as const;
-/** One member's statistics for one store. Members of release 0.3.0 omit the optional fields. */
+/** One member's statistics for one store. */
 const SHARE = v.object({
   name: v.string(),
   ...v.entriesFromList([...SUMMED, "heldShards", "maxBytes"], NUMBER),
-  ...v.entriesFromList(["writes", "journalBytes", "awaitedJournals"], v.optional(NUMBER, 0)),
-  ...v.entriesFromList(["isEvicting", "isShortOfMemory"], v.optional(v.boolean(), false)),
+  ...v.entriesFromList(["writes", "journalBytes", "awaitedJournals"], NUMBER),
+  ...v.entriesFromList(["isEvicting", "isShortOfMemory"], v.boolean()),
   memoryLimit: v.optional(v.pipe(v.string(), v.maxLength(5_000)), ""),
-  fullness: v.optional(NUMBER),
-  journal: v.optional(v.pipe(v.string(), v.maxLength(20)), "off"),
+  fullness: NUMBER,
+  journal: v.pipe(v.string(), v.maxLength(20)),
 });
 
 export type Share = v.InferOutput<typeof SHARE>;

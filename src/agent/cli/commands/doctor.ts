@@ -10,8 +10,6 @@ import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 import { showFindings, showSurvival } from "../output/diagnosis-text.js";
 
-const OLD_AGENT = "this agent is too old to check the set-up: upgrade it, or use --join";
-
 export function doctorCommand(): Command {
   const command = clientCommand("doctor", { timeoutMs: 60_000 })
     .description("examine the cluster, and print each fault with its member and its remedy")
@@ -23,8 +21,6 @@ export function doctorCommand(): Command {
       answer.setup?.notes.push(...answer.setup.risks.splice(0));
       printAnswer("doctor", answer, flags, () => show(answer, flags, hasStrictNotes));
       const { length } = answer.findings;
-      if (length === 0 && flags.strict && answer.setup === undefined)
-        throw new CommandFailed(OLD_AGENT);
       if (length === 0) return;
       const critical = answer.findings.filter(({ severity }) => severity === "critical").length;
       throw new CommandFailed(

@@ -29,7 +29,7 @@ export function publishCommand(): Command {
       printAnswer("publish", answer, flags, () => console.log(answer.id));
       if (answer.unsupported.length === 0) return;
       const members = printable(answer.unsupported.join(", "));
-      console.error(`warning: these members run an older release, and cannot confirm: ${members}`);
+      console.error(`warning: these members are legacy peers, and cannot confirm: ${members}`);
     },
   );
   return addHelp(command, {

@@ -58,7 +58,7 @@ export class ExchangePartner {
 
   /**
    * Schedules our next probe of a neighbour that has acked our exchange. `turnInMs` is the delay that the neighbour
-   * requested; earlier releases send none. The delay is clamped, because a malicious peer could send any number.
+   * requested, if any. The delay is clamped, because a malicious peer could send any number.
    */
   onExchanged(
     address: string,

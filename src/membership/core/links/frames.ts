@@ -19,8 +19,7 @@ export interface Hello {
   /** The sender's time of day, in milliseconds since 2024; 0 if not sent. */
   readonly clock: number;
   /**
-   * A random ID that identifies the sender's process. It is 0 if the sender runs an old release that has no cluster
-   * ids.
+   * A random ID that identifies the sender's process.
    */
   readonly process: number;
   /**
@@ -29,7 +28,7 @@ export interface Hello {
   readonly clusterIds: readonly number[];
   /** Whether this link may merge two separate clusters. */
   readonly isMerging: boolean;
-  /** The features that the sender supports besides membership, as a sum of {@link CAPABILITIES} flags. */
+  /** The features that the sender supports besides membership, as a sum of capability bits. */
   readonly capabilities: number;
 }
 

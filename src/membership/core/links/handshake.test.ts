@@ -1,9 +1,9 @@
 // Tests how a hello is answered, and which peers are refused.
 
 import { expect, test } from "vitest";
+import { helloOf } from "../../../../test/support/hello.js";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
 import { ALICE, framesOn, loneParts, readyLink } from "../../../../test/support/lone-parts.js";
-import { olderHello } from "../../../../test/support/older-hello.js";
 import { WARNING_SETTLES_MS } from "../../../base/core/timing/native-timing.js";
 
 test("a peer that has dialled itself replies to its own hello before closing the link, so that the dialling end detects the loop", () => {
@@ -17,7 +17,7 @@ test("a peer of an unnamed cluster refuses a peer that shares no cluster id with
   for (const clusterIds of [[], [8]]) {
     const parts = loneParts();
     parts.identity.clusterIds.merge([7]);
-    const hello = { ...olderHello(ALICE, GENERATION), process: 2, clusterIds };
+    const hello = { ...helloOf(ALICE, GENERATION), clusterIds };
     parts.dispatcher.onFrame(parts.links.addInbound(-1, 0), hello, 0);
     parts.dispatcher.onFrame(
       parts.links.addInbound(-2, WARNING_SETTLES_MS),
@@ -38,7 +38,7 @@ test("a peer that knows no legacy peers sends an empty list of legacy peers in i
 
 test("a peer concedes an address conflict only if it dials its own address and a different process answers", () => {
   const parts = loneParts();
-  const hello = { ...olderHello(parts.address, GENERATION + 1), process: 2 };
+  const hello = { ...helloOf(parts.address, GENERATION + 1) };
   parts.dispatcher.onFrame(parts.links.addOutbound(ALICE, 0), hello, 0);
   expect(parts.state.hasYielded).toBe(false);
   parts.dispatcher.onFrame(parts.links.addOutbound(parts.address, 0), hello, 0);
@@ -51,7 +51,15 @@ test("a peer adopts the clock of the peer that it dials if all other members are
   parts.table.setUnreachable(ALICE, true);
   parts.dispatcher.drain(0);
   const clock = GENERATION + 48 * 3_600_000;
-  const hello = { ...olderHello(ALICE, GENERATION), clock };
+  const hello = { ...helloOf(ALICE, GENERATION), clock, isMerging: true };
   parts.dispatcher.onFrame(parts.links.addOutbound(ALICE, 0), hello, 0);
   expect(parts.wallClock.wallMs(0)).toBe(clock);
+});
+
+test("a peer refuses the hello of a release before 0.11.0, and names the cure", () => {
+  const parts = loneParts();
+  const hello = { ...helloOf(ALICE, GENERATION), isMerging: true, capabilities: 519_423 - 2 ** 18 };
+  parts.dispatcher.onFrame(parts.links.addInbound(-1, 0), hello, 0);
+  const reason = expect.stringContaining("upgrade all members to 0.11.0 first");
+  expect(parts.effects).toContainEqual({ type: "refuse-link", linkId: -1, reason });
 });

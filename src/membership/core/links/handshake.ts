@@ -9,7 +9,7 @@ import type { LinkState } from "./link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
 
 export interface HandshakeContext
-  extends ModuleContext<"identity" | "table" | "capabilities" | "warnings" | "links"> {
+  extends ModuleContext<"identity" | "table" | "warnings" | "links"> {
   readonly uniqueId: () => number;
   readonly control: LinkControl;
 }
@@ -21,13 +21,8 @@ export class Handshake implements Module {
   readonly frames: FrameHandlers = { hello: (link, hello, now) => this.#onHello(link, hello, now) };
 
   readonly facts: FactHandlers = {
-    period: (_, now) => this.#dialUnclassed(now),
     "member-changed": ({ change: { address, isListed } }) => {
       if (isListed) this.#context.warnings.clear("other-cluster", address);
-      // A member's hello usually arrives before the member is in our table. So when its table entry changes, record the
-      // capabilities from its hello again.
-      const capabilities = this.#context.links.to(address)?.capabilities;
-      if (capabilities !== undefined) this.#context.capabilities.onHello(address, capabilities);
     },
   };
 
@@ -75,7 +70,6 @@ export class Handshake implements Module {
     links.noteBypass(link, now - timing.maxSuspicionMs, now);
     link.capabilities = capabilities;
     control.askToKeep(link);
-    this.#context.capabilities.onHello(address, capabilities);
     outbox.emit({ type: "link-ready", linkId: link.id, address, process, capabilities });
     if (originals.length > 0) outbox.emit({ type: "originals", addresses: originals });
     const held = table.get(address);
@@ -97,9 +91,7 @@ export class Handshake implements Module {
    * reason.
    */
   #acceptCluster(link: LinkState, hello: Hello, now: number): boolean {
-    const { clusterIds, isMerging, process } = hello;
-    // The sender runs a release without cluster ids.
-    if (process === 0) return true;
+    const { clusterIds, isMerging } = hello;
     const ids = this.#context.identity.clusterIds;
     if (!ids.knowsOneOf(clusterIds)) {
       if (!this.#belongsHere(hello)) {
@@ -125,7 +117,7 @@ export class Handshake implements Module {
   /**
    * Whether a peer belongs to our cluster although it shares no cluster id with us. That is true in two cases:
    *
-   * - We already list its process as a member. This happens when both peers joined through members without cluster ids.
+   * - We already list its process as a member.
    * - The cluster has a name, and exactly one of the two peers has no cluster ids, for example after a restart.
    */
   #belongsHere({ address, generation, clusterIds }: Hello): boolean {
@@ -178,18 +170,5 @@ export class Handshake implements Module {
     control.refuse(link, reason);
     if (links.to(address) === undefined)
       outbox.report({ type: "peer-lost", address, reason, cause: "claimed" });
-  }
-
-  /**
-   * Dials the members whose metadata does not list their capabilities, to read the capabilities from their hello. A
-   * link opened just for this is closed in the next ping period.
-   */
-  #dialUnclassed(now: number): void {
-    const { capabilities, control, links } = this.#context;
-    for (const address of capabilities.takeUnknown()) {
-      const link = links.to(address) ?? control.openOther(address, now);
-      if (link?.capabilities !== undefined) capabilities.onHello(address, link.capabilities);
-      else if (link?.openedAtMs === now) link.usedAtMs = Number.NEGATIVE_INFINITY;
-    }
   }
 }

@@ -1,5 +1,6 @@
 // Validates a hello, the first frame on a link: decides whether we link with its sender.
 
+import { REQUIRED_CAPABILITIES } from "../../../base/core/capabilities.js";
 import { parseAddress } from "../../../base/core/members/address.js";
 import type { Hello } from "./frames.js";
 
@@ -8,7 +9,7 @@ export const PROTOCOL_VERSION = 1;
 
 /** Returns the reason for refusing a peer that sent this hello, or undefined if the hello is acceptable. */
 export function helloRejectionReason(hello: Hello, ownCluster: string): string | undefined {
-  const { cluster, minVersion, maxVersion, address } = hello;
+  const { cluster, minVersion, maxVersion, address, capabilities } = hello;
   if (cluster !== ownCluster) {
     return `this is cluster "${ownCluster}" and not "${cluster}": check the option cluster of both peers`;
   }
@@ -17,5 +18,7 @@ export function helloRejectionReason(hello: Hello, ownCluster: string): string |
   }
   if (parseAddress(address) === undefined)
     return `"${address}" is not an address that can be dialled`;
+  if ((capabilities & REQUIRED_CAPABILITIES) !== REQUIRED_CAPABILITIES)
+    return `the peer at ${address} runs a release before 0.11.0: upgrade all members to 0.11.0 first, and then to this release`;
   return undefined;
 }

@@ -109,8 +109,7 @@ export class LinkControl implements Module {
    * - a link to a seed;
    * - a link to an address that a legacy peer reported, because legacy peers have no concept of clusters;
    * - a link to a former member, but only if this peer started from a snapshot without cluster ids;
-   * - any link, while this peer has no cluster id, if it started from such a snapshot or has met only old releases that
-   *   have no cluster ids.
+   * - any link, while this peer has no cluster id, if it started from such a snapshot.
    *
    * A one-off peer that has joined a cluster never merges through an address in its table, even if it is a seed.
    */
@@ -122,7 +121,7 @@ export class LinkControl implements Module {
     // Allow the merge after a restart from a snapshot that has no cluster ids. Parts of one cluster that restart
     // separately then generate different ids, and must still be able to merge.
     if (identity.isSnapshotWithoutIds && former.has(address)) return true;
-    return identity.clusterIds.isEmpty && (table.liveCount > 1 || identity.isSnapshotWithoutIds);
+    return identity.clusterIds.isEmpty && identity.isSnapshotWithoutIds;
   }
 
   hello({ isMerging }: LinkState, now: number): Hello {
@@ -203,11 +202,10 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Asks the other end to keep the link open too, by sending an empty chunk of the message stream. Skipped if the other
-   * end's hello lists no capabilities.
+   * Asks the other end to keep the link open too, by sending an empty chunk of the message stream.
    */
   askToKeep(link: LinkState): void {
-    if (link.isForMessages && (link.capabilities ?? 0) !== 0)
+    if (link.isForMessages && link.capabilities !== undefined)
       this.send(link, { type: "messages", data: new Uint8Array() });
   }
 

@@ -9,7 +9,7 @@ import type { MemberRecord } from "../table/member-record.js";
  * `linkMessageBytes`), but small frames let other frames be interleaved.
  */
 export const FRAME_BYTES = 32_768;
-/** The frame size that a receiver with the `longFrames` capability accepts. */
+/** The size of the longest frame with application messages. Every peer accepts it, whatever its limits. */
 export const LONG_FRAME_BYTES = 65_536;
 
 /** The index range of the records that go in one frame. */

@@ -53,7 +53,7 @@ export interface MemberRecord {
   /** When the tombstone of a dead member expires, in minutes since 2024; 0 while the member is live. */
   readonly expiresAt: number;
   /**
-   * Explains the status `failed` to operators. Releases up to 0.6.0 drop this field, so it is not part of the record's
+   * Explains the status `failed` to operators. It is not part of the record's
    * hash or ordering, and no protocol rule may depend on it.
    */
   readonly failureNote?: FailureNote | undefined;

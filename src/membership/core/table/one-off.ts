@@ -5,7 +5,7 @@ import type { MemberEvent } from "./member.js";
 
 /**
  * The name of every one-off member. The name is the marker because, unlike metadata, it stays in the member's
- * tombstone. Older releases forward it unchanged.
+ * tombstone.
  */
 export const ONE_OFF_NAME = "gossip/one-off";
 

@@ -3,7 +3,7 @@ import { PushPacer } from "./push-pacer.js";
 
 /** Returns a pacer whose first beacon was confirmed at time 0. */
 function pacerWith(roundTripMs) {
-  const pacer = new PushPacer(true, -roundTripMs);
+  const pacer = new PushPacer(-roundTripMs);
   pacer.onBeaconSent(-roundTripMs);
   pacer.onBeaconConfirmed(0);
   return pacer;
@@ -60,13 +60,7 @@ test("a link counts as saturated after a slow first beacon, because its neighbou
 });
 
 test("a link that pushes only every 5 ms sends no beacons", () => {
-  const pacer = new PushPacer(true, 0);
+  const pacer = new PushPacer(0);
   for (let now = 0; now < 500; now += 5) pacer.onPush(true, now);
-  expect(pacer.isBeaconDue).toBe(false);
-});
-
-test("a link to a release without delivery checks always pauses, and sends no beacons", () => {
-  const pacer = new PushPacer(false, 0);
-  expect([pauseAfterPush(pacer, 0), pauseAfterPush(pacer, 1)]).toEqual([5, 5]);
   expect(pacer.isBeaconDue).toBe(false);
 });

@@ -50,7 +50,6 @@ const BEACONS_TO_RECOVER = 8;
 /** Paces the pushes on one link. */
 export class PushPacer {
   readonly #tokens: RateLimit;
-  readonly #sendsBeacons: boolean;
   #pushedAtMs = Number.NEGATIVE_INFINITY;
   #pushesUntilBeacon = 1;
   /** When the unconfirmed beacon was sent. A link has at most one. */
@@ -60,14 +59,12 @@ export class PushPacer {
   #lateBeacons = 0;
   #timelyBeacons = 0;
 
-  /** A neighbour of release 070bc21 has no delivery checks, so its link sends no beacons and always pauses. */
-  constructor(sendsBeacons: boolean, now: number) {
-    this.#sendsBeacons = sendsBeacons;
+  constructor(now: number) {
     this.#tokens = new RateLimit(TOKENS_PER_SECOND, now, TOKENS_BURST);
   }
 
   get isBeaconDue(): boolean {
-    return this.#sendsBeacons && this.#pushesUntilBeacon <= 0 && this.#beaconSentAtMs === undefined;
+    return this.#pushesUntilBeacon <= 0 && this.#beaconSentAtMs === undefined;
   }
 
   isSaturated(now: number): boolean {
@@ -77,7 +74,7 @@ export class PushPacer {
   /** The earliest time for the next push. Pushes of requested or large messages may ignore it. */
   nextAtMs(now: number): number {
     const atMs = this.#tokens.nextAtMs(now);
-    if (this.#sendsBeacons && !this.isSaturated(now)) return atMs;
+    if (!this.isSaturated(now)) return atMs;
     return Math.max(atMs, this.#pushedAtMs + this.#pauseMs(now));
   }
 

@@ -13,7 +13,6 @@ import {
   OWN_GENERATION_SLACK_MS,
   RUN_BYTES,
 } from "../model/topic-timing.js";
-import { knowsBatches } from "../model/topics-context.js";
 import type { HeldLog } from "../state/log-table.js";
 import type { PartsContext } from "../state/parts-context.js";
 import type { LogUpdate, TopicLog } from "../state/topic-log.js";
@@ -75,8 +74,8 @@ export class TopicIntake {
   onHead(link: TopicLink, head: TopicHead, isUrgent: boolean, now: number): void {
     const { table, isRead, deliver } = this.#context;
     const isEmpty = head.base > head.head;
-    // Do not recreate a topic log that has already expired at this peer. Peers of the older release 070bc21 keep
-    // announcing such a log on each new link, because they never forget a live publisher's last sequence number.
+    // Do not recreate a topic log that has already expired at this peer. A neighbour that still has it announces it on
+    // each new link.
     const isExpired = isEmpty && head.lostAgeMs > HEAD_KEPT_MS && !isRead(head.topic);
     if (!this.#isCredible(link, head, head.head, now)) return;
     const held = isExpired ? table.find(head) : table.take(head, now);
@@ -182,25 +181,14 @@ export class TopicIntake {
   /** Returns those of the received batches that contain messages with a sequence number above `head`. */
   #batchesAfter(head: number, run: TopicRun, now: number): Batch[] {
     const batches: Batch[] = [];
-    const isStripping = !run.isPacked && this.#sendsHeaders(run);
     let first = run.first;
     for (const { entries, ageMs } of run.batches) {
       if (first + entries.count > head + 1) {
-        const isStripped = isStripping || entries.isStripped;
-        batches.push(compacted(batchOf({ ...entries, isStripped }, first, now - ageMs, now)));
+        batches.push(compacted(batchOf(entries, first, now - ageMs, now)));
       }
       first += entries.count;
     }
     return batches;
-  }
-
-  /**
-   * Whether the log's publisher supports message headers. If it does, an odd timestamp shows that a message was
-   * published with headers, even after an older relay has dropped the headers.
-   */
-  #sendsHeaders({ origin, generation }: LogId): boolean {
-    const { capabilitiesOf, generationOf } = this.#context.membership;
-    return knowsBatches(capabilitiesOf(origin)) && generationOf(origin) <= generation;
   }
 
   /**
@@ -254,10 +242,8 @@ export class TopicIntake {
  */
 function prune(link: TopicLink, held: HeldLog, now: number): boolean {
   const branch = link.branchOf(held);
-  // Throttle prune frames, which ask a neighbour to stop pushing a publisher's messages. Do not throttle them for a
-  // peer of the older release 070bc21 (`takesBatches` is false). It keeps a broadcast tree for each log instead of each
-  // publisher, so it needs a prune frame for each log.
-  if (link.takesBatches && now - (branch.prunedAtMs ?? -Infinity) < ANSWER_TIMEOUT_MS) return false;
+  // Throttle prune frames, which ask a neighbour to stop pushing a publisher's messages.
+  if (now - (branch.prunedAtMs ?? -Infinity) < ANSWER_TIMEOUT_MS) return false;
   branch.prunedAtMs = now;
   return true;
 }

@@ -61,10 +61,6 @@ export class TopicLink {
   readonly address: string;
   /** When the link was established. */
   readonly sinceMs: number;
-  /**
-   * Whether the neighbour accepts messages that are packed into batches. Peers that run the old release 070bc21 do not.
-   */
-  readonly takesBatches: boolean;
   readonly logs = new Map<HeldLog, LogProgress>();
   /** Logs with messages that the neighbour may lack. */
   readonly toPush = new Set<HeldLog>();
@@ -89,12 +85,11 @@ export class TopicLink {
   readonly #sent = new WeakMap<HeldLog, SentRange>();
   #hashes: RateLimit | undefined;
 
-  constructor(id: number, address: string, sinceMs: number, takesBatches: boolean) {
+  constructor(id: number, address: string, sinceMs: number) {
     this.id = id;
     this.address = address;
     this.sinceMs = sinceMs;
-    this.takesBatches = takesBatches;
-    this.pacer = new PushPacer(takesBatches, sinceMs);
+    this.pacer = new PushPacer(sinceMs);
   }
 
   branchOf({ publisher }: HeldLog): Branch {

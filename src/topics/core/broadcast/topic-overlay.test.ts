@@ -14,14 +14,11 @@ function linksUsed(lone: LoneMessagesCore): number[] {
   return [...new Set(used)];
 }
 
-it("a peer sends topic messages to a neighbour that supports topics, but not to a neighbour that lacks support, or to a non-neighbour that has sent nothing", () => {
+it("a peer sends topic messages to a neighbour, but not to a non-neighbour that has sent nothing", () => {
   const lone = new LoneMessagesCore();
-  lone.link(1, OTHER, 3);
-  lone.link(2, "10.0.0.3:7946", 3);
+  lone.link(1, OTHER);
+  lone.link(2, "10.0.0.3:7946");
   expect(linksUsed(lone)).toEqual([1]);
-  const older = new LoneMessagesCore();
-  older.link(1, OTHER, 1);
-  expect(linksUsed(older)).toEqual([]);
 });
 
 it("a peer temporarily sends topic messages to a non-neighbour that has sent it topic messages", () => {
@@ -36,10 +33,9 @@ it("a peer temporarily sends topic messages to a non-neighbour that has sent it 
   expect(linksUsed(lone)).toEqual([]);
 });
 
-it("a peer sends topic messages on the newest of two links to a neighbour, and falls back to the older link when the newest closes", () => {
   const lone = new LoneMessagesCore();
-  lone.link(1, OTHER, 3);
-  lone.link(2, OTHER, 3);
+  lone.link(1, OTHER);
+  lone.link(2, OTHER);
   expect(linksUsed(lone)).toEqual([2]);
   lone.core.onLinkOver(2, lone.now);
   lone.core.topics.update(lone.now);
@@ -66,14 +62,6 @@ it("a peer sends topic messages to at most 16 non-neighbours that have sent it t
   expect(new Set(linksUsed(lone)).size).toBe(16);
 });
 
-it("a peer whose only neighbour lacks topic support links to a topic-capable member, but not before the peer's first publish", () => {
-  const lone = new LoneMessagesCore();
-  lone.liveMembers.set("10.0.0.3:7946", { generation: 1, capabilities: 0 });
-  lone.neighbours = new Set(["10.0.0.3:7946"]);
-  expect(lone.wait(100)).toEqual([]);
-  lone.publish("t", VALUE, DEFAULT_RETENTION);
-  expect(lone.wait(100)).toContainEqual({ type: "use-link", address: OTHER, isAwaited: false });
-});
 
 it("a peer does not resynchronise its topic logs with a neighbour when a second, unused link to that neighbour closes", () => {
   const lone = new LoneMessagesCore();

@@ -1,9 +1,7 @@
 // Selects the links that carry retained topics: one to each overlay neighbour. No link is used until this peer
 // publishes or receives a topic frame, so topics add no overhead to a cluster that does not use them.
 
-import { CAPABILITIES } from "../../../base/core/capabilities.js";
 import type { ReadyLink } from "../../../membership/core/links/link-details.js";
-import { CapableMembers } from "../../../mesh/core/capable-members.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { SpreadFrame } from "../model/topic-frames.js";
 import { GUEST_MS } from "../model/topic-timing.js";
@@ -31,19 +29,12 @@ export class TopicOverlay {
    * treat it as ours. We send it topic messages until it expires.
    */
   readonly #guests = new Map<string, number>();
-  readonly #members: CapableMembers;
   #neighbours: ReadonlySet<string> | undefined;
   #isActive = false;
 
   constructor(context: ServiceContext, spread: TopicSpread) {
     this.#context = context;
     this.#spread = spread;
-    this.#members = new CapableMembers(context, CAPABILITIES.topics);
-  }
-
-  neighbours(now: number): ReadonlySet<string> {
-    this.#members.update(now);
-    return this.#members.neighbours;
   }
 
   onLinkReady(link: ReadyLink, now: number): void {
@@ -88,7 +79,7 @@ export class TopicOverlay {
   /** Selects again which links carry topic messages. Call it whenever the member list may have changed. */
   update(now: number): void {
     if (!this.#isActive) return;
-    const present = this.neighbours(now);
+    const present = this.#context.membership.neighbours();
     if (present === this.#neighbours) return;
     this.#neighbours = present;
     const isUsed = (address: string): boolean => {

@@ -14,7 +14,6 @@ import {
   SPARE_BYTES_PER_SECOND,
   SPARE_COPIES_PER_SECOND,
 } from "../model/topic-timing.js";
-import { knowsBatches } from "../model/topics-context.js";
 import type { HeldLog } from "../state/log-table.js";
 import { baseOf, bytesOf, lastIn, runOf } from "../state/topic-runs.js";
 import { BEACON } from "./push-pacer.js";
@@ -70,9 +69,9 @@ export class TopicSpread {
   }
 
   /** Starts using a link to a neighbour. The link itself was established at `sinceMs`. */
-  onLinkOpened({ linkId, address, capabilities }: ReadyLink, sinceMs: number): void {
+  onLinkOpened({ linkId, address }: ReadyLink, sinceMs: number): void {
     const { send, table, unjoinedLogs } = this.#context;
-    const link = new TopicLink(linkId, address, sinceMs, knowsBatches(capabilities));
+    const link = new TopicLink(linkId, address, sinceMs);
     this.#links.set(linkId, link);
     // Send the hash of our message logs even if we have no logs. If the hash differs from the neighbour's, the
     // neighbour announces its logs again. We need that, because we ignored everything that it sent before we started
@@ -154,20 +153,6 @@ export class TopicSpread {
       // nothing from further batching.
       if (isOwn && log.bytesAfter(has, SMALL_BYTES) > SMALL_BYTES) link.nextPushAtMs = now;
     }
-  }
-
-  /**
-   * Whether our messages have been sent to all neighbours that run an older release, which cannot confirm delivery.
-   * `heads` maps each message log to the sequence number up to which it must have been sent.
-   */
-  hasSent(heads: ReadonlyMap<HeldLog, number>): boolean {
-    for (const link of this.#links.values()) {
-      if (link.takesBatches) continue;
-      for (const held of link.toPush) {
-        if ((link.logs.get(held)?.has ?? 0) < (heads.get(held) ?? 0)) return false;
-      }
-    }
-    return true;
   }
 
   /**
@@ -273,7 +258,7 @@ export class TopicSpread {
     }
     const first = Math.max(progress.has + 1, log.first);
     const base = Math.max(log.first, progress.givenFrom);
-    const run = runOf(held, { first, base, isSpare, isPacked: link.takesBatches }, room, now);
+    const run = runOf(held, { first, base, isSpare }, room, now);
     log.onSent(first, now);
     link.onSent(held, progress.has + 1, lastIn(run), now);
     progress.has = lastIn(run);

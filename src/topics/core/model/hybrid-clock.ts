@@ -26,13 +26,10 @@ export class HybridClock {
     this.#latest = Math.max(this.#latest, Math.floor(wallMs) * STEPS_PER_MS);
   }
 
-  /**
-   * Returns a timestamp later than all previous ones. It is odd if the message has headers, so that a receiver can tell
-   * when a relay has dropped the headers.
-   */
-  tick(hasHeaders: boolean): number {
-    this.#latest += 2;
-    return hasHeaders ? this.#latest + 1 : this.#latest;
+  /** Returns a timestamp later than all previous ones. */
+  tick(): number {
+    this.#latest += 1;
+    return this.#latest;
   }
 
   /**
@@ -41,6 +38,6 @@ export class HybridClock {
    */
   see(time: number, wallMs: number): void {
     if (time > (wallMs + MAX_CLOCK_LEAD_MS) * STEPS_PER_MS) return;
-    this.#latest = Math.max(this.#latest, time - (time % 2));
+    this.#latest = Math.max(this.#latest, time);
   }
 }

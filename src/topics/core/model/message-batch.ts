@@ -22,11 +22,6 @@ export interface Entries {
   readonly clock: number;
   readonly latestClock: number;
   readonly payloadBytes: number;
-  /**
-   * Whether the messages may have lost their headers, because they were relayed by a peer of an old release (commit
-   * 070bc21) that drops headers.
-   */
-  readonly isStripped: boolean;
 }
 
 /** Encoded messages with their position in a log: `first` is the sequence number of the first message. */
@@ -63,7 +58,7 @@ export function heldBytesOf({ bytes }: Pick<Entries, "bytes">): number {
  * slow in V8.
  */
 export function batchOf(
-  { bytes, count, clock, latestClock, payloadBytes, isStripped }: Entries,
+  { bytes, count, clock, latestClock, payloadBytes }: Entries,
   first: number,
   publishedAtMs: number,
   arrivedAtMs: number,
@@ -74,7 +69,6 @@ export function batchOf(
     clock,
     latestClock,
     payloadBytes,
-    isStripped,
     first,
     publishedAtMs,
     arrivedAtMs,
@@ -106,7 +100,7 @@ export function compacted(batch: Batch): Batch {
  * Validates the encoded messages of a batch that arrived from the network, and computes their totals. Throws if they
  * are malformed.
  */
-export function checkedEntries(bytes: Uint8Array, clock: number, isStripped: boolean): Entries {
+export function checkedEntries(bytes: Uint8Array, clock: number): Entries {
   const reader = new BatchReader({ bytes, clock, first: 1 });
   let latestClock = clock;
   let payloadBytes = 0;
@@ -117,7 +111,7 @@ export function checkedEntries(bytes: Uint8Array, clock: number, isStripped: boo
     latestClock = Math.max(latestClock, reader.clock);
   }
   if (reader.sequence === 0) throw new Error("A batch is empty.");
-  return { bytes, count: reader.sequence, clock, latestClock, payloadBytes, isStripped };
+  return { bytes, count: reader.sequence, clock, latestClock, payloadBytes };
 }
 
 /**
@@ -244,7 +238,6 @@ export class BatchWriter {
       clock: this.#clock,
       latestClock: this.#latestClock,
       payloadBytes: this.#payloadBytes,
-      isStripped: false,
     };
     this.count = 0;
     this.#length = 0;

@@ -68,11 +68,6 @@ export interface TopicRun extends LogId, LogBase {
    * them does not ask the sender to stop pushing.
    */
   readonly isSpare: boolean;
-  /**
-   * Whether the messages are packed into batches on the wire. False for the format of release 070bc21, which encodes
-   * each message separately and has no headers.
-   */
-  readonly isPacked: boolean;
 }
 
 interface TopicMessages {

@@ -1,7 +1,6 @@
 // The interface through which the state machine for topics reaches the rest of its peer, such as the registry and the
 // join state.
 
-import { CAPABILITIES } from "../../../base/core/capabilities.js";
 import type { Join } from "../../../mesh/core/join.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Registry } from "../../../registry/core/registry.js";
@@ -16,12 +15,4 @@ export interface TopicsContext extends ServiceContext {
   readonly aloneAtMs: number;
   /** Called when space has been freed in the publish queue. It must not call back into the core. */
   onRoom(): void;
-}
-
-/**
- * Whether a peer with these capabilities supports message batches, messages without retention, and delivery
- * confirmations. A peer of release 070bc21 supports none of them.
- */
-export function knowsBatches(capabilities: number): boolean {
-  return (capabilities & CAPABILITIES.topicBatches) !== 0;
 }

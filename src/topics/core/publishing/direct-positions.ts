@@ -6,7 +6,6 @@
 // A publisher that has left cannot send positions. So a leaving publisher hands its positions over to neighbours, which
 // send them on its behalf.
 
-import { CAPABILITIES } from "../../../base/core/capabilities.js";
 import { type DirectRun, inFrames } from "../model/topic-frames.js";
 import { type Selector, SelectorIndex } from "../model/topic-patterns.js";
 import { HEAD_KEPT_MS } from "../model/topic-timing.js";
@@ -88,7 +87,7 @@ export class DirectPositions {
     const runs = recent.map((log) => ({ ...runOf(positionOf(log), now), origin: log.id.origin }));
     const unconfirmed = Array.from(this.#queue.channels.linked, ({ address }) => address);
     const heirs = [...membership.neighbours()]
-      .filter((address) => this.#supportsFarewells(address) && !unconfirmed.includes(address))
+      .filter((address) => !unconfirmed.includes(address))
       .flatMap((address) => links.to(address) ?? []);
     for (const { linkId } of heirs.slice(0, HEIRS)) {
       for (const some of inFrames(runs)) {
@@ -132,11 +131,6 @@ export class DirectPositions {
     const { origin } = log.id;
     if (origin === this.#context.membership.address)
       this.#queue.addFor(address, positionOf(log), now);
-    else if (this.#supportsFarewells(address))
-      this.#queue.addFor(address, { ...positionOf(log), origin }, now);
-  }
-
-  #supportsFarewells(address: string): boolean {
-    return (this.#context.membership.capabilitiesOf(address) & CAPABILITIES.topicFarewells) !== 0;
+    else this.#queue.addFor(address, { ...positionOf(log), origin }, now);
   }
 }

@@ -8,7 +8,6 @@ import {
   STALL_MS,
   UNPRESSURED_STALL_MS,
 } from "../model/topic-timing.js";
-import { knowsBatches } from "../model/topics-context.js";
 import type { HeldLog } from "../state/log-table.js";
 import type { PartsContext } from "../state/parts-context.js";
 import { MemberChannel } from "./member-channel.js";
@@ -120,10 +119,7 @@ export class MemberChannels {
     const { links, hasRoom } = this.#context;
     for (const channel of this.#unsent) {
       const link = this.#linked.has(channel) ? links.to(channel.address) : undefined;
-      // The member has restarted with an older release that does not support message batches, so discard its outgoing
-      // queue.
-      if (link !== undefined && !knowsBatches(link.capabilities)) this.#close(channel);
-      else if (link !== undefined && channel.send(link.linkId, now) && hasRoom(link.linkId)) {
+      if (link !== undefined && channel.send(link.linkId, now) && hasRoom(link.linkId)) {
         this.#sendAtMs = Math.min(this.#sendAtMs, now + FULL_LINK_RETRY_MS);
       }
     }

@@ -10,7 +10,6 @@ import { ONCE_SUPPLIED } from "../../../mesh/core/confirmation.js";
 import type { LogBatch } from "../model/batch-groups.js";
 import { type Batch, heldBytesOf } from "../model/message-batch.js";
 import { CONFIRM_DELAY_MS, JOIN_MS, STALL_MS } from "../model/topic-timing.js";
-import { knowsBatches } from "../model/topics-context.js";
 import type { HeldLog } from "../state/log-table.js";
 import type { PartsContext } from "../state/parts-context.js";
 import type { DirectItem, MemberChannel } from "./member-channel.js";
@@ -21,15 +20,6 @@ import { MemberChannels } from "./member-channels.js";
  * neighbours, which forward the messages.
  */
 export type Reach = "all" | "neighbours";
-
-export interface PublishQueueContext extends PartsContext {
-  neighbours(now: number): ReadonlySet<string>;
-  /**
-   * Whether all neighbours that cannot confirm delivery, because they run an older release, have been sent the
-   * messages. `heads` gives, for each log, the last sequence number that must have been sent.
-   */
-  hasSent(heads: ReadonlyMap<HeldLog, number>): boolean;
-}
 
 /** Running totals of everything that this peer has published. */
 interface Totals {
@@ -80,7 +70,7 @@ export class PublishQueue {
    */
   readonly unjoinedLogs = new Set<HeldLog>();
   readonly channels: MemberChannels;
-  readonly #context: PublishQueueContext;
+  readonly #context: PartsContext;
   readonly #published = { bytes: 0, retainedBytes: 0, messages: 0 };
   #inRounds: Totals = { bytes: 0, retainedBytes: 0, messages: 0 };
   #confirmed: Totals = this.#inRounds;
@@ -111,7 +101,7 @@ export class PublishQueue {
   #hold: { readonly sinceMs: number; dueAtMs: number } | undefined;
   #listensUntilMs = Number.POSITIVE_INFINITY;
 
-  constructor(context: PublishQueueContext) {
+  constructor(context: PartsContext) {
     this.#context = context;
     this.channels = new MemberChannels(context, (channel) => this.#onChannelChanged(channel));
   }
@@ -369,11 +359,8 @@ export class PublishQueue {
       ...(reachesAll ? new Set([...this.#unflushedLogs, ...heads.keys()]) : heads.keys()),
     ];
     const reached = (): Iterable<string> =>
-      reachesAll ? membership.liveMembers().keys() : this.#context.neighbours(now);
-    const members = logs.length === 0 ? [] : reached();
-    const holders = new Set(
-      [...members].filter((address) => knowsBatches(membership.capabilitiesOf(address))),
-    );
+      reachesAll ? membership.liveMembers().keys() : membership.neighbours();
+    const holders = new Set(logs.length === 0 ? [] : reached());
     const waiting = new Set<MemberChannel>();
     for (const address of new Set([...holders, ...this.#changedChannels])) {
       if (!holders.has(address) && this.channels.get(address) === undefined) continue;
@@ -393,7 +380,6 @@ export class PublishQueue {
 
   #endRounds(now: number): void {
     for (let round = this.#rounds[0]; round?.waiting.size === 0; round = this.#rounds[0]) {
-      if (!this.#context.hasSent(round.heads) && now < round.startedAtMs + STALL_MS) return;
       this.#rounds.shift();
       for (const [held, head] of round.heads) {
         const { log } = held;

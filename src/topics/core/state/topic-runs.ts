@@ -21,7 +21,7 @@ const FROM_THE_FIRST: LogBase = { base: 1, lostAgeMs: 0, bornAgeMs: 0 };
  */
 export function runOf(
   { log, id }: HeldLog,
-  { first, base, isSpare, isPacked }: Pick<TopicRun, "first" | "base" | "isSpare" | "isPacked">,
+  { first, base, isSpare }: Pick<TopicRun, "first" | "base" | "isSpare">,
   room: number,
   now: number,
 ): TopicRun {
@@ -30,7 +30,7 @@ export function runOf(
     const whole = log.batchAt(next);
     if (whole === undefined) break;
     const entries = batchFrom(whole, next);
-    left -= sentBytesOf(entries, isPacked);
+    left -= sentBytesOf(entries);
     if (left < 0 && batches.length > 0) break;
     batches.push({ entries, ageMs: Math.max(0, now - whole.publishedAtMs) });
     next += entries.count;
@@ -50,14 +50,13 @@ export function runOf(
     first,
     batches,
     isSpare,
-    isPacked,
   };
 }
 
 /** Returns the approximate wire size, in bytes, of a range of messages. */
-export function bytesOf({ batches, isPacked }: TopicRun): number {
+export function bytesOf({ batches }: TopicRun): number {
   let bytes = RUN_HEAD_BYTES;
-  for (const { entries } of batches) bytes += sentBytesOf(entries, isPacked);
+  for (const { entries } of batches) bytes += sentBytesOf(entries);
   return bytes;
 }
 
@@ -87,8 +86,8 @@ export function baseOf(log: TopicLog, base: number, now: number): LogBase {
   return { base, lostAgeMs: ageOf(log.lostBefore(base), now), bornAgeMs: ageOf(log.bornAtMs, now) };
 }
 
-function sentBytesOf({ bytes, count }: Entries, isPacked: boolean): number {
-  return bytes.length + PART_HEAD_BYTES * (isPacked ? 1 : count);
+function sentBytesOf({ bytes }: Entries): number {
+  return bytes.length + PART_HEAD_BYTES;
 }
 
 function ageOf(atMs: number | undefined, now: number): number {

@@ -26,8 +26,7 @@ const MAX_CURSOR_LENGTH = 2 ** 27;
 /**
  * Matches one comma-separated part of a cursor. The position in each publisher's log is written as
  * `[TOPIC/][!]ORIGIN@GENERATION~NEXT`, where `!` marks a log without retention. One further part, `#HASH@SINCE~0`,
- * identifies the subscription. That part imitates a position, so that the older release 070bc21 can still parse the
- * cursor.
+ * identifies the subscription. It has the form of a position.
  */
 const CURSOR_PART = /^(?:([^,@~/]+)\/)?(!?)([^,@~/]+)@([0-9a-z]{1,11})~([0-9a-z]{1,11})$/u;
 
