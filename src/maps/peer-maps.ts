@@ -164,10 +164,8 @@ export class PeerMaps implements Feature {
     const needsMember = join.isLearning;
     const hasMember = (): boolean =>
       [...maps.members().keys()].some((address) => this.#context.isWitnessAt(address));
-    const isDone = (): boolean => {
-      const now = environment.now();
-      return (!needsMember || hasMember()) && currentState().lacking.length === 0;
-    };
+    const isDone = (): boolean =>
+      (!needsMember || hasMember()) && currentState().lacking.length === 0;
     const goOn = (hasProgressed: boolean): void => {
       if (this.#isStopped) return;
       if (isDone()) return onDone();

@@ -9,7 +9,7 @@ import { encodeMessage, wholeCodec } from "../../test/support/mesh-core.js";
 import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
 import { MAX_TOPIC_BYTES } from "../base/core/payload.js";
 import { RejectionCounter } from "../base/core/rejection.js";
-import { BatchReader, BatchWriter } from "./core/model/message-batch.js";
+import { BatchWriter } from "./core/model/message-batch.js";
 import type { LogId, SentBatch, TopicFrame, TopicHead } from "./core/model/topic-frames.js";
 
 type TheirKind = NonNullable<MessageInitShape<typeof MessageSchema>["kind"]>;

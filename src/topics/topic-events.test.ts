@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { LoneMessagesCore, runOf } from "../../test/support/lone-messages-core.js";
-import { messageId, openMessage } from "./topic-events.js";
+import { messageId } from "./topic-events.js";
 
 test.each([1, 99, 100, 105, 1_000, 2 ** 53 - 1])(
   "a topic message with sequence number %d has an ID that ends with that number",

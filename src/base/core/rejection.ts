@@ -108,8 +108,6 @@ export const REJECTION_REASONS = [
   "sequence-out-of-range",
   /** A topic's name is empty or longer than 256 bytes. */
   "topic-malformed",
-  /** A topic message is longer than 1 MiB. */
-  "payload-too-long",
   /**
    * A message that this peer published was dropped, because its receiver failed or stalled, or because this peer never
    * joined a cluster.

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { inspect } from "node:util";
 import * as v from "valibot";
 import { GossipError } from "../../base/core/errors.js";
-import { type Limits, resolveLimits } from "../../base/core/limits.js";
+import type { Limits as ResolvedLimits } from "../../base/core/limits.js";
 import {
   addressHint,
   bareIp,
@@ -24,6 +24,13 @@ import { OBSERVED_PROJECT_SOURCE, type SeedSource } from "../discovery/seed-sour
 import { shownValue } from "../security/secrets.js";
 import { checkedKeys, type SharedKeys } from "../security/shared-keys.js";
 import type { TlsOptions } from "../security/tls-files.js";
+import {
+  type DeprecatedOptions,
+  type Limits,
+  RENAMED_OPTIONS,
+  resolveLimits,
+  withCurrentNames,
+} from "./deprecated-options.js";
 import { DEV_LOGGER } from "./dev-logger.js";
 import { checkInfo } from "./info-validation.js";
 import { OPTIONS_SCHEMA } from "./options-schema.js";
@@ -36,7 +43,7 @@ export type ReadyMode = "auto" | "manual";
 export type FailureDetection = "immediate" | "suspicion";
 
 /** The options of {@link Peer.start}. Most programs need only `address`, `seeds`, `keys` and `info`. */
-export interface PeerOptions {
+export interface PeerOptions extends DeprecatedOptions {
   /**
    * The `host:port` to listen on. Required. The host is a name, an IPv4 address, or an IPv6 address in brackets.
    * `0.0.0.0` means all IPv4 interfaces, and `[::]` adds IPv6. Port 0 picks a free port. With `cluster`, `keys` or
@@ -271,14 +278,15 @@ export interface ResolvedOptions {
   readonly signal: AbortSignal | undefined;
   readonly lookup: Lookup | undefined;
   readonly memoryLimitBytes: number | undefined;
-  readonly limits: Limits;
+  readonly limits: ResolvedLimits;
   readonly logger: KindLogger;
 }
 
 /** Checks options and fills in the defaults; throws a {@link GossipError} that names the option. */
 export function resolveOptions(given: PeerOptions): ResolvedOptions {
-  const options: PeerOptions = checkedOptions(OPTIONS_SCHEMA, given, optionError);
-  const limits = resolveLimits(options.limits);
+  const checked: PeerOptions = checkedOptions(OPTIONS_SCHEMA, given, optionError);
+  const options = withCurrentNames(checked, RENAMED_OPTIONS);
+  const limits = resolveLimits(options.limits ?? {});
   const { pingPeriodMs, exchangeTimeoutMs, pingTimeoutMs, deadRetentionMs, leaveTimeoutMs } =
     options;
   const times = { pingPeriodMs, exchangeTimeoutMs, pingTimeoutMs, deadRetentionMs, leaveTimeoutMs };
@@ -431,7 +439,7 @@ export function isUnspecified(address: string): boolean {
   return host === "0.0.0.0" || (host !== undefined && /^[0:]*:[0:]*$/.test(host));
 }
 
-function checkLimits(limits: Limits, seeds: readonly unknown[]): void {
+function checkLimits(limits: ResolvedLimits, seeds: readonly unknown[]): void {
   // The connection pool must have capacity for all concurrent exchanges, queued dials and seed dials. Otherwise a call
   // could time out while it waits for a connection, and its target would appear unresponsive.
   const most = limits.maxExchanges + 2 * limits.maxDials;

@@ -11,10 +11,10 @@ const EXPLAINED = deadRecord(LIVE, "failed", 9, { cause: "silent", by: "b:1" });
 
 test("removalReason says who declared a member failed and why, and names the record's sender instead if the record has no cause", () => {
   expect(removalReason(EXPLAINED, "c:1")).toBe("b:1 says so: it does not answer");
-  expect(removalReason(BARE, "c:1")).toBe("c:1 says so, but an older release left out the cause");
+  expect(removalReason(BARE, "c:1")).toBe("c:1 says so");
 });
 
-test("two records of a failed member compare and hash as equal even if an older release dropped the failure's cause from one", () => {
+test("two records of a failed member compare and hash as equal even if one lacks the failure's cause", () => {
   expect(sameMemberRecord(BARE, EXPLAINED)).toBe(true);
   expect(hashOf(BARE)).toEqual(hashOf(EXPLAINED));
 });

@@ -16,6 +16,6 @@ const CAUSE_TEXTS: Readonly<Record<FailureCause, string>> = {
 export function removalReason({ status, failureNote }: MemberRecord, from: string): string {
   if (status === "forgotten") return `${from} says so: an operator asked to forget it`;
   if (status !== "failed") return `${from} says so`;
-  if (failureNote === undefined) return `${from} says so, but an older release left out the cause`;
+  if (failureNote === undefined) return `${from} says so`;
   return `${failureNote.by} says so: ${CAUSE_TEXTS[failureNote.cause]}`;
 }

@@ -1,4 +1,4 @@
-// Tests which links carry topic messages. A peer uses its links to neighbours that support topics, and its links to
+// Tests which links carry topic messages. A peer uses its links to neighbours, and its links to
 // members that consider the peer their neighbour.
 
 import { expect, it } from "vitest";
@@ -33,6 +33,7 @@ it("a peer temporarily sends topic messages to a non-neighbour that has sent it 
   expect(linksUsed(lone)).toEqual([]);
 });
 
+it("a peer sends topic messages on the newest of two links to a neighbour, and falls back to the older link when the newest closes", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER);
   lone.link(2, OTHER);
@@ -61,7 +62,6 @@ it("a peer sends topic messages to at most 16 non-neighbours that have sent it t
   }
   expect(new Set(linksUsed(lone)).size).toBe(16);
 });
-
 
 it("a peer does not resynchronise its topic logs with a neighbour when a second, unused link to that neighbour closes", () => {
   const lone = new LoneMessagesCore();
