@@ -10,6 +10,7 @@ export {
 } from "./base/core/errors.js";
 export type { HistogramFigures } from "./base/core/histogram.js";
 export type { QueueFill } from "./base/core/limits.js";
+export { DEFAULT_LIMITS, type Limits } from "./base/core/limits.js";
 export type { MetadataValue, PeerInfo, PeerMetadata } from "./base/core/members/record.js";
 export { REJECTION_REASONS, type RejectionReason } from "./base/core/rejection.js";
 export type { SharedResource } from "./base/core/throttling/caller-accounts.js";
@@ -17,7 +18,6 @@ export type { Logger } from "./base/logger.js";
 export type { WaitOptions } from "./base/time/waits.js";
 export type { TracedCall } from "./base/traces.js";
 export type { MessageHeaders } from "./base/values/headers.js";
-export { DEFAULT_LIMITS, type Limits } from "./base/core/limits.js";
 export { type Codec, json } from "./base/values/payload-encoding.js";
 export type {
   SchemaInput,
@@ -48,15 +48,15 @@ export type {
   DeclaredFailed,
   HistoryStep,
   IndirectProbeAnswered,
-  RecordChanged,
-  TimedStep,
   LinkBroken,
   OutOfReach,
   ProbeMissed,
   ProbeResult,
+  RecordChanged,
   Refuted,
   Suspected,
   SuspicionCleared,
+  TimedStep,
   UpdateRejected,
   WatcherAsked,
 } from "./membership/core/table/history.js";
@@ -80,10 +80,10 @@ export type { LinkCandidate } from "./membership/driver/link-admission.js";
 export type { AskedMember, MemberFilter } from "./membership/member-filter.js";
 export type { MemberMap } from "./membership/member-map.js";
 export type { JoinStage } from "./mesh/core/join.js";
-export type { ExplainedStep } from "./peer/engine/explained-step.js";
 export { type DnsSrvOptions, dnsSrv } from "./peer/discovery/dns-srv.js";
 export { type KubernetesPodsOptions, kubernetesPods } from "./peer/discovery/kubernetes-pods.js";
 export type { SeedSource, SourceState } from "./peer/discovery/seed-source.js";
+export type { ExplainedStep } from "./peer/engine/explained-step.js";
 export type { PeerStats, QueueName, StateFigures } from "./peer/engine/stats.js";
 export type { EventsDropped, PeerEvent, TimedEvent } from "./peer/members/event-queue.js";
 export type { AskLinksOptions } from "./peer/members/link-inquiry-waiters.js";

@@ -9,6 +9,7 @@ import {
   MessageType,
   SessionAwareAdapter,
 } from "socket.io-adapter";
+import { keepContext } from "../base/empty-context.js";
 import { knownOptions } from "../base/input/call-options.js";
 import { clearTimeout, setTimeout, waitAtMost } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
@@ -40,7 +41,7 @@ export interface AdapterOptions {
 
 /**
  * Creates a socket.io adapter. An event emitted at one server reaches the clients of all servers, and `fetchSockets`
- * lists the sockets of all servers. Calls do not wait for dead servers. Each peer supports one socket.io server.
+ * lists the sockets of all servers. Calls do not wait for dead servers. A peer may have several servers.
  *
  * ```ts
  * import { createAdapter } from "gossip/socket.io";
@@ -49,25 +50,26 @@ export interface AdapterOptions {
  * const io = new Server({ adapter: createAdapter(peer) });
  * ```
  *
- * @throws GossipError INVALID_OPTION for an invalid option, or if the peer already has a server or does not support
- * topics; STOPPED.
+ * @throws GossipError INVALID_OPTION for an invalid option, or if the peer does not support topics; STOPPED.
  */
 export function createAdapter(peer: Peer, options: AdapterOptions = {}): AdapterFactory {
   refusePromise("createAdapter", peer);
   knownOptions("createAdapter", options, ["requestsTimeoutMs"], peer.logger);
   const { requestsTimeoutMs = 5_000 } = options;
   checkDuration("requestsTimeoutMs", requestsTimeoutMs);
-  const servers = new SocketServers(peer);
+  const servers = SocketServers.of(peer);
+  // The application's listeners run in the async context of this call.
+  const origin = keepContext((receive: () => void) => receive());
   // biome-ignore lint/complexity/useArrowFunction: socket.io calls it with `new`, which an arrow does not take.
   return function (namespace) {
-    return new GossipAdapter(namespace, servers, requestsTimeoutMs);
+    return new GossipAdapter(namespace, servers, origin, requestsTimeoutMs);
   };
 }
 
 /** A pending request to the other servers. */
 interface Call {
   /**
-   * The addresses of the other socket.io servers that had the namespace when the request was sent, and so are expected
+   * The IDs of the other socket.io servers that had the namespace when the request was sent, and so are expected
    * to respond.
    */
   readonly asked: Promise<ReadonlySet<string>>;
@@ -81,7 +83,9 @@ interface Call {
  * reorders events. It also counts responses without tracking which servers have replied.
  */
 class GossipAdapter extends ClusterAdapter implements Receiver {
+  readonly origin: (receive: () => void) => void;
   readonly #servers: SocketServers;
+  readonly #slot: number;
   readonly #timeoutMs: number;
   /** socket.io's own session store for `connectionStateRecovery`. It shares this adapter's rooms. */
   readonly #sessions: SessionAwareAdapter | undefined;
@@ -94,15 +98,21 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
    */
   #justAsked: Call["asked"] | undefined;
 
-  constructor(namespace: SocketNamespace, servers: SocketServers, timeoutMs: number) {
+  constructor(
+    namespace: SocketNamespace,
+    servers: SocketServers,
+    origin: GossipAdapter["origin"],
+    timeoutMs: number,
+  ) {
     super(namespace);
+    this.origin = origin;
     this.#servers = servers;
     this.#timeoutMs = timeoutMs;
     if (this.nsp.server.opts.connectionStateRecovery) {
       const { rooms, sids } = this;
       this.#sessions = Object.assign(new SessionAwareAdapter(namespace), { rooms, sids });
     }
-    servers.add(namespace.name, this);
+    this.#slot = servers.add(namespace.name, this);
     // Delay new connections until the other socket.io servers know of this server. Otherwise the new clients would miss
     // events that those servers emit.
     if (servers.starting !== undefined)
@@ -110,6 +120,10 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
   }
 
   receive(message: ClusterMessage): void {
+    this.origin(() => this.#handle(message));
+  }
+
+  #handle(message: ClusterMessage): void {
     if (message.type === MessageType.SERVER_SIDE_EMIT) {
       const { packet } = message.data;
       if (!Array.isArray(packet) || RESERVED_EVENTS.has(packet[0])) return;
@@ -171,7 +185,8 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
 
   override async serverCount(): Promise<number> {
     const asked =
-      this.#justAsked ?? this.#onceStarted(() => this.#servers.serversWith(this.nsp.name));
+      this.#justAsked ??
+      this.#onceStarted(() => this.#servers.serversWith(this.nsp.name, this.#slot));
     this.#justAsked = undefined;
     return 1 + (await asked).size;
   }
@@ -192,7 +207,9 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
     const ack = packet.at(-1);
     if (typeof ack !== "function")
       return Promise.resolve(
-        this.#servers.prepare(this.nsp.name, MessageType.SERVER_SIDE_EMIT, { packet })(),
+        this.#servers.prepare(this.nsp.name, this.#slot, MessageType.SERVER_SIDE_EMIT, {
+          packet,
+        })(),
       );
     return this.#gather(MessageType.SERVER_SIDE_EMIT, { packet: packet.slice(0, -1) }).then(
       ([error, answers]) =>
@@ -226,17 +243,17 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
    * too early. A silent server must not use up the shutdown's grace period.
    */
   override async close(): Promise<void> {
-    this.#servers.remove(this.nsp.name, this);
+    this.#servers.remove(this.nsp.name, this.#slot, this);
     await waitAtMost(CLOSE_WAIT_MS, () => Promise.all(this.#gatherings));
   }
 
   protected override async doPublish({ type, ...message }: ClusterMessage): Promise<string> {
-    this.#servers.prepare(this.nsp.name, type, "data" in message ? message.data : {})();
+    this.#servers.prepare(this.nsp.name, this.#slot, type, "data" in message ? message.data : {})();
     return "";
   }
 
-  protected override doPublishResponse(address: string, response: ClusterResponse): Promise<void> {
-    return this.#servers.respond(address, response);
+  protected override doPublishResponse(serverId: string, response: ClusterResponse): Promise<void> {
+    return this.#servers.respond(serverId, this.#slot, response);
   }
 
   #broadcastHere(packet: unknown, opts: BroadcastOptions): void {
@@ -246,7 +263,7 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
 
   #sendToOthers(type: MessageType, opts: BroadcastOptions, data: object): void {
     if (opts.flags?.local === true) return;
-    this.#servers.prepare(this.nsp.name, type, { ...data, opts: listsOf(opts) })();
+    this.#servers.prepare(this.nsp.name, this.#slot, type, { ...data, opts: listsOf(opts) })();
   }
 
   #onceStarted<T>(act: () => T | Promise<T>): T | Promise<T> {
@@ -259,14 +276,19 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
     onResponse: Call["onResponse"],
   ): Pick<Call, "asked"> & { end(): void } {
     const requestId = `${this.uid}-${++this.#lastCallId}`;
-    const send = this.#servers.prepare(this.nsp.name, type, { ...data, requestId });
-    const ask = (): Call["asked"] => {
+    const send = this.#servers.prepare(this.nsp.name, this.#slot, type, { ...data, requestId });
+    const ask = (): ReadonlySet<string> => {
       send();
-      return this.#servers.serversWith(this.nsp.name);
+      return this.#servers.serversWith(this.nsp.name, this.#slot);
     };
     const asked = Promise.resolve(this.#onceStarted(ask));
-    const end = this.#servers.expect(this.nsp.name, requestId, (from, response) => {
-      void asked.then((all) => all.has(from) && onResponse(from, response, all.size));
+    const end = this.#servers.expect(this.nsp.name, requestId, {
+      onResponse: (from, response) =>
+        void asked.then((all) => all.has(from) && onResponse(from, response, all.size)),
+      onGone: (isGone) =>
+        void asked.then((all) => {
+          for (const from of all) if (isGone(from)) onResponse(from, undefined, all.size);
+        }),
     });
     return { asked, end };
   }

@@ -1,5 +1,4 @@
-// Encodes messages between socket.io servers as JSON, with binary values in base64. The format is compatible with the
-// older gossip release 070bc21.
+// Encodes messages between socket.io servers as JSON, with binary values in base64.
 
 import { isAnyArrayBuffer } from "node:util/types";
 

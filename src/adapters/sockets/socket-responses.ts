@@ -6,6 +6,7 @@ import { inEmptyContext } from "../../base/empty-context.js";
 import type { RegistryTable } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import { Assembly } from "../../topics/pieces.js";
+import { addressIn, partsOfKey, serverIdOf } from "./server-ids.js";
 import { decodeMessage } from "./socket-json.js";
 
 /** The name of the request that carries responses. */
@@ -15,8 +16,9 @@ export const RESPONSE = "socket.io response";
 export interface PendingCall {
   /** The registry key of the call's namespace. */
   readonly key: string;
-  /** `response` is undefined if the server `from` is gone, and will send no more responses. */
-  onResponse(from: string, response: ClusterResponse | undefined): void;
+  onResponse(serverId: string, response: ClusterResponse): void;
+  /** The servers that `isGone` selects will send no more responses. */
+  onGone(isGone: (serverId: string) => boolean): void;
 }
 
 export class SocketResponses {
@@ -26,10 +28,11 @@ export class SocketResponses {
 
   constructor(peer: Peer, namespaces: RegistryTable) {
     peer.handle(RESPONSE, {}, (piece, { from }) => this.#receive(from, piece));
-    namespaces.observe((key, owner, value) => {
+    namespaces.observe((slotKey, owner, value) => {
       if (value !== undefined) return;
+      const [slot, key] = partsOfKey(slotKey);
       for (const call of this.calls.values())
-        if (call.key === key) call.onResponse(owner, undefined);
+        if (call.key === key) call.onGone((id) => id === serverIdOf(owner, slot));
     });
     inEmptyContext(() => void this.#watchMembers(peer));
   }
@@ -37,14 +40,17 @@ export class SocketResponses {
   #receive(from: string, piece: Uint8Array): void {
     const bytes = this.#assembly.add(from, piece);
     if (bytes === undefined) return;
-    for (const response of [decodeMessage(bytes)].flat() as ClusterResponse[])
-      this.calls.get(response.data.requestId)?.onResponse(from, response);
+    for (const response of decodeMessage(bytes) as (ClusterResponse & { slot?: number })[])
+      this.calls
+        .get(response.data.requestId)
+        ?.onResponse(serverIdOf(from, response.slot), response);
   }
 
   async #watchMembers(peer: Peer): Promise<void> {
     for await (const event of peer.events()) {
       if (event.type !== "member-left" && event.type !== "member-failed") continue;
-      for (const call of this.calls.values()) call.onResponse(event.member.address, undefined);
+      for (const call of this.calls.values())
+        call.onGone((id) => addressIn(id) === event.member.address);
     }
   }
 }

@@ -1,32 +1,24 @@
 // The transport between socket.io servers. The registry records which members have each namespace. Messages are sent on
 // a topic without retention, and responses are sent as requests.
 
-import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
-import { inEmptyContext, keepContext } from "../../base/empty-context.js";
-import { warnOnce } from "../../base/logger.js";
+import { GossipError } from "../../base/core/errors.js";
+import { inEmptyContext } from "../../base/empty-context.js";
 import { queueMicrotask } from "../../base/platform-timers.js";
 import { AdapterHost, type RegistryTable } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import { Assembly, piecesOf } from "../../topics/pieces.js";
 import type { Subscription } from "../../topics/subscription.js";
 import type { Topic } from "../../topics/topic.js";
+import { addressIn, keyOf, SLOTS, serverIdOf } from "./server-ids.js";
 import { decodeMessage, encodeMessage } from "./socket-json.js";
 import { type PendingCall, RESPONSE, SocketResponses } from "./socket-responses.js";
 
 const TABLE = "socket.io";
 const TOPIC = "socket.io/direct";
 
-/**
- * The key under which a peer stores its current socket.io server. The symbol is global because a hot reload may create
- * the next server with another copy of this module.
- */
-const LATEST = Symbol.for("gossip.socket.io");
-/** The key under which a peer stores the `SocketResponses` that its successive servers share. */
-const RESPONSES = Symbol.for("gossip.socket.io.responses");
-
-const SECOND_SERVER =
-  "two socket.io servers share one adapter, so the first no longer receives the events of other members: create one Server, and call io.attach for each HTTP server";
+/** The key under which a peer stores its `SocketServers`. It is global, because a hot reload may copy this module. */
+const SHARED = Symbol.for("gossip.socket.io.servers");
 
 const NOTHING = new Uint8Array(0);
 /**
@@ -45,54 +37,55 @@ const MAX_QUEUED_BYTES = 512 * 1_048_576;
 
 /** The socket.io adapter of one namespace, which receives the messages of other servers. */
 export interface Receiver {
-  readonly nsp: { readonly server: unknown };
-  /** Handles a message from another server. Its `uid` has been set to the sender's address. */
+  /** Identifies the `createAdapter` call that this adapter comes from. */
+  readonly origin: unknown;
+  /** Handles a message from another server. Its `uid` has been set to the sender's server ID. */
   receive(message: ClusterMessage): void;
 }
 
-/** Connects one socket.io server to the servers of the other members. */
+/** Connects a peer's socket.io servers to each other, and to those of the other members. */
 export class SocketServers {
   /**
-   * Resolves when this socket.io server and the other servers know of each other, or after `START_TIMEOUT_MS`. The
+   * Resolves when this peer and the other servers know of each other, or after `START_TIMEOUT_MS`. The
    * property is then set to undefined.
    */
   starting: Promise<void> | undefined;
   readonly #peer: Peer;
-  readonly #host: AdapterHost;
   /** All namespaces share one topic, because clients may open any number of namespaces. */
   readonly #topic: Topic;
   /** Records which members have each namespace. */
   readonly #namespaces: RegistryTable;
   readonly #calls: SocketResponses["calls"];
-  readonly #receivers = new Map<string, Receiver>();
-  readonly #uid = randomBytes(6).toString("base64");
+  /** The local adapters, by the key of their namespace, and then by slot. */
+  readonly #receivers = new Map<string, Map<number, Receiver>>();
   readonly #assembly = new Assembly();
   /** For each member with a request in flight, the encoded responses that are queued behind that request. */
   readonly #responses = new Map<string, string[]>();
-  /** Runs the application's listeners in the async context of the `createAdapter` call. */
-  readonly #receive = keepContext((message: ClusterMessage): void => {
-    this.#receivers.get(keyOf(message.nsp))?.receive(message);
-  });
   #lastId = 0;
   #queuedBytes = 0;
   #hasGreeted = false;
+  /** Whether this peer has had several servers for one namespace, which then read its own messages. */
+  #hasSiblings = false;
   /**
-   * Aborted when this socket.io server closes, which removes its handlers and subscriptions. Undefined while the server
-   * is closed.
+   * Aborted when the peer's last server closes, which ends the subscription. Undefined while there is no server.
    */
   #open: AbortController | undefined;
 
-  constructor(peer: Peer) {
+  /** Returns the peer's only instance. @throws GossipError INVALID_OPTION without support for topics; STOPPED. */
+  static of(peer: Peer): SocketServers {
+    const topic = peer.topic(TOPIC, { retain: false });
+    const host = new AdapterHost(peer);
+    const servers = host.getShared<SocketServers>(SHARED) ?? new SocketServers(peer, topic);
+    host.setShared(SHARED, servers);
+    return servers;
+  }
+
+  private constructor(peer: Peer, topic: Topic) {
     this.#peer = peer;
-    this.#host = new AdapterHost(peer);
-    this.#topic = peer.topic(TOPIC, { retain: false });
-    this.#namespaces = this.#host.registryTable(TABLE);
+    this.#topic = topic;
+    this.#namespaces = new AdapterHost(peer).registryTable(TABLE);
+    this.#calls = new SocketResponses(peer, this.#namespaces).calls;
     this.#begin();
-    const responses =
-      this.#host.getShared<SocketResponses>(RESPONSES) ??
-      new SocketResponses(peer, this.#namespaces);
-    this.#host.setShared(RESPONSES, responses);
-    this.#calls = responses.calls;
   }
 
   /** Whether the peer has left or stopped, so that no response can arrive any more. */
@@ -100,50 +93,64 @@ export class SocketServers {
     return this.#peer.isEnding;
   }
 
-  add(name: string, receiver: Receiver): void {
-    const earlier = this.#receivers.get(keyOf(name));
-    if (earlier !== undefined && earlier.nsp.server !== receiver.nsp.server)
-      warnOnce(this.#peer.logger, SECOND_SERVER);
-    this.#receivers.set(keyOf(name), receiver);
+  /** Adds the adapter of a namespace, and returns its slot. */
+  add(name: string, receiver: Receiver): number {
+    const receivers = this.#receivers.get(keyOf(name)) ?? new Map<number, Receiver>();
+    this.#receivers.set(keyOf(name), receivers);
+    // After a hot reload, the new server replaces that of the old code, which nobody closes.
+    const { expectsReloads } = new AdapterHost(this.#peer);
+    const isFree = (slot: number): boolean =>
+      !receivers.has(slot) || (expectsReloads && receivers.get(slot)?.origin !== receiver.origin);
+    const slot = SLOTS.find(isFree);
+    if (slot === undefined) {
+      const message = `this peer already has ${SLOTS.length} socket.io servers for one namespace: close those that are not used`;
+      throw new GossipError("INVALID_OPTION", message);
+    }
+    receivers.set(slot, receiver);
+    this.#hasSiblings ||= slot > 0;
     // Report a failure instead of throwing it, because the socket.io server keeps serving its own clients after its
     // peer has left.
     void this.#peer.callOut("announcing a socket.io namespace", () => {
       if (this.#open === undefined) this.#begin();
-      this.#announce(keyOf(name), true);
+      if (!this.#peer.isEnding) this.#namespaces.set(keyOf(name, slot), NOTHING);
     });
+    return slot;
   }
 
-  /** Removes a namespace. Removing the last namespace closes the server, so that the peer can have a new server. */
-  remove(name: string, receiver: Receiver): void {
-    if (this.#receivers.get(keyOf(name)) !== receiver) return;
-    this.#receivers.delete(keyOf(name));
-    this.#announce(keyOf(name), false);
+  remove(name: string, slot: number, receiver: Receiver): void {
+    const receivers = this.#receivers.get(keyOf(name));
+    if (receivers?.get(slot) !== receiver) return;
+    receivers.delete(slot);
+    if (receivers.size === 0) this.#receivers.delete(keyOf(name));
+    if (!this.#peer.isEnding) this.#namespaces.delete(keyOf(name, slot));
     if (this.#receivers.size > 0) return;
     this.#open?.abort();
     this.#open = undefined;
   }
 
-  /** Passes the responses to a request in the namespace `name` to `onResponse`, until the returned function is called. */
-  expect(name: string, requestId: string, onResponse: PendingCall["onResponse"]): () => void {
-    this.#calls.set(requestId, { key: keyOf(name), onResponse });
+  /** Passes the responses to a request in the namespace `name` to `call`, until the returned function is called. */
+  expect(name: string, requestId: string, call: Omit<PendingCall, "key">): () => void {
+    this.#calls.set(requestId, { key: keyOf(name), ...call });
     return () => void this.#calls.delete(requestId);
   }
 
-  /** Resolves with the addresses of the other servers that have the namespace `name`. */
-  async serversWith(name: string): Promise<Set<string>> {
-    const peer = this.#peer;
-    if (peer.isEnding) return new Set();
-    const having = new Set(this.#namespaces.ownersOf(keyOf(name)));
-    having.delete(peer.address);
-    return having;
+  /** Returns the IDs of the servers that have the namespace `name`, except for the local server in `ownSlot`. */
+  serversWith(name: string, ownSlot: number): Set<string> {
+    const ids = new Set<string>();
+    for (const slot of this.#peer.isEnding ? [] : SLOTS) {
+      for (const address of this.#namespaces.ownersOf(keyOf(name, slot)))
+        ids.add(serverIdOf(address, slot));
+    }
+    ids.delete(serverIdOf(this.#peer.address, ownSlot));
+    return ids;
   }
 
   /**
    * Encodes a message immediately, because the application may modify its values later. Returns a function that sends
    * it.
    */
-  prepare(nsp: string, type: number, data: object): () => void {
-    const text = encodeMessage({ uid: this.#uid, nsp, type, data });
+  prepare(nsp: string, slot: number, type: number, data: object): () => void {
+    const text = encodeMessage({ nsp, slot: slot || undefined, type, data });
     return () => {
       void this.#peer.callOut("sending to the other socket.io servers", () => this.#send(text));
     };
@@ -153,11 +160,12 @@ export class SocketServers {
    * Sends a response to another socket.io server. Only one batch of responses per member is in flight. This preserves
    * their order, and keeps a flood of acknowledgements below the peer's limit on concurrent requests.
    */
-  async respond(address: string, response: ClusterResponse): Promise<void> {
+  async respond(serverId: string, slot: number, response: ClusterResponse): Promise<void> {
+    const address = addressIn(serverId);
     const what = "answering another socket.io server";
     const isSending = this.#responses.has(address);
     const waiting = this.#responses.get(address) ?? [];
-    void this.#peer.callOut(what, () => waiting.push(encodeMessage(response)));
+    void this.#peer.callOut(what, () => waiting.push(encodeMessage({ ...response, slot })));
     if (isSending) return;
     this.#responses.set(address, waiting);
     const options = { timeoutMs: RESPONSE_TIMEOUT_MS };
@@ -189,28 +197,15 @@ export class SocketServers {
     return piecesOf(Buffer.from(text), this.#lastId, this.#peer.limits.maxPayloadBytes);
   }
 
-  #announce(key: string, isPresent: boolean): void {
-    // Leave the registry unchanged if the peer is stopping, or if a newer socket.io server has replaced this server on
-    // the peer. A replaced server must not remove the newer server's namespaces.
-    if (this.#peer.isEnding || this.#host.getShared(LATEST) !== this) return;
-    if (isPresent) this.#namespaces.set(key, NOTHING);
-    else this.#namespaces.delete(key);
-  }
-
   #begin(): void {
     const peer = this.#peer;
-    const removals = [
-      this.#namespaces.observe((_key, owner, value) => {
-        if (value !== undefined && owner !== peer.address) this.#warmUpTopic();
-      }),
-    ];
-    this.#host.setShared(LATEST, this);
+    const stopObserving = this.#namespaces.observe((_key, owner, value) => {
+      if (value !== undefined && owner !== peer.address) this.#warmUpTopic();
+    });
     if (!this.#namespaces.isEmpty()) this.#warmUpTopic();
     this.#open = new AbortController();
     const { signal } = this.#open;
-    signal.addEventListener("abort", () => {
-      for (const remove of removals) remove();
-    });
+    signal.addEventListener("abort", stopObserving);
     const subscription = this.#topic.subscribe({ signal });
     inEmptyContext(() => {
       void this.#follow(subscription);
@@ -237,25 +232,26 @@ export class SocketServers {
     const what = "receiving from another socket.io server";
     for await (const event of events) {
       const { from } = event;
-      if (from === this.#peer.address) continue;
+      if (from === this.#peer.address && !this.#hasSiblings) continue;
       void this.#peer.callOut(what, () => {
         if (event.type === "gap" && event.missed > 0)
           throw new Error(`${event.missed} messages of ${from} were lost (${event.reason})`);
         if (event.type !== "message") return;
         const bytes = this.#assembly.add(from, event.value);
         if (bytes === undefined) return;
-        const message = decodeMessage(bytes) as ClusterMessage;
-        message.uid = from;
-        this.#receive(message);
+        this.#deliver(from, bytes);
       });
     }
   }
-}
 
-/**
- * Returns the registry key of a namespace: its name, or a hash if the name is long. Clients choose the names of dynamic
- * namespaces, and must not be able to fill the registry.
- */
-function keyOf(name: string): string {
-  return name.length <= 64 ? name : createHash("sha256").update(name).digest("base64");
+  #deliver(from: string, bytes: Uint8Array): void {
+    const decode = () => decodeMessage(bytes) as ClusterMessage & { slot?: number };
+    const message = decode();
+    const uid = serverIdOf(from, message.slot);
+    for (const [slot, receiver] of this.#receivers.get(keyOf(message.nsp)) ?? []) {
+      if (serverIdOf(this.#peer.address, slot) === uid) continue;
+      // Each server gets its own copy, because socket.io and the listeners may modify it.
+      receiver.receive(Object.assign(this.#hasSiblings ? decode() : message, { uid }));
+    }
+  }
 }

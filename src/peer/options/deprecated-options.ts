@@ -6,6 +6,9 @@ import {
   type Limits as CurrentLimits,
 } from "../../base/core/limits.js";
 
+export type { CurrentLimits as Limits };
+export const DEFAULT_LIMITS = CURRENT_DEFAULTS;
+
 /** The current name of each renamed limit. */
 export const RENAMED_LIMITS = {
   maxGoneMembers: "maxDeadMembers",
@@ -22,30 +25,8 @@ export interface DeprecatedOptions {
   readonly goneRetentionMs?: number | undefined;
 }
 
-/**
- * Limits on the input that a peer accepts, the state that it keeps, and the work that it does concurrently. Override
- * them with `Peer.start({ limits })`. Each is a whole number of at least 1, unless stated otherwise. A limit on a rate
- * allows a burst of one second's worth.
- */
-export interface Limits extends CurrentLimits {
-  /** @deprecated Use `maxDeadMembers`. */
-  readonly maxGoneMembers: number;
-  /** @deprecated Use `maxRefutedReports`. */
-  readonly maxRefutedVerdicts: number;
-  /** @deprecated Use `maxFailureReports`. */
-  readonly maxAccusations: number;
-}
-
-/** The defaults of {@link Limits}. */
-export const DEFAULT_LIMITS: Limits = withDeprecatedLimits(CURRENT_DEFAULTS);
-
-/** Returns a copy of the limits that also has each renamed limit under its deprecated name. */
-export function withDeprecatedLimits(limits: CurrentLimits): Limits {
-  return withAliases(limits, RENAMED_LIMITS);
-}
-
 /** Merges the given limits with the defaults. The result uses only the current names. */
-export function resolveLimits(given: Partial<Limits>): CurrentLimits {
+export function resolveLimits(given: Partial<CurrentLimits>): CurrentLimits {
   const limits = withCurrentNames(given, RENAMED_LIMITS, CURRENT_DEFAULTS, "limits.");
   return { ...CURRENT_DEFAULTS, ...limits };
 }
@@ -75,18 +56,4 @@ export function withCurrentNames<T extends object>(
     for (const value of changed) values.set(current, value);
   }
   return Object.fromEntries(values) as T;
-}
-
-/** Returns a copy of `values` in which each renamed property also appears under its deprecated name. */
-export function withAliases<T extends object, Renamed extends Readonly<Record<string, keyof T>>>(
-  values: T,
-  renamed: Renamed,
-  enumerable = true,
-): T & { [Old in keyof Renamed]: T[Renamed[Old]] } {
-  const copy = { ...values };
-  for (const [old, current] of Object.entries(renamed)) {
-    const value = values[current];
-    Object.defineProperty(copy, old, { value, enumerable, writable: true, configurable: true });
-  }
-  return copy as T & { [Old in keyof Renamed]: T[Renamed[Old]] };
 }

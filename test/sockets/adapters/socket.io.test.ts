@@ -42,7 +42,7 @@ beforeEach(async () => {
 });
 
 test("the socket.io adapter ignores malformed messages on its topic", async () => {
-  const topic = peers[0]?.topic("socket.io");
+  const topic = peers[0]?.topic("socket.io/direct", { retain: false });
   for (const text of ["", "null", '{"uid":"x","nsp":"/","type":3}'])
     topic?.publish(Buffer.from(text));
   const heard = heardBy(clients[2], "news");
@@ -57,7 +57,7 @@ test("a forged message on the socket.io adapter's topic cannot trigger a server'
   for (const packet of [["connection", {}], "connection", ["news", 1]]) {
     const said = { uid: "x", nsp: "/", type: 9, data: { packet } };
     for (const piece of piecesOf(Buffer.from(JSON.stringify(said)), 1, 1_000)) {
-      peers[0]?.topic("socket.io").publish(piece);
+      peers[0]?.topic("socket.io/direct", { retain: false }).publish(piece);
     }
   }
   expect(await heard).toBe(1);
@@ -133,19 +133,6 @@ test("fetchSockets does not fail if its own peer stops before the answers arrive
   expect((await fetched).map(({ id }) => id)).toContain(sockets[0].id);
 });
 
-test("a second socket.io server with the same adapter warns, and still works after the first closes", async () => {
-  const emitWarning = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  const warn = vi.spyOn(peers[0].logger, "warn");
-  servers[0].adapter(servers[0].adapter());
-  const warnings = () => [emitWarning.mock.calls, warn.mock.calls].join();
-  expect(warnings()).not.toContain("share one adapter");
-  const second = await startServer({ adapter: servers[0].adapter() });
-  expect(warnings()).toContain("share one adapter");
-  second.on("name", (reply) => reply("second"));
-  await Promise.all([servers[0].close(), servers[2].close()]);
-  expect(await servers[1].serverSideEmitWithAck("name")).toEqual(["second"]);
-});
-
 test("a socket.io broadcast with acknowledgements does not wait for the clients of a crashed server", async () => {
   for (const client of clients) client.on("who", (reply) => reply("me"));
   const stopped = peers[2]?.stop();
@@ -164,7 +151,10 @@ test("a member without a socket.io server receives no requests or messages from 
   const asked = vi.fn();
   bystander.handle("socket.io has namespace", {}, asked);
   expect(await servers[0]?.fetchSockets()).toHaveLength(3);
-  expect([asked.mock.calls, bystander.topic("socket.io").inspect().publishers]).toEqual([[], []]);
+  expect([
+    asked.mock.calls,
+    bystander.topic("socket.io/direct", { retain: false }).inspect().publishers,
+  ]).toEqual([[], []]);
 });
 
 test("a newly started socket.io server can fetch all sockets immediately, and its first client receives a broadcast sent as it connects", async () => {
@@ -210,10 +200,9 @@ test("a socket.io server whose peer has left the cluster keeps serving its own c
   expect(await heard).toEqual([1]);
 });
 
-test("createAdapter accepts a peer for a second socket.io server only after the peer's first server has closed", async () => {
+test("a peer's next socket.io server works after its first has closed", async () => {
   const [peer] = peers;
   if (peer === undefined) throw new Error("there are three peers");
-  expect(() => createAdapter(peer)).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
   await servers[0]?.close();
   const http = createServer().listen(0, "127.0.0.1");
   await once(http, "listening");
@@ -237,4 +226,28 @@ test("socket.io broadcasts and fetchSockets answers that exceed the peer's paylo
   expect(await heard).toEqual([text]);
   for (const socket of sockets) socket.data = text;
   expect((await servers[1]?.fetchSockets())?.map(({ data }) => data)).toEqual([text, text, text]);
+});
+
+test("two socket.io servers of one peer reach each other, and each answers the other members", async () => {
+  const http = createServer().listen(0, "127.0.0.1");
+  await once(http, "listening");
+  const second = new Server(http, { adapter: createAdapter(peers[0]) });
+  const client = connect(`http://127.0.0.1:${http.address().port}`, { transports: ["websocket"] });
+  onTestFinished(() => void client.close());
+  await once(second, "connection");
+  await eventually(async () => expect(await servers[1].of("/").adapter.serverCount()).toBe(4));
+  const [allServers, allClients] = [
+    [...servers, second],
+    [...clients, client],
+  ];
+  for (const [index, server] of allServers.entries()) server.on("who", (reply) => reply(index));
+  for (const each of allClients) each.on("who", (reply) => reply("client"));
+  for (const [index, server] of allServers.entries()) {
+    expect(await server.fetchSockets()).toHaveLength(4);
+    expect(await server.timeout(20_000).emitWithAck("who")).toHaveLength(4);
+    const others = [0, 1, 2, 3].filter((other) => other !== index);
+    expect((await server.serverSideEmitWithAck("who")).sort()).toEqual(others);
+  }
+  await second.close();
+  expect(await servers[0].fetchSockets()).toHaveLength(3);
 });
