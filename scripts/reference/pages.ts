@@ -20,7 +20,7 @@ export const PAGES: readonly Page[] = [
     "Options",
     "The options and limits of a peer, and seed sources.",
     "operate/checklist",
-    /^peer\/(options\/(?!info)|discovery|security)|^transport|logger|application-check|link-admission/,
+    /^peer\/(options\/(?!info)|discovery|security)|^transport|core\/limits|logger|application-check|link-admission/,
   ),
   feature("Stores", "Replicated key-value stores.", "guides/stores", /^store/),
   feature("Topics", "Publishing and subscribing.", "guides/topics", /^topics/),
@@ -48,7 +48,7 @@ export const PAGES: readonly Page[] = [
     "Diagnostics",
     "A peer's health, statistics and traces, and the history of a member.",
     "operate/monitoring",
-    /^peer\/(engine|network)|^mesh|history|histogram|traces|core\/limits|caller-accounts|frame-counters|pending-probes|link-details|handshake-log|tls-refusal/,
+    /^peer\/(engine|network)|^mesh|history|histogram|traces|caller-accounts|frame-counters|pending-probes|link-details|handshake-log|tls-refusal/,
   ),
   feature(
     "Errors",
