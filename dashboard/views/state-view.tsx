@@ -9,6 +9,7 @@ import { bytes, count, duration } from "../model/common/format.js";
 import { ANSWER_CHARACTERS } from "../model/common/limits.js";
 import { admin } from "../model/connection/admin-client.js";
 import { hrefTo, type StateChoice } from "../model/route.js";
+import { TokenForm } from "../parts/actions/token-form.js";
 import { usePolled } from "../parts/hooks/use-polled.js";
 import { TableCard } from "../parts/layout/table-card.js";
 import { View } from "../parts/layout/view.js";
@@ -68,7 +69,10 @@ function Entries({ kind, name, lifetimeMs }: StateChoice) {
       ? admin.listMapEntries({ map: name, expireAfter, limit }, options)
       : admin.listPresence({ name, limit }, options);
   };
-  const { answer, placeholder } = usePolled(useCallback(read, [kind, name, lifetimeMs]));
+  const { answer, placeholder, needsToken } = usePolled(
+    useCallback(read, [kind, name, lifetimeMs]),
+  );
+  if (needsToken) return <TokenForm />;
   const command = kind === "map" ? "gossip map list" : "gossip presence";
   return (
     <TableCard

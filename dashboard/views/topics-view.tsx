@@ -14,6 +14,7 @@ import { epochMs } from "../model/members/member-view.js";
 import { hrefTo } from "../model/route.js";
 import { ActionButton } from "../parts/actions/action-button.js";
 import { lastQuestion } from "../parts/actions/message-dialogs.js";
+import { TokenForm } from "../parts/actions/token-form.js";
 import { usePolled } from "../parts/hooks/use-polled.js";
 import { TableCard } from "../parts/layout/table-card.js";
 import { View } from "../parts/layout/view.js";
@@ -82,9 +83,10 @@ function TopicLink({ name, isChosen }: { readonly name: string; readonly isChose
 }
 
 function TopicDetail({ topic }: { readonly topic: string }) {
-  const { answer, placeholder } = usePolled(
+  const { answer, placeholder, needsToken } = usePolled(
     useCallback((options: CallOptions) => admin.getTopic({ topic }, options), [topic]),
   );
+  if (needsToken) return <TokenForm />;
   return (
     <div class="card-pair">
       <TableCard

@@ -3,7 +3,7 @@
 import type { CallOptions } from "@connectrpc/connect";
 import { useCallback, useState } from "preact/hooks";
 import { POLL_PERIOD_MS } from "../../model/common/limits.js";
-import { reasonOf, userCallOptions } from "../../model/connection/admin-client.js";
+import { isTokenMissing, reasonOf, userCallOptions } from "../../model/connection/admin-client.js";
 import { pause } from "../../model/connection/pause.js";
 import { useWhileVisible } from "./use-looking.js";
 
@@ -12,6 +12,7 @@ export interface Polled<T> {
   readonly answer?: T | undefined;
   /** What to show while there is no answer. */
   readonly placeholder: string;
+  readonly needsToken?: boolean;
 }
 
 const WAITING = { placeholder: "Waiting for the agent …" };
@@ -25,12 +26,14 @@ export function usePolled<T>(call: (options: CallOptions, previous?: T) => Promi
     let answer: T | undefined;
     while (!signal.aborted) {
       let placeholder = "";
+      let needsToken = false;
       try {
         answer = await call({ ...userCallOptions, signal }, answer);
       } catch (error) {
         placeholder = reasonOf(error);
+        needsToken = isTokenMissing(error);
       }
-      if (!signal.aborted) setState({ call, answer, placeholder });
+      if (!signal.aborted) setState({ call, answer, placeholder, needsToken });
       await pause(POLL_PERIOD_MS, signal);
     }
   };

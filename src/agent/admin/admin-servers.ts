@@ -9,7 +9,7 @@ import { httpHandler } from "./http/http-handler.js";
 import { HttpServers } from "./http/http-servers.js";
 import type { OpenCalls } from "./http/open-calls.js";
 import { type MethodsSetup, newMethods } from "./new-methods.js";
-import { ActionGuard } from "./protocols/action-guard.js";
+import { AccessGuard } from "./protocols/access-guard.js";
 import { metricsEndpoint } from "./protocols/metrics-endpoint.js";
 import { plainApi } from "./protocols/plain-api.js";
 import { plainRoutes } from "./protocols/plain-routes.js";
@@ -27,13 +27,13 @@ export interface ServersSetup extends MethodsSetup {
 /** Creates the HTTP servers of the admin service. They release their resources when `setup.shutdownSignal` aborts. */
 export function newServers(setup: ServersSetup): HttpServers {
   const { peer, options, logger, callers, calls, shutdownSignal } = setup;
-  const { limits, token, allowedHosts } = options;
+  const { limits, allowedHosts } = options;
   const slots = new WatcherSlots(limits.maxWatchers);
   const methods = newMethods(setup, slots);
-  const guard = new ActionGuard({ token, takesCertificates: options.tls !== undefined, logger });
+  const guard = new AccessGuard(options, callers, logger);
   const responders = [
     new RpcHandler({ methods, callers, guard, peer, slots, limits, shutdownSignal, logger }),
-    plainApi(plainRoutes(methods), shutdownSignal, logger),
+    plainApi(plainRoutes(methods), guard, shutdownSignal, logger),
     metricsEndpoint(peer),
     new DashboardFiles(options.dashboardDir),
   ];

@@ -88,7 +88,7 @@ describe("on an address other than loopback", () => {
 });
 
 describe("the admin token", () => {
-  test("an admin service with a token requires it for mutating methods, even on loopback, but not for reads", async () => {
+  test("an admin service with a token requires it for mutating methods, even on loopback, but not to list the members", async () => {
     const { admin, peer } = await startAgent({}, { token: TOKEN });
     expect(await actionErrors(admin)).toEqual(REFUSED);
     expect(await actionErrors(admin, { token: `${TOKEN}x` })).toEqual(REFUSED);
@@ -108,7 +108,7 @@ describe("the admin token", () => {
     expect(peer.info.name).toBe("renamed");
   });
 
-  test("the admin token is required by exactly those methods that the proto file does not mark NO_SIDE_EFFECTS", async () => {
+  test("the admin token is required for actions, and for the methods that show messages, maps and presence", async () => {
     const { admin } = await startAgent({}, { token: TOKEN });
     for (const { name, idempotency } of AdminService.methods) {
       // No protocol uses this content type. A call that passes the authentication check therefore fails with 415 and
@@ -118,9 +118,37 @@ describe("the admin token", () => {
         headers: { "content-type": "application/unknown" },
       });
       const isRead = idempotency === MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
-      expect(response.status, name).toBe(isRead ? 415 : 401);
+      const showsData = /Subscribe|Messages|GetTopic|Map|Presence/.test(name);
+      expect(response.status, name).toBe(isRead && !showsData ? 415 : 401);
     }
   });
+
+  test.each([
+    "topic?topic=a",
+    "messages?topic=a&wait=0.001s",
+    "map?map=a",
+    "map/entry?map=a&key=b",
+    "map/watch?map=a",
+    "presence?name=a",
+  ])(
+    "GET /v1/%s needs the token, and a read-only service beyond loopback refuses it",
+    async (path) => {
+      const peer = await startPeer();
+      peer.map("a").set("b", Uint8Array.of(1));
+      const statusAt = async ({ address }, headers = {}) => {
+        const url = `http://127.0.0.1:${address.split(":")[1]}/v1/${path}`;
+        const response = await fetch(url, { headers });
+        await response.body.cancel();
+        return response.status;
+      };
+      const guarded = await serve(peer, { token: TOKEN });
+      expect(await statusAt(guarded)).toBe(401);
+      expect(await statusAt(guarded, { authorization: `Bearer ${TOKEN}` })).toBe(200);
+      expect(await statusAt(await serve(peer, { address: "0.0.0.0:0", isReadOnly: true }))).toBe(
+        403,
+      );
+    },
+  );
 
   test.each(["short", "with a space in it, alas", "", `${"x".repeat(1_025)}`])(
     "the admin token %j is rejected as invalid, and is not repeated in the error message",

@@ -31,13 +31,14 @@ export interface AdminOptions {
    */
   readonly allowedHosts?: readonly string[] | undefined;
   /**
-   * The bearer token that a client needs for actions, such as leaving or cordoning, even on loopback: 16 to 1,024
-   * characters without spaces. Default none. Without TLS it travels in plain text.
+   * The bearer token that a client needs for actions, such as leaving or cordoning, and to read messages, maps and
+   * presence, even on loopback: 16 to 1,024 characters without spaces. Default none. Without TLS it travels in plain
+   * text.
    */
   readonly token?: string | undefined;
   /**
-   * Serves TLS 1.3. Default none. Reading needs no client certificate. Any client with a certificate from `ca` may
-   * perform actions.
+   * Serves TLS 1.3. Default none. A client with a certificate from `ca` may do all that the token allows. Members and
+   * statistics need no certificate.
    */
   readonly tls?: TlsOptions | undefined;
   /** Whether to refuse all actions, such as leaving or cordoning, and allow only reading. Default false. */
@@ -141,10 +142,14 @@ export function resolveAdminOptions(given: AdminOptions): ResolvedAdminOptions {
   };
 }
 
+export function isOnLoopback(address: string): boolean {
+  return isLoopback(parseListenAddress(address)?.host.toLowerCase() ?? "");
+}
+
 /** Rejects a configuration in which other hosts on the network could perform actions without credentials. */
 function checkGuarded(address: string, { token, tls, isReadOnly }: AdminOptions): void {
-  const host = parseListenAddress(address)?.host.toLowerCase() ?? "";
-  if (isLoopback(host) || isReadOnly === true || token !== undefined || tls !== undefined) return;
+  if (isOnLoopback(address) || isReadOnly === true || token !== undefined || tls !== undefined)
+    return;
   const message = `admin: address ${address} is not loopback, so other machines could act through it: give token (--admin-token-file), tls (--tls-ca and the others), or isReadOnly (--read-only)`;
   throw new GossipError("INVALID_OPTION", message);
 }

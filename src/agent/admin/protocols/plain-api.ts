@@ -4,6 +4,7 @@
 import {
   create,
   type DescMessage,
+  type DescMethod,
   type DescMethodServerStreaming,
   type DescMethodUnary,
   type JsonObject,
@@ -17,6 +18,7 @@ import { type KindLogger, thrownText } from "gossip/internal/peer.js";
 import type { Responder } from "../http/http-handler.js";
 import type { AdminRequest, AdminResponse } from "../http/http-messages.js";
 import { sendJson, sendText } from "../http/responses.js";
+import type { AccessGuard } from "./access-guard.js";
 import { adminError } from "./admin-error.js";
 import { sendStream, streamFormat } from "./plain-stream.js";
 import { requestOf } from "./query-request.js";
@@ -30,6 +32,7 @@ const WITH_ALL = { alwaysEmitImplicit: true } as const;
  */
 export interface PlainRoute {
   readonly path: string;
+  readonly method: DescMethod;
   answer(query: URLSearchParams, call: PlainCall): Promise<void>;
 }
 
@@ -45,15 +48,17 @@ interface PlainCall {
 /** A route for a unary method. If `isFine` returns false the status is 503, for health probes. */
 export function unaryRoute<I extends DescMessage, O extends DescMessage>(
   path: string,
-  { input, output }: DescMethodUnary<I, O>,
+  method: DescMethodUnary<I, O>,
   answer: (
     request: MessageShape<I>,
     call: { signal: AbortSignal },
   ) => MessageInitShape<NoInfer<O>> | Promise<MessageInitShape<NoInfer<O>>>,
   isFine: (answer: MessageShape<O>) => boolean = () => true,
 ): PlainRoute {
+  const { input, output } = method;
   return {
     path,
+    method,
     answer: async (query, { response, signal }) => {
       const message = create(output, await answer(requestOf(input, query), { signal }));
       sendJson(response, isFine(message) ? 200 : 503, toJson(output, message, WITH_ALL));
@@ -64,14 +69,16 @@ export function unaryRoute<I extends DescMessage, O extends DescMessage>(
 /** A route for a server-streaming method. */
 export function streamRoute<I extends DescMessage, O extends DescMessage>(
   path: string,
-  { input, output }: DescMethodServerStreaming<I, O>,
+  method: DescMethodServerStreaming<I, O>,
   answer: (
     request: MessageShape<I>,
     call: { signal: AbortSignal },
   ) => AsyncIterable<MessageInitShape<NoInfer<O>>>,
 ): PlainRoute {
+  const { input, output } = method;
   return {
     path,
+    method,
     answer: async (query, { accept, lastEventId, response, signal }) => {
       if (lastEventId !== undefined) query.set("cursor", lastEventId);
       const stream = answer(requestOf(input, query), { signal });
@@ -87,6 +94,7 @@ export function streamRoute<I extends DescMessage, O extends DescMessage>(
 /** Returns the responder for the admin API's read-only HTTP GET routes. */
 export function plainApi(
   all: readonly PlainRoute[],
+  guard: AccessGuard,
   shutdownSignal: AbortSignal,
   logger: KindLogger,
 ): Responder {
@@ -105,7 +113,10 @@ export function plainApi(
       sendText(response, 405, `${path} is read-only: call an action by the name of its method`);
       return true;
     }
-    return answer(route, request, response);
+    const refusal = guard.refusal(route.method, request);
+    if (refusal === undefined) return answer(route, request, response);
+    sendFailure(response, refusal);
+    return true;
   }
 
   async function answer(

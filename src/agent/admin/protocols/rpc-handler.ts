@@ -1,7 +1,5 @@
 // One handler for the service's three protocols: gRPC, gRPC-Web and Connect.
 
-import type { DescMethod } from "@bufbuild/protobuf";
-import { MethodOptions_IdempotencyLevel } from "@bufbuild/protobuf/wkt";
 import { ConnectError, createConnectRouter } from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import {
@@ -20,7 +18,7 @@ import { refusingChangedNumbers } from "../http/json-numbers.js";
 import { RequestBodies } from "../http/request-bodies.js";
 import { sendText } from "../http/responses.js";
 import { MAX_LINE_BYTES } from "../stores/store-lines.js";
-import type { ActionGuard } from "./action-guard.js";
+import { type AccessGuard, isAction } from "./access-guard.js";
 import { errorInterceptor } from "./admin-error.js";
 import { refuseCaller } from "./rpc-refusal.js";
 import { addToolServices } from "./tool-services.js";
@@ -34,7 +32,7 @@ const MAX_READ_REQUEST_BYTES = 262_144;
 export interface RpcHandlerParts {
   readonly methods: AdminMethods;
   readonly callers: CertifiedCallers;
-  readonly guard: ActionGuard;
+  readonly guard: AccessGuard;
   readonly peer: Peer;
   readonly slots: WatcherSlots;
   readonly limits: Pick<AdminLimits, "maxRequestBytes" | "maxBodyBytes">;
@@ -46,7 +44,7 @@ export interface RpcHandlerParts {
 /** Routes RPC calls by path. */
 export class RpcHandler {
   readonly #handlers: ReadonlyMap<string, UniversalHandler>;
-  readonly #guard: ActionGuard;
+  readonly #guard: AccessGuard;
   readonly #callers: CertifiedCallers;
   /**
    * The memory budgets for request bodies. Actions and reads have separate budgets, so that reads, which need no token,
@@ -93,18 +91,6 @@ export class RpcHandler {
     return this.#answer(handler, request, response);
   }
 
-  /** Returns the error for a caller that is not authorized for this method. It is checked before the body is read. */
-  #refusal({ method }: UniversalHandler, request: AdminRequest): ConnectError | undefined {
-    if (!isAction(method)) return undefined;
-    const { authorization = null } = request.headers;
-    try {
-      this.#guard.check(method.name, authorization, this.#callers.isCertified(request));
-      return undefined;
-    } catch (error) {
-      return ConnectError.from(error);
-    }
-  }
-
   #bodiesOf({ method }: UniversalHandler): RequestBodies {
     const { subscribe, pollMessages } = AdminService.method;
     if (method === subscribe || method === pollMessages) return this.#subscribing;
@@ -116,7 +102,7 @@ export class RpcHandler {
     request: AdminRequest,
     response: AdminResponse,
   ): Promise<void> {
-    const refusal = this.#refusal(handler, request);
+    const refusal = this.#guard.refusal(handler.method, request);
     if (refusal !== undefined) {
       return refuseCaller(refusal, request, response, this.#callers.isOutdated(request));
     }
@@ -148,14 +134,6 @@ function contentTypeAdvice({ method }: UniversalHandler): string {
   return method.methodKind === "unary"
     ? "send the header Content-Type: application/json, and JSON as the body"
     : `${method.name} answers with a stream: call it by gRPC or Connect, or by the command gossip`;
-}
-
-/**
- * Whether a method needs the token. Every admin method does unless the proto marks it
- * `NO_SIDE_EFFECTS`, so a new method is guarded by default. Health and reflection only read.
- */
-function isAction({ parent, idempotency }: DescMethod): boolean {
-  return parent === AdminService && idempotency !== MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
 }
 
 /** Whether the method takes a single request message that contains an application value. */

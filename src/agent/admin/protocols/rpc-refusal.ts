@@ -1,12 +1,11 @@
 // Rejects a call by its headers alone, in the format of its protocol. The body is never parsed.
 
 import type { ConnectError } from "@connectrpc/connect";
-import { codeToString } from "@connectrpc/connect/protocol-connect";
+import { codeToHttpStatus, codeToString } from "@connectrpc/connect/protocol-connect";
 import { clearTimeout, setTimeout } from "gossip/internal/peer.js";
 import type { AdminRequest, AdminResponse } from "../http/http-messages.js";
 import { sendJson } from "../http/responses.js";
 
-const UNAUTHENTICATED = 401;
 /** How long the body of a rejected call is drained. */
 const LINGER_MS = 1_000;
 
@@ -54,7 +53,7 @@ function answer(
     response.end();
   } else {
     const body = { code: codeToString(error.code), message: error.rawMessage };
-    sendJson(response, UNAUTHENTICATED, body);
+    sendJson(response, codeToHttpStatus(error.code), body);
   }
   response.once("close", () => request.destroy());
   if (isLast && "stream" in request) request.stream.session?.close();

@@ -64,7 +64,7 @@ export function adminFailure(
   // unavailable.
   if (rawMessage === "HTTP 401" && metadata.get("content-type")?.startsWith("application/json")) {
     const message =
-      "this agent requires authentication for actions: give its token (--admin-token-file), or a certificate of its CA (--tls-cert and --tls-key)";
+      "this agent requires authentication for actions and data: give its token (--admin-token-file), or a certificate of its CA (--tls-cert and --tls-key)";
     return new AdminRefusal(message, error);
   }
   const isToldByAgent = isOfService(metadata, rawMessage);
