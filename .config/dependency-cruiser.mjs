@@ -16,8 +16,10 @@ const ORDER = {
   "src/membership/core":
     "discovery table replication links overlay detection self exchanges updates joining .",
   "src/topics/core": "model state broadcast publishing subscribing .",
+  "src/redis": "core .",
+  "src/redis/core": ". data commands primary",
   "src/store": "core codec disk .",
-  "src/store/core": `model compat memory copy clocks liveness directory channels context recovery
+  "src/store/core": `model compat memory copy atomic clocks liveness directory channels context recovery
     placement cache client backup capacity holder .`,
   "src/peer": "security storage discovery options checks settings engine members network worker .",
   "src/adapters":

@@ -120,7 +120,7 @@ export function rulesIn(text: string): SharedRules {
     /^maxBytes (\S+), whenFull (\w+) and ttlMs (\S+)$/.exec(text) ?? [];
   return {
     maxBytes: Number(maxBytes),
-    whenFull: whenFull === "evict" ? "evict" : "refuse",
+    whenFull: whenFull === "evict" || whenFull === "evict-expiring" ? whenFull : "refuse",
     ttlMs: Number(ttlMs),
   };
 }

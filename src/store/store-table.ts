@@ -1,6 +1,7 @@
 // The table of the stores that this peer has opened, or of which it keeps copies for other members.
 
 import { StoreDirectory } from "./core/directory/store-directory.js";
+import { isAtomicName } from "./core/model/atomic-stores.js";
 import { MoveReports } from "./move-reports.js";
 import { StoreMember } from "./store-member.js";
 import { MAX_UNOPENED_STORES, type MemberContext } from "./stores-context.js";
@@ -33,7 +34,7 @@ export class StoreTable {
 
   add(name: string, shardCount?: number): StoreMember {
     const directory = this.directoryOf(name);
-    const count = shardCount ?? this.shardCountOf(directory);
+    const count = isAtomicName(name) ? 1 : (shardCount ?? this.shardCountOf(directory));
     const member = new StoreMember(this.context, directory, count);
     if (this.members.size === 0) this.#onFirstStore();
     this.members.set(name, member);
@@ -50,7 +51,8 @@ export class StoreTable {
     return heirs.length < MAX_UNOPENED_STORES ? this.add(name) : undefined;
   }
 
-  shardCountOf({ group }: StoreDirectory): number {
+  shardCountOf({ name, group }: StoreDirectory): number {
+    if (isAtomicName(name)) return 1;
     return Math.min(this.context.shards.directory.countOf(group) ?? SHARD_COUNT, SHARD_COUNT);
   }
 

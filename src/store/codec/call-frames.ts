@@ -17,6 +17,7 @@ export function readCallFrame(
   let name = "";
   let clockMs = 0;
   let needsAll = false;
+  let continues = false;
   let from: Caller | undefined;
   const calls: Call[] = [];
   const answers: Answer[] = [];
@@ -33,6 +34,9 @@ export function readCallFrame(
         break;
       case FRAME.needsAll:
         needsAll = reader.number() !== 0;
+        break;
+      case FRAME.continues:
+        continues = reader.number() !== 0;
         break;
       case FRAME.from:
         from = items.callerOf(nextItem(reader));
@@ -58,7 +62,7 @@ export function readCallFrame(
   const type = "store";
   if (kind === "ack") return { type, name, clockMs, kind, needsAll };
   if (kind === "answers") return { type, name, clockMs, kind, answers };
-  if (kind === "writes") return { type, name, clockMs, kind, records, receipts };
+  if (kind === "writes") return { type, name, clockMs, kind, records, receipts, continues };
   return { type, name, clockMs, kind, from: requireCaller(from), calls, releases: receipts };
 }
 

@@ -12,6 +12,7 @@ export const FRAME = {
   isFirst: 0x38,
   needsAll: 0x38,
   isLast: 0x40,
+  continues: 0x40,
   from: 0x4a,
   summary: 0x52,
   calls: 0x5a,

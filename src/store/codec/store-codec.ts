@@ -31,6 +31,7 @@ const NOTICES: readonly string[] = [
   "uses",
   "ping",
   "pong",
+  "signal",
 ] satisfies Notice["kind"][];
 const KINDS: readonly FrameBody["kind"][] = [
   "calls",
@@ -83,6 +84,7 @@ export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
     return writeAll(writer, FRAME.receipts, frame.releases, items.writeReceipt);
   }
   if (kind === "writes") {
+    writer.flag(FRAME.continues, frame.continues === true);
     writeAll(writer, FRAME.records, frame.records, items.writeRecord);
     return writeAll(writer, FRAME.receipts, frame.receipts, items.writeReceipt);
   }
@@ -118,6 +120,7 @@ function writeNotice(writer: ByteWriter, notice: Notice): void {
   if ("id" in notice) writer.number(NOTICE.id, notice.id);
   if (notice.kind === "revoke") writeAll(writer, NOTICE.items, notice.hashes, items.writeHash);
   if (notice.kind === "uses") writeAll(writer, NOTICE.items, notice.keys, items.writeKey);
+  if (notice.kind === "signal") writeAll(writer, NOTICE.items, [notice.text], items.writeValue);
   if (notice.kind !== "lease") return;
   writer.flag(NOTICE.allowsCache, notice.allowsCache);
   writer.flag(NOTICE.allowsOwn, notice.allowsOwn);
@@ -135,6 +138,8 @@ function readNotice(kind: Notice["kind"], fields: NativeFields): Notice {
       return { kind };
     case "uses":
       return { kind, keys: readAll(fields, NOTICE.items, ({ key }) => key) };
+    case "signal":
+      return { kind, text: readAll(fields, NOTICE.items, ({ value }) => value, 1)[0] ?? "" };
     case "revoke":
       return { kind, id, hashes: readAll(fields, NOTICE.items, items.hashIn) };
     case "lease":

@@ -113,7 +113,7 @@ const ANSWER = {
  * The outcomes of a call, indexed by wire code. Outcomes that are not in this list are sent with the code of `absent`,
  * and the decoder tells them apart by the answer's `value` and `version` fields.
  */
-const OUTCOMES: readonly Answer["outcome"][] = ["absent", "done", "full", "no-number"];
+const OUTCOMES: readonly Answer["outcome"][] = ["absent", "done", "full", "no-number", "part"];
 const LOADING_VERSION = 1;
 
 export function writeAnswer(writer: ByteWriter, answer: Answer): void {
@@ -275,6 +275,10 @@ const KEY_REFERENCE = { key: 0x1a, hash: 0x40 } as const;
 
 export function writeKey(writer: ByteWriter, key: string): void {
   writer.text(KEY_REFERENCE.key, key);
+}
+
+export function writeValue(writer: ByteWriter, value: string): void {
+  writer.latin1(CALL.value, value);
 }
 
 export function writeHash(writer: ByteWriter, hash: number): void {

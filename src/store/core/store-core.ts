@@ -5,6 +5,7 @@
 // acknowledged.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import type { Program } from "./atomic/atomic-view.js";
 import { LastCopyHandoff } from "./backup/last-copy-handoff.js";
 import { LocalCopies } from "./backup/local-copies.js";
 import type { LeasePrefetch } from "./cache/lease-prefetch.js";
@@ -24,6 +25,7 @@ import { Holder } from "./holder/holder.js";
 import type { MoveQueue } from "./holder/move-queue.js";
 import { Silence } from "./liveness/silence.js";
 import { Slabs } from "./memory/slabs.js";
+import { isAtomicName } from "./model/atomic-stores.js";
 import type { Operation } from "./model/operation.js";
 import type { AdoptFrame, FrameBody, Notice, StoreFrame } from "./model/store-frames.js";
 import { hashOf, shardOf } from "./model/store-frames.js";
@@ -45,7 +47,16 @@ const STAMP_HEADROOM = 2 ** 50;
  */
 const MAX_UNREAD_FRAMES = 65_536;
 
+/** The user of an atomic store at one member. Its callbacks must not throw, and must not call the store at once. */
+export interface AtomicUser {
+  readonly program: Program;
+  onSignal(text: string): void;
+  /** Called when the holder or the link to it may have changed, so that signals may have been lost. */
+  onRouteChanged(): void;
+}
+
 export class StoreCore {
+  atomicUser: AtomicUser | undefined;
   readonly calls: Calls;
   readonly copies: LocalCopies;
   readonly usage: Usage;
@@ -76,6 +87,7 @@ export class StoreCore {
       guard: host.guard,
       slabs: new Slabs(host.guard.memory, (bytes) => host.guard.onGrown(bytes)),
       hashSeed: newId(host) | 0,
+      isAtomic: isAtomicName(host.directory.name),
     };
     this.shortage = new OwnShortage(host, this.usage);
     this.missing = new MissingHolders(host.directory);
@@ -90,6 +102,7 @@ export class StoreCore {
       usage: this.usage,
       shortage: this.shortage,
       missing: this.missing,
+      program: () => this.atomicUser?.program,
       channelTo: (address) => this.channels.to(address),
       wake: () => {
         this.#hasInput = true;
@@ -145,19 +158,20 @@ export class StoreCore {
     const { mesh } = this.#context;
     const channel = this.channels.over(link);
     if (this.#isForged(frame, now)) return mesh.reject("sequence-out-of-range", link.address);
-    if (channel.backlog > MAX_UNREAD_FRAMES) channel.end();
+    if (channel.backlog > MAX_UNREAD_FRAMES || channel.joiner.isOverloaded) channel.end();
     if (channel.isOver) return mesh.reject("store-overloaded", link.address);
     this.#hasInput = true;
     channel.endBurst();
     this.#context.silence.onHeard(link.address);
     this.#noteStall(now);
     channel.onFrame(frame, now < this.#catchesUpUntilMs, now);
-    this.#handle(channel, frame, now);
+    this.#handle(channel, this.usage.isAtomic ? channel.joiner.join(frame) : frame, now);
   }
 
   onClaimChanged(shard: number, now: number): void {
     this.cache.onClaimChanged(shard);
     this.calls.onRoutesChanged();
+    this.atomicUser?.onRouteChanged();
     this.holder?.onClaimChanged(shard, now);
     this.gate.onShardsChanged();
   }
@@ -175,6 +189,7 @@ export class StoreCore {
       this.holder?.renewals.forget(channel);
     }
     this.calls.onRoutesChanged();
+    this.atomicUser?.onRouteChanged();
     this.holder?.onMemberChanged(address);
   }
 
@@ -301,6 +316,7 @@ export class StoreCore {
     if (notice.kind === "renew") this.holder?.renewals.onRequest(channel, notice.id, now);
     else if (notice.kind === "revoked") this.holder?.readers.onRevoked(channel, notice.id);
     else if (notice.kind === "uses") for (const key of notice.keys) this.#onUsed(key, now);
+    else if (notice.kind === "signal") this.atomicUser?.onSignal(notice.text);
     else if (notice.kind === "lease") {
       this.#leases.onLease(channel, notice, now);
       if (notice.allowsOwn) this.holder?.renewals.onOwnLease(now);

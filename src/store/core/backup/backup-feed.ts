@@ -73,6 +73,8 @@ export class BackupFeed {
     // The write may be a duplicate, because the holder resends unacknowledged writes when the link changes.
     const own = stamp > copy.highestStamp ? undefined : copy.records.get(record.key);
     if (own !== undefined && lastChangeOf(own) >= stamp) return;
+    // An atomic store has no tombstone that would show a later delete.
+    if (copy.usage.isAtomic && copy.versions.hasSeen(record)) return;
     if (record.term === this.#term && record.term !== NO_TERM) copy.commit(record);
     else copy.put(record);
   }
@@ -180,6 +182,8 @@ export class BackupFeed {
     }
     for (const receipt of resync.earlierReceipts) copy.receipts.delete(receipt);
     copy.takeOver(summary);
+    for (const tombstone of copy.usage.isAtomic ? copy.records.all("deleted") : [])
+      if (!copy.needsTombstone(tombstone)) copy.remove(tombstone);
     this.#state = "in-sync";
     this.#term = resync.term;
     for (const record of this.#toForget.values()) this.#forget(record, now);

@@ -308,6 +308,8 @@ export class LocalCopies {
       copy?.receipts.add(receipt, now);
       copy?.commitReceipt(receipt);
     }
+    if (this.#context.usage.isAtomic && refused === undefined)
+      this.all.get(0)?.copy.recentWrites.add(frame);
     for (const shard of refused ?? []) channel.send({ kind: "write-refused", shard });
   }
 

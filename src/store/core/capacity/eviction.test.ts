@@ -6,6 +6,7 @@ test("an evicting store sorts several small shards into LRU order without a brea
   const timers = new Timers();
   const context = {
     timers,
+    usage: {},
     rules: { whenFull: "evict" },
     stamps: { at: () => 0 },
   };

@@ -29,7 +29,7 @@ const STAMPS_IN_MS = 1_000;
  */
 const SORTED = { values: 10_000, everyMs: 50 };
 
-type Context = Pick<StoreContext, "stamps" | "rules" | "timers" | "shortage">;
+type Context = Pick<StoreContext, "stamps" | "rules" | "timers" | "shortage" | "usage">;
 
 /** Tracks key usage and evicts values at one holder. */
 export class Eviction {
@@ -48,7 +48,7 @@ export class Eviction {
   }
 
   get #isOn(): boolean {
-    return this.#context.rules.whenFull === "evict";
+    return this.#context.rules.whenFull === "evict" && !this.#context.usage.isAtomic;
   }
 
   onWritten({ copy }: OpenShard, key: string, now: number): void {

@@ -155,11 +155,15 @@ export class MemoryBudget {
     return isAdmitted;
   }
 
+  /** Whether this member or one of the shard's backups is too short of memory to take more values. */
+  isShort(shard: OpenShard): boolean {
+    return this.#shortageOf(shard).refusesWrites;
+  }
+
   /** Forgets the tombstones that are no longer needed, and returns their number. */
   sweep(shard: OpenShard, now: number): number {
     this.#reservedBytes = 0;
-    const isShort = this.#shortageOf(shard).refusesWrites;
-    if (isShort) this.#dropTombstones([shard], () => false, now);
+    if (this.isShort(shard)) this.#dropTombstones([shard], () => false, now);
     return this.#tombstones.sweep(shard, now);
   }
 
@@ -174,7 +178,7 @@ export class MemoryBudget {
   }
 
   #makeRoom(shard: OpenShard, growth: number, now: number): boolean {
-    if (this.#shortageOf(shard).refusesWrites) return false;
+    if (this.isShort(shard)) return false;
     const fits = (): boolean =>
       this.#usedBytes + this.pendingBytes + growth <= this.#maxBytes && !this.#isOverfilling;
     if (!fits()) this.#dropAllTombstones(fits, now);

@@ -71,7 +71,8 @@ export class OwnShortage implements GuardedStore {
   }
 
   setEvicting(evicts: boolean): void {
-    this.evicts = evicts;
+    // The program of an atomic store evicts by itself, because only it knows which records belong together.
+    this.evicts = evicts && !this.#usage.isAtomic;
   }
 
   update(copyCount: number, now: number): void {

@@ -24,8 +24,10 @@ import type {
 import { clockAt, FRAME_BYTES, shiftFrame } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
+import { hasParts, partsOfAnswer, partsOfCall } from "../model/value-parts.js";
 import { CallerCheck } from "./caller-check.js";
 import { LinkPace } from "./link-pace.js";
+import { PartJoiner } from "./part-joiner.js";
 
 const WINDOW_BYTES = 512 * 1_024;
 /**
@@ -87,6 +89,7 @@ export class Channel {
   /** The flow-control window for transferring shard copies, which are sent in batches (pages). */
   readonly pages = new TransferWindow<number>(WINDOW_BYTES);
   readonly pace = new LinkPace();
+  readonly joiner = new PartJoiner();
   /** The flow-control window for calls that await their answers. */
   readonly calls = new TransferWindow<number>(CALL_WINDOW_BYTES);
   readonly callerCheck: CallerCheck;
@@ -168,6 +171,11 @@ export class Channel {
     if (!this.isCongested) this.send({ kind: "uses", keys }, ITEM_BYTES * keys.length);
   }
 
+  /** Sends a signal of an atomic store's program, unless the link is congested. */
+  sendSignal(text: string): void {
+    if (!this.isCongested) this.send({ kind: "signal", text }, ITEM_BYTES + text.length);
+  }
+
   /**
    * If the channel is congested, drops the queued frames whose calls have all completed. Such frames would otherwise
    * pile up behind a stalled link.
@@ -181,6 +189,10 @@ export class Channel {
   }
 
   addCall(call: Call, from: Caller): void {
+    if (hasParts(call.operation.value) && !this.isOwn) {
+      for (const part of partsOfCall(call)) this.addCall(part, from);
+      return;
+    }
     this.#closeIfFull("calls");
     this.#open.calls ??= this.#begin<CallsFrame>({ kind: "calls", from, calls: [], releases: [] });
     this.#open.calls.body.calls.push(call);
@@ -188,6 +200,10 @@ export class Channel {
   }
 
   addAnswer(answer: Answer): void {
+    if (hasParts(answer.value) && !this.isOwn) {
+      for (const part of partsOfAnswer(answer)) this.addAnswer(part);
+      return;
+    }
     this.#closeIfFull("answers");
     this.#open.answers ??= this.#begin<AnswersFrame>({ kind: "answers", answers: [] });
     this.#open.answers.body.answers.push(answer);
@@ -206,6 +222,25 @@ export class Channel {
     if (receipt !== undefined) batch.body.receipts.push(receipt);
     batch.bytes += (record ? sizeOf(record) : 0) + (receipt ? sizeOfReceipt(receipt) : 0);
     return batch;
+  }
+
+  /**
+   * Adds the records and receipts of a batch, which the backup stores all or nothing, and returns the last frame. An
+   * unfinished frame has nothing else, because its acknowledgement does not mean that the backup has stored it.
+   */
+  addAtomically(records: readonly StoreRecord[], receipts: readonly Receipt[]): Batch {
+    let bytes = this.#open.writes?.bytes ?? 0;
+    for (const record of records) bytes += sizeOf(record);
+    for (const receipt of receipts) bytes += sizeOfReceipt(receipt);
+    if (bytes >= FRAME_BYTES) this.#close("writes");
+    const add = (record: StoreRecord | undefined, receipt?: Receipt): void => {
+      const open = this.#open.writes;
+      if (open !== undefined && open.bytes >= FRAME_BYTES) open.body.continues = true;
+      this.addWrite(record, receipt);
+    };
+    for (const record of records) add(record);
+    for (const receipt of receipts) add(undefined, receipt);
+    return this.#open.writes as Batch;
   }
 
   onAck(now: number, ack?: AckFrame): void {

@@ -3,6 +3,7 @@
 import type { GossipErrorCode } from "../../../base/core/errors.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Registry } from "../../../registry/core/registry.js";
+import type { Program } from "../atomic/atomic-view.js";
 import type { Channel } from "../channels/channel.js";
 import type { StampClock } from "../clocks/stamp-clock.js";
 import type { Copy, Usage } from "../copy/copy.js";
@@ -19,7 +20,7 @@ import type { Timers } from "../model/timers.js";
  */
 export interface StoreRules {
   readonly maxBytes: number;
-  readonly whenFull: "refuse" | "evict";
+  readonly whenFull: "refuse" | "evict" | "evict-expiring";
   readonly ttlMs: number | undefined;
   readonly timeoutMs: number;
   /**
@@ -116,6 +117,8 @@ export interface StoreContext extends StoreHost {
   readonly gate: Gate;
   readonly stamps: StampClock;
   readonly missing: MissingHolders;
+  /** The program of an atomic store, if this member has opened the store. */
+  program(): Program | undefined;
   /** Returns the channel over the current link to a member, if there is such a link. */
   channelTo(address: string): Channel | undefined;
 }

@@ -13,7 +13,11 @@ import type { StoreRecord } from "../model/store-record.js";
 import { forgotten, lastChangeOf } from "../model/store-record.js";
 import { FloorRule, NO_TERM } from "./floor.js";
 import { Receipts } from "./receipts.js";
+import { RecentWrites } from "./recent-writes.js";
 import { VersionVector } from "./version-vector.js";
+
+/** How long an atomic store keeps tombstones after it has opened empty, in microseconds. */
+const LOST_COPY_MAY_RETURN = 86_400_000_000;
 
 /** The memory usage of one store at this member. */
 export interface Usage extends RecordMemory {
@@ -39,6 +43,11 @@ export class Copy {
   readonly usage: Usage;
   readonly records: RecordTable;
   readonly receipts: Receipts;
+  readonly recentWrites: RecentWrites;
+  /** Counts the changes of records that are not commits of the holder's writes. */
+  revision = 0;
+  /** Whether this copy of an atomic store has been merged with an unrelated copy, and has not been checked since. */
+  hasForeignRecords = false;
   state: CopyState = "kept";
   versions = new VersionVector();
   highestStamp = 0;
@@ -62,6 +71,7 @@ export class Copy {
     this.usage = usage;
     this.records = new RecordTable(shard, usage, (bytes) => this.#grow(bytes));
     this.receipts = new Receipts(usage);
+    this.recentWrites = new RecentWrites(this.receipts);
   }
 
   get digest(): number | undefined {
@@ -149,7 +159,17 @@ export class Copy {
     this.versions = new VersionVector();
   }
 
+  /**
+   * Whether a committed delete leaves a tombstone. In an atomic store, the version vector shows a delete to every copy
+   * of the same history. Only the copy that was lost when the store opened empty needs tombstones.
+   */
+  needsTombstone({ stamp }: StoreRecord): boolean {
+    const { wasLost, since } = this.versions;
+    return !this.usage.isAtomic || (wasLost && stamp < since + LOST_COPY_MAY_RETURN);
+  }
+
   put(record: StoreRecord): void {
+    this.revision += 1;
     this.#store(record);
     this.log?.add({ type: "put", record });
   }
@@ -172,12 +192,16 @@ export class Copy {
    * period.
    */
   commit(record: StoreRecord): void {
-    this.#store(record);
+    if (record.kind === "deleted" && !this.needsTombstone(record)) {
+      this.raiseStamp(record.stamp);
+      this.records.remove(record.key);
+    } else this.#store(record);
     this.versions.see(record.term, lastChangeOf(record));
     this.log?.add({ type: "commit", record });
   }
 
   remove(record: StoreRecord): void {
+    this.revision += 1;
     this.records.remove(record.key);
     this.log?.add({ type: "remove", record: forgotten(record) });
   }

@@ -15,6 +15,7 @@ import type { Side } from "./precedence.js";
 import { fateOf, sidesOf, winnerOf } from "./precedence.js";
 import { sizeOfReceipt } from "./receipts.js";
 import { VersionVector } from "./version-vector.js";
+import { areUnrelated, type Winner, winningCopy } from "./winning-copy.js";
 
 /**
  * Expiry times that differ by at most this much count as equal, because transfer delay alone explains the difference.
@@ -59,6 +60,7 @@ export class Merge {
   readonly #copy: Copy;
   #summary: Summary;
   readonly #source: VersionVector;
+  readonly #winner: Winner;
   /** The keys that both copies have. */
   readonly #sharedKeys = new Set<string>();
   /**
@@ -73,9 +75,11 @@ export class Merge {
     this.#copy = copy;
     this.#summary = summary;
     this.#source = VersionVector.from(summary);
+    this.#winner = copy.usage.isAtomic ? winningCopy(copy, summary) : "both";
   }
 
   add({ summary, records, receipts, isLast }: Page, now: number): void {
+    if (this.#winner === "own") return;
     // Take the digest (the checksum of the other copy) from this page. The first message of the merge omits the digest
     // if the other copy's saved write results were too large to fit in that message.
     this.#summary = { ...this.#summary, digest: summary.digest };
@@ -92,7 +96,7 @@ export class Merge {
       held.bytes += sizeOfReceipt(receipt);
     }
     usage.guard.onGrown(held.bytes - bytesBefore);
-    const isTooLarge = held.bytes > HARMLESS_BYTES && usage.guard.isHeapShort;
+    const isTooLarge = held.bytes > HARMLESS_BYTES && usage.guard.isHeapShort && !usage.isAtomic;
     if (isLast || !versions.isComplete || isTooLarge) this.#applyBuffered(now);
     if (isLast) this.#finish(clockAt(now));
   }
@@ -126,6 +130,7 @@ export class Merge {
       this.hasChanged = true;
       this.#hasNewClear ||= prefixIn(record.key) !== undefined;
     }
+    if (this.#winner === "source") for (const own of copy.receipts.all()) copy.receipts.delete(own);
     copy.receipts.merge(receipts, now);
   }
 
@@ -134,6 +139,7 @@ export class Merge {
   }
 
   #isWanted(stored: StoreRecord, [ownSide, sourceSide]: [Side, Side], clockMs: number): boolean {
+    if (this.#winner === "source") return true;
     const { records } = this.#copy;
     const record = asOf(stored, clockMs);
     const own = records.get(record.key, clockMs);
@@ -147,6 +153,7 @@ export class Merge {
   }
 
   #survivesAbsence(record: StoreRecord, having: Side, lacking: Side): boolean {
+    if (this.#winner === "source") return false;
     const fate = fateOf({ record, side: having }, lacking);
     if (fate !== "kept" && fate !== "dropped") this.losses[fate] += 1;
     return fate === "kept" || fate === "revived";
@@ -168,7 +175,9 @@ export class Merge {
       if (this.#summary.digest === undefined) copy.onClockStepped();
       else copy.onExpiriesChecked();
     }
-    copy.absorb(this.#summary);
+    copy.hasForeignRecords ||= areUnrelated(copy.summary, this.#summary);
+    if (this.#winner === "source") copy.takeOver(this.#summary);
+    else copy.absorb(this.#summary);
   }
 }
 

@@ -32,6 +32,8 @@ export interface ShardView {
 export interface Effect {
   readonly answer: Answer;
   readonly records: readonly StoreRecord[];
+  /** Called just before the answer is sent, unless the call is rolled back. */
+  readonly onCommit?: (() => void) | undefined;
 }
 
 /**
@@ -81,6 +83,9 @@ const EXECUTORS: Record<OperationName, Executor> = {
   take: ifVersionMatches(take),
   fill,
   clear,
+  run: noProgram,
+  query: noProgram,
+  part: noProgram,
 };
 
 export function execute(call: Call, view: ShardView, now: number): Effect {
@@ -111,6 +116,11 @@ function ifVersionMatches(write: KeyWrite): Executor {
     if (ifVersion === undefined || ifVersion === version) return write(call, found, view, now);
     return unchanged({ ...answerOf(call.id, version === 0 ? "absent" : "other-version"), version });
   };
+}
+
+/** Only an atomic store runs batches. */
+function noProgram({ id }: Call): Effect {
+  return unchanged(answerOf(id, "absent"));
 }
 
 function get({ id, operation }: Call, view: ShardView, now: number): Effect {

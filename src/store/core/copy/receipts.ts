@@ -58,6 +58,16 @@ export class Receipts {
     return this.#accounts.get(caller)?.byId.get(id);
   }
 
+  /** Returns the receipts that hold the earlier parts of a receipt's answer, in their order. */
+  partsOf({ caller, answer }: Receipt): Receipt[] {
+    const parts: Receipt[] = [];
+    for (;;) {
+      const part = this.find(caller, answer.id + 1 + parts.length);
+      if (part?.answer.outcome !== "part") return parts;
+      parts.push(part);
+    }
+  }
+
   /** Whether the caller no longer waits for the call. */
   hasEnded(caller: number, id: number): boolean {
     return id < (this.#accounts.get(caller)?.oldestId ?? this.#idle.get(caller) ?? 0);

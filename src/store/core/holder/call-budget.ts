@@ -80,6 +80,11 @@ export class CallBudget {
     return true;
   }
 
+  /** Delays further scans and batches until the input of this event-loop iteration has been handled. */
+  yieldTurn(): void {
+    this.tryScan(SCANNED_RECORDS);
+  }
+
   setPending({ call, channel }: Job, recordCount: number, isPending: boolean): void {
     const sign = isPending ? 1 : -1;
     const bytes = sign * sizeOf(call.operation);

@@ -11,7 +11,7 @@ import type { ShardView } from "../copy/operations.js";
 import { invalidatesReads } from "../copy/operations.js";
 import { MAX_RECEIPT_BYTES } from "../copy/receipts.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
-import { OPERATIONS } from "../model/operation.js";
+import { isBatch, OPERATIONS } from "../model/operation.js";
 import type { WaitReason } from "../model/wait-reason.js";
 import type { CallBudget } from "./call-budget.js";
 import type { Job, JobQueue } from "./job-queue.js";
@@ -54,6 +54,7 @@ export class CallWaits {
     if (isWrite && !this.#parts.callBudget.mayRunWrite()) return "queue";
     if (isWrite && !this.#hasRoomForReceipt(job)) return "receipts";
     if (!isWrite && this.#needsLease(job, now)) return "lease";
+    if (isBatch(call.operation)) return this.#parts.callBudget.tryScan(0) ? undefined : "queue";
     const hasReaders = isScan ? this.#hasShardReaders(isWrite, now) : this.#hasKeyReaders(job, now);
     if (hasReaders) return "readers";
     return isScan && !this.#parts.callBudget.tryScan(this.#copy.records.size) ? "queue" : undefined;

@@ -99,6 +99,7 @@ export class Holder implements Waiter {
       leases,
       admits: (shard, bytes, growth, now) =>
         this.budget.admits(this.#open.get(shard) as HeldShard, bytes, growth, now),
+      isShort: (shard) => this.budget.isShort(this.#open.get(shard) as HeldShard),
       onUsed: (operation, now) => this.onUsed(operation, now),
     };
     this.losses = new Losses(context);

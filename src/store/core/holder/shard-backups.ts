@@ -134,6 +134,7 @@ export class ShardBackups {
       isWanted: () => this.#all.get(replica)?.resync === transfer,
       onArrived: () => {
         backup.resync = "done";
+        this.#copy.recentWrites.clear();
         this.#noteSync();
         this.#onInSync();
       },

@@ -45,6 +45,22 @@ export class KeyIndex {
     return this.#seek(hash, this.#slabs.integer(after, NEXT_IN_BUCKET));
   }
 
+  /**
+   * Visits the cells of one bucket, and returns the next bucket's cursor, or 0 after the last. A cursor counts with its
+   * bits reversed, so a scan misses no key if the table is resized between its steps.
+   */
+  visitBucket(cursor: number, visit: (cell: Address) => void): number {
+    const { length } = this.#buckets;
+    let next = cursor & (length - 1);
+    for (let cell = this.#buckets[next] as Address; cell !== NOWHERE; ) {
+      visit(cell);
+      cell = this.#slabs.integer(cell, NEXT_IN_BUCKET);
+    }
+    let bit = length >> 1;
+    for (; (next & bit) !== 0; bit >>= 1) next ^= bit;
+    return bit === 0 ? 0 : next | bit;
+  }
+
   /** Adds a key, which must not be in the index already. */
   add(key: string, cell: Address): void {
     this.#add(this.#hashOf(key), cell);

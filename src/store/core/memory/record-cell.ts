@@ -4,6 +4,7 @@ import { hashBytes } from "../../../base/core/members/fingerprint.js";
 import type { RecordName } from "../model/store-frames.js";
 import type { RecordVersion, StoreRecord } from "../model/store-record.js";
 import { ITEM_BYTES, lastChangeOf } from "../model/store-record.js";
+import { classOf } from "./record-classes.js";
 import type { Address, Slabs } from "./slabs.js";
 
 export const STORED_KINDS = ["value", "deleted", "expired"] as const;
@@ -76,6 +77,20 @@ export function hasKey(slabs: Slabs, cell: Address, key: string): boolean {
   for (let index = 0; index < key.length; index += 1)
     if (bytes[start + index] !== key.charCodeAt(index)) return false;
   return true;
+}
+
+/** Returns at most the first `bytes` of the value. */
+export function valueStartIn(slabs: Slabs, cell: Address, bytes: number): string {
+  const start = valueStartOf(slabs, cell);
+  return slabs
+    .pageOf(cell)
+    .read("latin1", start, start + Math.min(bytes, valueLengthIn(slabs, cell)));
+}
+
+export function classIn(slabs: Slabs, cell: Address): number {
+  const { bytes } = slabs.pageOf(cell);
+  const keyByte = bytes[slabs.startOf(cell) + HEAD_BYTES] as number;
+  return classOf(keyByte, bytes[valueStartOf(slabs, cell)] as number);
 }
 
 /** Returns the record's kind as an index into {@link STORED_KINDS}. */

@@ -12,6 +12,7 @@ import { KeyIndex } from "./key-index.js";
 import { unpack } from "./packed-values.js";
 import type { StoredKind } from "./record-cell.js";
 import * as cells from "./record-cell.js";
+import { CLASS_COUNT } from "./record-classes.js";
 import { RecordSnapshot } from "./record-snapshot.js";
 import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
@@ -22,10 +23,14 @@ import { NOWHERE } from "./slabs.js";
  */
 const EXPIRY_PAUSE_MS = 0.05;
 
+/** A scan's cursor is a bucket's cursor, plus this factor times a tag of the table's hash seed. */
+const CURSOR_TAG = 2 ** 31;
+
 /** The memory in which all tables of one store keep their records. */
 export interface RecordMemory {
   readonly slabs: Slabs;
   readonly hashSeed: number;
+  readonly isAtomic?: boolean;
 }
 
 /** Stores the values and tombstones of one copy outside the heap. */
@@ -42,12 +47,18 @@ export class RecordTable {
    * of these lengths.
    */
   readonly #prefixLengths = new Set<number>();
+  /** The number of values in each class. Only the tables of an atomic store count them. */
+  readonly #classCounts: Int32Array | undefined;
+  readonly #cursorBase: number;
   #digest = 0;
   /** A lower bound on the expiry times of all values. */
   #expiresAtMs = Infinity;
   #expiredAtMs = 0;
 
-  constructor(shard: number, { slabs, hashSeed }: RecordMemory, onGrown: (bytes: number) => void) {
+  constructor(shard: number, memory: RecordMemory, onGrown: (bytes: number) => void) {
+    const { slabs, hashSeed, isAtomic } = memory;
+    this.#classCounts = isAtomic ? new Int32Array(CLASS_COUNT) : undefined;
+    this.#cursorBase = CURSOR_TAG * (1 + (hashSeed >>> 12));
     this.#shard = shard;
     this.#slabs = slabs;
     this.#onGrown = onGrown;
@@ -84,6 +95,40 @@ export class RecordTable {
 
   bytesOf(kind: StoredKind): number {
     return this.#listOf(kind).bytes;
+  }
+
+  /** Returns a copy of the number of values in each class. */
+  classCounts(): Int32Array {
+    return Int32Array.from(this.#classCounts ?? []);
+  }
+
+  /** Whether a scan from this cursor begins at the start, because it is 0 or comes from another member's table. */
+  isStart(cursor: number): boolean {
+    return cursor - (cursor % CURSOR_TAG) !== this.#cursorBase;
+  }
+
+  cursorAt(share: number): number {
+    return this.#cursorBase + Math.floor(share * CURSOR_TAG);
+  }
+
+  /** Visits at least `count` values, each with the first `startBytes` of its bytes. Returns the next cursor, or 0. */
+  scan(
+    cursor: number,
+    count: number,
+    startBytes: number,
+    visit: (key: string, start: string) => void,
+  ): number {
+    const slabs = this.#slabs;
+    let left = count;
+    const visitCell = (cell: Address): void => {
+      left -= 1;
+      if (this.#listWith(cell) === this.#values)
+        visit(cells.keyIn(slabs, cell), cells.valueStartIn(slabs, cell, startBytes));
+    };
+    let bucket = this.isStart(cursor) ? 0 : cursor % CURSOR_TAG;
+    do bucket = this.#index.visitBucket(bucket, visitCell);
+    while (bucket !== 0 && left > 0);
+    return bucket === 0 ? 0 : this.#cursorBase + bucket;
   }
 
   /**
@@ -325,6 +370,11 @@ export class RecordTable {
     const growth = sign * cells.countedBytesIn(this.#slabs, cell);
     this.#digest = (this.#digest + sign * cells.digestIn(this.#slabs, cell)) | 0;
     list.bytes += growth;
+    const counts = this.#classCounts;
+    if (counts !== undefined && list === this.#values) {
+      const valueClass = cells.classIn(this.#slabs, cell);
+      counts[valueClass] = (counts[valueClass] as number) + sign;
+    }
     this.#onGrown(growth);
     return list;
   }

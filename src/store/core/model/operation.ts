@@ -29,6 +29,12 @@ export const OPERATIONS = {
   reserve: { code: 9, isWrite: false, changesValue: false, isScan: false },
   /** Stores the value that a `getOrSet` loader returned, and releases the permission to load the key. */
   fill: { code: 10, isWrite: true, changesValue: true, isScan: false },
+  /** Runs a batch of an atomic store's program. The value is the request. */
+  run: { code: 11, isWrite: true, changesValue: false, isScan: true },
+  /** Runs a batch that only reads. */
+  query: { code: 12, isWrite: false, changesValue: false, isScan: true },
+  /** Carries a part of the next call's request, and is never executed. */
+  part: { code: 13, isWrite: false, changesValue: false, isScan: true },
 } as const satisfies Record<string, OperationTraits>;
 
 export type OperationName = keyof typeof OPERATIONS;
@@ -65,6 +71,10 @@ export interface Operation {
   readonly updateAgeMs?: number | undefined;
   /** The `update()` call that issued this read or write. The field is used only on the calling member. */
   readonly partOf?: Operation | undefined;
+}
+
+export function isBatch({ name }: Operation): boolean {
+  return name === "run" || name === "query";
 }
 
 /** Whether a near cache may answer the operation. */

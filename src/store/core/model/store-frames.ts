@@ -55,7 +55,9 @@ export interface Answer {
     | "loading-elsewhere"
     | "more-keys"
     | "full"
-    | "no-number";
+    | "no-number"
+    /** A part of the next answer's value. */
+    | "part";
   /** The value that was read. For the `keys` operation, it is a batch of keys as JSON. */
   readonly value: string | undefined;
   readonly version: number;
@@ -288,6 +290,8 @@ export interface WritesFrame {
   readonly kind: "writes";
   readonly records: StoreRecord[];
   readonly receipts: Receipt[];
+  /** Whether the next `writes` frame belongs to the same batch. The backup then stores nothing until the last one. */
+  continues?: boolean;
 }
 
 /**
@@ -347,11 +351,17 @@ interface PingFrame {
   readonly kind: "ping" | "pong";
 }
 
+/** A message from the program of an atomic store to one of its callers. */
+interface SignalFrame {
+  readonly kind: "signal";
+  readonly text: string;
+}
+
 /**
  * The store's control frames, which carry neither calls nor shard data: leases, cache invalidations, reports of reads,
  * and pings.
  */
-export type Notice = ReaderFrame | LeaseFrame | RevokeFrame | UsesFrame | PingFrame;
+export type Notice = ReaderFrame | LeaseFrame | RevokeFrame | UsesFrame | PingFrame | SignalFrame;
 
 /** The frames that concern one member's copy of a single shard. */
 export type CopyFrame = AdoptFrame | SummaryFrame | RefusalFrame | OrderFrame | PageFrame;

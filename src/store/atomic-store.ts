@@ -1,0 +1,56 @@
+// An atomic store at a member that has opened it: sends batches to the program at the holder.
+
+import type { WaitOptions } from "../base/time/waits.js";
+import type { StoreRules } from "./core/context/store-context.js";
+import { atomicName } from "./core/model/atomic-stores.js";
+import type { Operation } from "./core/model/operation.js";
+import type { AtomicUser } from "./core/store-core.js";
+import type { StoreMember } from "./store-member.js";
+import { settingsOf } from "./store-options.js";
+import type { StoreTable } from "./store-table.js";
+
+export type AtomicOptions = { readonly [Name in keyof StoreRules]?: StoreRules[Name] | undefined };
+
+export class AtomicStore {
+  readonly #member: StoreMember;
+
+  /**
+   * Opens the store. A one-off member only calls it.
+   *
+   * @throws GossipError INVALID_OPTION
+   */
+  constructor(table: StoreTable, name: string, options: AtomicOptions, user: AtomicUser) {
+    const { whenFull } = options;
+    // Such a store keeps the keys without a lifetime, so its other defaults are those of a store that refuses.
+    const common = { ...options, whenFull: whenFull === "evict-expiring" ? "refuse" : whenFull };
+    const rules = settingsOf(common, undefined);
+    this.#member = table.members.get(atomicName(name)) ?? table.add(atomicName(name));
+    this.#member.core.atomicUser = user;
+    this.#member.open({ ...rules, whenFull: whenFull ?? rules.whenFull }, !table.context.isOneOff);
+  }
+
+  /** Like `Store.ready`. */
+  ready(options: WaitOptions = {}): Promise<void> {
+    return this.#member.ready(options);
+  }
+
+  /** Runs a batch once, and resolves with its answer when its writes are safe. Each character stands for one byte. */
+  call(request: string, isWrite: boolean): Promise<string> {
+    const operation: Operation = {
+      name: isWrite ? "run" : "query",
+      shard: 0,
+      key: "",
+      hash: 0,
+      value: request,
+      ttlMs: 0,
+      ifVersion: undefined,
+      expiryLagMs: 0,
+      updateAgeMs: undefined,
+      partOf: undefined,
+    };
+    return this.#member.caller.call(
+      () => operation,
+      ({ value = "" }) => value,
+    );
+  }
+}

@@ -1,0 +1,230 @@
+// The records of an atomic store as its program sees them: with the writes that await the backup, and with those of
+// the running batch.
+//
+// Invariant: a batch changes nothing but this view's buffer. So it can be stopped at any point, and discarded.
+
+import type { Copy } from "../copy/copy.js";
+import type { ShardView } from "../copy/operations.js";
+import { classOf } from "../memory/record-classes.js";
+import { clockAt } from "../model/store-frames.js";
+import { type StoreRecord, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
+
+/** Runs one batch, and returns its answer. `from` is the caller's address. It must not throw. */
+export type RunBatch = (request: string, from: string) => string;
+
+/** Starts a program on a view. A new view replaces the old one whenever the records change other than by a batch. */
+export type Program = (view: AtomicView) => RunBatch;
+
+export interface AtomicParts {
+  readonly copy: Copy;
+  readonly shard: ShardView & {
+    readonly backups: readonly unknown[];
+    pendingKeys(): Iterable<string>;
+  };
+  readonly rules: { readonly maxBytes: number; readonly whenFull: string };
+  /** Whether the holder or a backup is too short of memory to take more. */
+  isShort(): boolean;
+  sendSignal(address: string, text: string): void;
+  /** Delays further batches until the input of this event-loop iteration has been handled. */
+  yieldTurn(): void;
+}
+
+/** What a batch has done. */
+export interface BatchEffect {
+  readonly records: readonly StoreRecord[];
+  /** Call it when the records, and those of all earlier batches, are safe. */
+  onCommit(): void;
+}
+
+export class AtomicView {
+  /** Whether the running batch may write. */
+  isWrite = false;
+  readonly #parts: AtomicParts;
+  readonly #tracksUse: boolean;
+  #now = 0;
+  /** The records of the running batch, in the order of their stamps. */
+  #buffer = new Map<string, StoreRecord>();
+  #used: string[] = [];
+  #afterCommit: (() => void)[] = [];
+  /** By how many bytes the running batch grows the store, and by how many those do that await the backup. */
+  #growth = 0;
+  #pendingGrowth = 0;
+
+  constructor(parts: AtomicParts) {
+    this.#parts = parts;
+    this.#tracksUse = parts.rules.whenFull !== "refuse";
+  }
+
+  get usedBytes(): number {
+    return this.#parts.copy.records.bytesOf("value") + this.#pendingGrowth + this.#growth;
+  }
+
+  get backupCount(): number {
+    return this.#parts.shard.backups.length;
+  }
+
+  get whenFull(): string {
+    return this.#parts.rules.whenFull;
+  }
+
+  get maxBytes(): number {
+    return this.#parts.rules.maxBytes;
+  }
+
+  get isShortOfMemory(): boolean {
+    return this.#parts.isShort();
+  }
+
+  /** Whether the records have been merged with those of an unrelated copy. The program must then check them. */
+  get hasForeignRecords(): boolean {
+    return this.#parts.copy.hasForeignRecords;
+  }
+
+  onChecked(): void {
+    this.afterCommit(() => {
+      this.#parts.copy.hasForeignRecords = false;
+    });
+  }
+
+  read(key: string): string | undefined {
+    return this.#recordOf(key)?.value;
+  }
+
+  /** Returns the stamp of a record's latest write, which is the same in every copy. */
+  stampOf(key: string): number {
+    return this.#recordOf(key)?.stamp ?? 0;
+  }
+
+  /** Returns a number that is greater than all earlier stamps. */
+  newStamp(): number {
+    return this.#parts.shard.nextStamp(this.#now);
+  }
+
+  /** Writes a value of 1 byte to 1 MiB, or deletes the record. Each character of the key and the value is one byte. */
+  write(key: string, value: string | undefined): void {
+    const { shard } = this.#parts;
+    const own = this.#buffer.get(key);
+    const old = own ?? shard.read(key, 0);
+    if (own !== undefined) this.#buffer.delete(key);
+    if (old?.value !== undefined) this.#growth -= sizeOf(old);
+    if (value === undefined && (own ? shard.read(key, 0) : old)?.value === undefined) return;
+    const record: StoreRecord = {
+      kind: value === undefined ? "deleted" : "value",
+      shard: 0,
+      key,
+      stamp: this.newStamp(),
+      touched: 0,
+      used: 0,
+      term: shard.term,
+      guessedSince: 0,
+      value,
+      expiresAtMs: value === undefined ? clockAt(this.#now) + TOMBSTONE_MS : 0,
+    };
+    if (value !== undefined) this.#growth += sizeOf(record);
+    this.#buffer.set(key, record);
+  }
+
+  /** Moves a record to the end of {@link leastUsed}, once the batch is over. A write does so too. */
+  use(key: string): void {
+    if (this.#tracksUse) this.#used.push(key);
+  }
+
+  /** Yields the keys of committed records, least recently used first. */
+  *leastUsed(): Generator<string> {
+    for (const { key } of this.#parts.copy.records.all("value")) yield key;
+  }
+
+  /** Returns the number of records in each class that `classOf` defines. */
+  counts(): Int32Array {
+    const { records } = this.#parts.copy;
+    const counts = records.classCounts();
+    const add = (key: string, value: string | undefined, change: number): void => {
+      const index =
+        value === undefined ? undefined : classOf(key.charCodeAt(0), value.charCodeAt(0));
+      if (index !== undefined) counts[index] = (counts[index] as number) + change;
+    };
+    for (const key of this.#uncommittedKeys()) {
+      add(key, records.get(key)?.value, -1);
+      add(key, this.read(key), 1);
+    }
+    return counts;
+  }
+
+  /**
+   * Visits about `count` records from a cursor on, each with the first `startBytes` of its value. Returns the next
+   * cursor, or 0 at the end. A record that exists from cursor 0 to the end is visited at least once. Another holder
+   * begins anew, because its order differs.
+   */
+  scan(
+    cursor: number,
+    count: number,
+    startBytes: number,
+    visit: (key: string, start: string) => void,
+  ): number {
+    const { records } = this.#parts.copy;
+    const uncommitted = this.#uncommittedKeys();
+    const visitLatest = (key: string): void => {
+      const value = this.read(key);
+      if (value !== undefined) visit(key, value.slice(0, startBytes));
+    };
+    if (records.isStart(cursor))
+      for (const key of uncommitted) if (records.get(key)?.value === undefined) visitLatest(key);
+    return records.scan(cursor, count, startBytes, (key, start) => {
+      if (uncommitted.has(key)) visitLatest(key);
+      else visit(key, start);
+    });
+  }
+
+  /** Returns the cursor at a share of the scan's order, from 0 to below 1. */
+  cursorAt(share: number): number {
+    return this.#parts.copy.records.cursorAt(share);
+  }
+
+  afterCommit(call: () => void): void {
+    this.#afterCommit.push(call);
+  }
+
+  /** Sends a text of at most 1 MiB to a member once the batch is safe. It is dropped if the link is down or congested. */
+  signal(address: string, text: string): void {
+    this.afterCommit(() => this.#parts.sendSignal(address, text));
+  }
+
+  /** Lets the holder answer its members before it runs another batch. */
+  yieldTurn(): void {
+    this.#parts.yieldTurn();
+  }
+
+  /** Forgets all that the running batch has done so far. */
+  discard(): void {
+    this.#buffer = new Map();
+    this.#used = [];
+    this.#afterCommit = [];
+    this.#growth = 0;
+  }
+
+  begin(isWrite: boolean, now: number): void {
+    this.isWrite = isWrite;
+    this.#now = now;
+  }
+
+  end(): BatchEffect {
+    const [records, calls, growth] = [[...this.#buffer.values()], this.#afterCommit, this.#growth];
+    const { copy } = this.#parts;
+    for (const key of this.#used) copy.records.use(key, copy.highestStamp);
+    this.#pendingGrowth += growth;
+    this.discard();
+    const onCommit = (): void => {
+      this.#pendingGrowth -= growth;
+      for (const call of calls) call();
+    };
+    return { records, onCommit };
+  }
+
+  #recordOf(key: string): StoreRecord | undefined {
+    return this.#buffer.get(key) ?? this.#parts.shard.read(key, 0);
+  }
+
+  #uncommittedKeys(): Set<string> {
+    return new Set([...this.#parts.shard.pendingKeys(), ...this.#buffer.keys()]);
+  }
+}

@@ -1,0 +1,55 @@
+// Decides how two copies of an atomic store are merged. A merge key by key could tear a batch, so one copy wins whole
+// wherever their histories have diverged.
+
+import type { Summary, TermMark } from "../model/store-frames.js";
+import { lastChangeOf } from "../model/store-record.js";
+import type { Copy } from "./copy.js";
+
+/**
+ * `both` is a merge key by key. It is used in two cases:
+ * - One copy has only the later batches of the other's history, because its resync did not finish.
+ * - The copies are unrelated, because one of them opened empty. Each record's key must then mean the same in both.
+ */
+export type Winner = "own" | "source" | "both";
+
+export function winningCopy(copy: Copy, source: Summary): Winner {
+  const own = copy.summary;
+  if (!own.isComplete || areUnrelated(own, source)) return "both";
+  const isAhead = { own: isAheadOf(own, source), source: isAheadOf(source, own) };
+  if (isAhead.own && isAhead.source) return hasGoneOn(own, source) ? "own" : "source";
+  if (!isAhead.source) return source.highestStamp <= latestOf(own) ? "own" : "both";
+  const latest = latestOf(source);
+  return copy.records.everyVersion((each) => lastChangeOf(each) <= latest) ? "source" : "both";
+}
+
+export function areUnrelated(a: Summary, b: Summary): boolean {
+  return a.isComplete && b.isComplete && a.since !== b.since;
+}
+
+function isAheadOf(a: Summary, b: Summary): boolean {
+  const seen = new Map(marksOf(b).map((mark) => [mark.term, mark.seen]));
+  return marksOf(a).some((mark) => mark.seen > (seen.get(mark.term) ?? b.foldedUntil));
+}
+
+/**
+ * Whether `a` has the history that served last. Usually the other copy's extra writes were rolled back, and only `a`
+ * has a later term, so no clock decides.
+ */
+function hasGoneOn(a: Summary, b: Summary): boolean {
+  if (a.isOld !== b.isOld) return b.isOld;
+  const hasLaterTerm = hasTermUnknownTo(a, b);
+  return hasLaterTerm === hasTermUnknownTo(b, a) ? latestOf(a) > latestOf(b) : hasLaterTerm;
+}
+
+function hasTermUnknownTo(a: Summary, b: Summary): boolean {
+  const terms = new Set(marksOf(b).map(({ term }) => term));
+  return marksOf(a).some(({ term, seen }) => !terms.has(term) && seen > b.foldedUntil);
+}
+
+function latestOf(summary: Summary): number {
+  return Math.max(summary.since, ...marksOf(summary).map(({ seen }) => seen));
+}
+
+function marksOf({ isComplete, marks = [] }: Summary): readonly TermMark[] {
+  return isComplete ? marks : [];
+}
