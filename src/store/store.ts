@@ -413,8 +413,13 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
         throw invalidOption(`store.clear has no option ${other}: give prefix`);
       const prefix = this.#prefixOf("clear", options);
       if (prefix === undefined) return;
+      // An earlier update may write after its shard has been cleared, so queue a delete behind it.
+      const deletes = this.#member.caller.updates
+        .keysStartingWith(prefix)
+        .map((key) => this.delete(key));
       for (const shards of this.#shardGroups())
         await Promise.all(shards.map((shard) => this.#encoded.clear(shard, prefix)));
+      await Promise.all(deletes);
     };
     return kept(clear(), (error) => this.#member.caller.refused(error));
   }
