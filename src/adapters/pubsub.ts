@@ -109,7 +109,7 @@ export function pubSubClient(peer: PeerOrPromise): PubSubClient {
  * `quit` rejects with STOPPED.
  */
 export class PubSubClient extends EventEmitter<PubSubEvents> {
-  /** The connection status, as in ioredis. Calls may already be made while it is `connecting`. */
+  /** The connection status, as in ioredis. It is `connecting` until the peer has found its cluster, and calls wait. */
   status: "connecting" | "ready" | "end" = "connecting";
   readonly #peer: PeerOrPromise;
   readonly #withPeer: WithValue<Peer>;
@@ -168,7 +168,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
    * that this member knows of.
    *
    * @throws GossipError INVALID_VALUE if the message exceeds 32 MiB; TOO_MANY_MESSAGES while 512 MiB are queued;
-   * STOPPED.
+   * NOT_READY if the peer has found no member after 30 s; STOPPED.
    */
   publish(
     channel: PubSubName,
@@ -253,10 +253,14 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     return this.#call(callback, () => this.#withHub(() => this.#connected));
   }
 
-  /** Resolves with `PONG` if the client is open and its peer is running, and rejects otherwise. */
+  /** Resolves with `PONG` if the client is open and its peer has found its cluster, and rejects otherwise. */
   ping(callback?: PubSubCallback<"PONG">): Promise<"PONG"> {
     return this.#call(callback, () =>
-      this.#withHub(() => this.#connected.then(() => "PONG" as const)),
+      this.#withHub(async (hub) => {
+        await hub.ping();
+        await this.#connected;
+        return "PONG" as const;
+      }),
     );
   }
 
@@ -283,7 +287,10 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
   }
 
   async #connect(): Promise<void> {
-    await this.#withHub(async (hub) => hub.add(this.#subscriber));
+    await this.#withHub((hub) => {
+      hub.add(this.#subscriber);
+      return hub.found;
+    });
     // Delay `connect` and `ready` by one event-loop iteration, so that a caller can add listeners after an `await`, as
     // with ioredis. The real `setImmediate` ends the wait if the peer runs in a simulator whose clock is not advancing.
     await this.#withPeer(({ environment }) =>

@@ -23,6 +23,8 @@ export interface Subscriber {
 }
 
 export class ChannelHub {
+  /** Resolves when the peer no longer seeks its cluster, or has stopped. */
+  readonly found: Promise<void>;
   readonly #context: PubSubContext;
   readonly #directory: ChannelDirectory;
   readonly #sender: ChannelSender;
@@ -30,6 +32,7 @@ export class ChannelHub {
   readonly #index = new ChannelIndex<Subscriber>();
   readonly #subscribers = new Set<Subscriber>();
   #turn: Promise<void> | undefined;
+  #onFound = (): void => {};
 
   constructor(context: PubSubContext) {
     this.#context = context;
@@ -38,6 +41,14 @@ export class ChannelHub {
     this.#skipped = new SkippedMembers(context, this.#directory, (from, subscribers) =>
       this.#report({ from, isCertain: false, reason: "not-retained" }, subscribers),
     );
+    this.found = new Promise((resolve) => {
+      this.#onFound = resolve;
+    });
+    const checkJoin = (): void => {
+      if (!context.join.isSeeking) this.#onFound();
+    };
+    context.join.observe(checkJoin);
+    checkJoin();
     const inbox = context.topics.open<undefined, Uint8Array>(inboxOf(context.address), {});
     void this.#read(inbox.subscribe());
     void context.callOut("watching the peer of a pub/sub client", () => this.#watch());
@@ -58,6 +69,11 @@ export class ChannelHub {
       this.unsubscribe(subscriber, kind, [...subscriber.keys[kind]]),
     );
     await Promise.all(ends);
+  }
+
+  /** Rejects with NOT_READY if the peer seeks its cluster for too long. */
+  async ping(): Promise<void> {
+    if (this.#context.join.isSeeking) await this.#sender.subscribersKnown();
   }
 
   /** Publishes a message, and resolves with the number of local and remote subscriptions that it is sent to. */
@@ -140,6 +156,7 @@ export class ChannelHub {
     }
     await this.#turn;
     for (const subscriber of this.#subscribers) subscriber.onStopped();
+    this.#onFound();
   }
 
   #deliver(message: ChannelMessage): void {

@@ -14,6 +14,8 @@ import type { PubSubContext } from "./pubsub-context.js";
  */
 const MAX_WAITING_BYTES = 512 * 1_048_576;
 const JOIN_POLL_MS = 10;
+/** How long calls wait while the peer finds no member through its seeds. */
+const MAX_SEEKING_MS = 30_000;
 /**
  * If the process may not have read its sockets for this long, it delays a publish until it has read them, because they
  * may contain new subscriptions. This time is shorter than the time that a subscriber waits for an unresponsive member
@@ -34,7 +36,7 @@ export class ChannelSender {
    * Sends that are postponed until this peer knows the other members' subscriptions, or has read the pending input on
    * its sockets.
    */
-  readonly #held: ((inboxes?: readonly string[]) => void)[] = [];
+  readonly #held: ((inboxes?: readonly string[], error?: GossipError) => void)[] = [];
   #hasReadMembers = false;
   #heldBytes = 0;
   #readAtMs = Number.NEGATIVE_INFINITY;
@@ -61,23 +63,26 @@ export class ChannelSender {
     const now = this.#context.environment.now();
     if (this.#awaitsInput && this.#held.length >= MAX_HELD_FOR_INPUT) this.#release();
     if (this.#held.length === 0) {
-      if (!this.#knowsSubscribers()) this.#whenKnown(() => this.#release());
+      if (!this.#knowsSubscribers()) this.#whenKnown((error) => this.#release(error));
       else if (this.#mayHaveInput(now)) this.#releaseAfterInput();
       else return this.#route(channel, bytes, now);
     }
     this.#heldBytes += size;
     return new Promise((resolve, reject) => {
-      this.#held.push((inboxes) => {
+      this.#held.push((inboxes, error) => {
         this.#heldBytes -= size;
         if (this.#context.isStopping()) reject(stopped());
+        else if (error !== undefined) reject(error);
         else resolve(this.#route(channel, bytes, now, inboxes));
       });
     });
   }
 
-  /** Resolves when this peer knows the subscribers, or has stopped. */
+  /** Resolves when this peer knows the subscribers, or has stopped. Rejects with NOT_READY if it finds no member. */
   async subscribersKnown(): Promise<void> {
-    if (!this.#knowsSubscribers()) await new Promise<void>((resolve) => this.#whenKnown(resolve));
+    if (this.#knowsSubscribers()) return;
+    const error = await new Promise<GossipError | undefined>((resolve) => this.#whenKnown(resolve));
+    if (error !== undefined) throw error;
   }
 
   /**
@@ -142,16 +147,25 @@ export class ChannelSender {
     });
   }
 
-  #release(): void {
+  #release(error?: GossipError): void {
     this.#awaitsInput = false;
     this.#readAtMs = this.#context.environment.now();
-    for (const send of this.#held.splice(0)) send();
+    for (const send of this.#held.splice(0)) send(undefined, error);
   }
 
-  #whenKnown(call: () => void): void {
-    this.#context.environment.setTimer(() => {
-      if (this.#context.isStopping() || this.#knowsSubscribers()) call();
-      else this.#whenKnown(call);
+  #whenKnown(call: (error?: GossipError) => void, sinceMs = this.#context.environment.now()): void {
+    const { environment, join, isStopping } = this.#context;
+    environment.setTimer(() => {
+      if (isStopping() || this.#knowsSubscribers()) call();
+      else if (join.isSeeking && environment.now() - sinceMs >= MAX_SEEKING_MS) call(notJoined());
+      else this.#whenKnown(call, sinceMs);
     }, JOIN_POLL_MS);
   }
+}
+
+function notJoined(): GossipError {
+  return new GossipError(
+    "NOT_READY",
+    "this peer has found no member of its cluster, so nothing was sent: check its seeds",
+  );
 }

@@ -251,3 +251,16 @@ test("a new pub/sub subscriber gets a gap event for a paused member that runs re
     [{ from: old.address, isCertain: false, reason: "not-retained" }],
   ]);
 });
+
+test("a client whose peer reaches no seed is not ready, its calls end, and it works once the seed is up", async () => {
+  const sim = new Simulator({ seed: 1, peers: 2, start: "seeded" });
+  sim.crash(sim.peer(0));
+  const client = pubSubClient(sim.peer(1).peer);
+  const calls = Promise.allSettled([client.publish("news", "hello"), client.ping()]);
+  await sim.runForAsync(31_000);
+  expect((await calls).map(({ reason }) => reason.code)).toEqual(["NOT_READY", "NOT_READY"]);
+  expect(client.status).toBe("connecting");
+  sim.restart(sim.peer(0));
+  await sim.runForAsync(60_000);
+  expect([client.status, await client.ping()]).toEqual(["ready", "PONG"]);
+});

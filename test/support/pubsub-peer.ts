@@ -43,7 +43,7 @@ export class ScriptedPeer {
     sendToEach: (inboxes, pieces) => this.#send(inboxes, pieces),
   };
   runtime = {
-    join: { isLearning: false },
+    join: { isLearning: false, observe() {} },
     usable: {
       registry: this.registry,
       requests: { handlers: { add: () => {} } },
