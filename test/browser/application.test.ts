@@ -108,13 +108,16 @@ test("the dashboard's Stores view shows usage by key prefix, paginated keys and 
   expect(page.url()).toMatch(/#\/stores\?store=shop$/);
 });
 
-test("the dashboard's State view shows map and presence entries as plain text, without interpreting HTML", async () => {
-  const { peer, admin } = await startAgent();
+test("the dashboard's State view asks for the token, and shows map and presence entries as plain text, without interpreting HTML", async () => {
+  const token = "a-token-of-sixteen-letters";
+  const { peer, admin } = await startAgent({}, { token });
   const schema = v.string();
   peer.map("flags", { schema, expireAfterMs: 604_800_500 }).set("<b>key</b>", "<i>on</i>");
   peer.presence("online", { schema }).set("ann", "lobby");
   const page = await openPage(`${admin.url}/#/state`, PHONE);
-  await rowIn(page, "Maps", "7 d").waitFor();
+  await rowIn(page, "Maps", "7d").waitFor();
+  await page.getByLabel("Token of the agent").fill(token);
+  await page.getByRole("button", { name: "Show" }).click();
   await rowIn(page, "Entries of flags", "<i>on</i>").waitFor();
   await page.getByRole("link", { name: "online" }).click();
   await rowIn(page, "Entries of online", "lobby").waitFor();

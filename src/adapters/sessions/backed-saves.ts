@@ -46,6 +46,7 @@ export class BackedSaves {
 
   async save(id: string, given: HostObject, options: SaveOptions): Promise<void> {
     const { keepsTouches, wasLoaded } = options;
+    if (wasLoaded && (await this.endIfRowIsGone(id))) return;
     for (let attempt = 1; ; attempt += 1) {
       const entry = await this.#copies.entry(id);
       if (wasLoaded && entry === undefined && (await this.#logouts.hasMarker(id))) return;
@@ -62,6 +63,17 @@ export class BackedSaves {
       }
       if (await this.#writeBoth(id, session, entry, wasLoaded)) return;
     }
+  }
+
+  /** If the backing store has ended the session, deletes its copy and returns true. A save would revive it. */
+  async endIfRowIsGone(id: string): Promise<boolean> {
+    if (!this.#copies.areReloaded) return false;
+    // Read the copy first: a copy that a later save creates has a row again.
+    const [entry, row] = [await this.#copies.entry(id), await this.#backing.get(id)];
+    if (row !== undefined || (entry !== undefined && !(await this.#copies.hadRow(entry))))
+      return false;
+    if (entry !== undefined) await this.#copies.discard(id, entry);
+    return true;
   }
 
   /**

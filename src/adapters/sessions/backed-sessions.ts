@@ -63,6 +63,7 @@ export class BackedSessions implements SessionStorage {
       onUncertainWrite: (id) => repairs.add(id),
     });
     const copies = new SessionCopies(store, readFrom, timeoutMs);
+    if (readFrom === "cluster") void kept(copies.endStamps());
     const logouts = new SessionLogouts(store, backing, report);
     const parts: BackedParts = { backing, copies, logouts, repairs, report };
     this.backing = backing;
@@ -106,7 +107,7 @@ export class BackedSessions implements SessionStorage {
 
   /** Extends a row in the background. It is queued with the writes, because a store's `touch` may rewrite the row. */
   extendRow(id: string, session: HostObject): void {
-    if (!this.backing.canTouch) return;
+    if (this.backing.isTouchDisabled) return;
     this.#enqueue(id, "touch", () => this.#touches.extend(id, session)).catch(this.#onNotExtended);
   }
 
@@ -115,7 +116,7 @@ export class BackedSessions implements SessionStorage {
     const touch = (): Promise<void> => this.#touches.touch(id, session);
     // With `disableTouch`, only a touch that shortens the session gets here. It is a save, and fails like one.
     if (this.backing.isTouchDisabled) return await this.#enqueue(id, "touch", touch);
-    if (!this.backing.canTouch) return;
+    if (!this.backing.canTouch) return this.extendRow(id, session);
     const touched = this.#enqueue(id, "touch", touch).catch(this.#onNotExtended);
     // The user's next request may reach a process that uses only the backing store.
     if (!this.#copies.areRead) await touched;
@@ -147,10 +148,10 @@ export class BackedSessions implements SessionStorage {
     const isTouch = this.backing.canTouch && isUnchanged && !hasExpired(session);
     if (isTouch && this.#copies.areRead) {
       this.extendRow(id, session);
-      return (
-        stored.version === undefined || (await this.#copies.replace(id, session, stored.version))
-      );
+      const { version, stamp } = stored;
+      return version === undefined || (await this.#copies.extend(id, session, { version, stamp }));
     }
+    if (await this.#saves.endIfRowIsGone(id)) return false;
     if (await this.#saves.replaceUnlessEnded(id, session, stored.version)) return true;
     // The save conflicted with a concurrent change, but has already written its stale session to the backing store.
     // Normally the save is retried. It is not retried if the concurrent change regenerated the session, so in that case

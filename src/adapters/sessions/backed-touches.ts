@@ -3,12 +3,15 @@
 // Some stores, such as connect-memcached, implement `touch` by saving the session. The response does not wait for the
 // touch, so the user's next request may have changed the session. A touch therefore carries the current data instead of
 // the request's, and is repeated if a save overlapped it.
+//
+// A touch also compares the copy with its row. So a session that the backing store has ended or changed is not kept alive
+// by its user's requests.
 
 import type { BackedParts } from "./backed-parts.js";
 import type { Backing } from "./backing-store.js";
 import type { HostObject } from "./host-types.js";
 import { MAX_ATTEMPTS, type SessionCopies, tooManyConflicts } from "./session-copies.js";
-import { changesMaxAge, onlyExtends, sessionOf } from "./session-lifetimes.js";
+import { changesMaxAge, hasSameData, onlyExtends, sessionOf } from "./session-lifetimes.js";
 import type { SessionLogouts } from "./session-logouts.js";
 
 /** Changes the lifetimes of rows. It creates no row for a session that has ended. */
@@ -26,7 +29,8 @@ export class BackedTouches {
   /** Gives the row the lifetime of the session's cookie, unless a later save has changed its `maxAge`. */
   async extend(id: string, session: HostObject): Promise<void> {
     const stored = await this.#read(id);
-    if (stored && !changesMaxAge(stored, session)) await this.#write(id, stored, session?.cookie);
+    if (stored && this.#backing.canTouch && !changesMaxAge(stored, session))
+      await this.#write(id, stored, session?.cookie);
   }
 
   /** Gives the row the lifetime of the session's cookie. */
@@ -48,10 +52,23 @@ export class BackedTouches {
     await this.#write(id, copy, copy.cookie, attempt + 1);
   }
 
+  /** Returns the session's current data, and discards a copy that differs from its row. */
   async #read(id: string): Promise<HostObject> {
+    const { areRead, areReloaded } = this.#copies;
     // A leaving peer sends its last touches when it can no longer read from the cluster.
-    const copy = await this.#readCopy(id).catch(() => null);
-    return copy ?? (await this.#backing.get(id));
+    const entry = areRead ? await this.#copies.entry(id).catch(() => undefined) : undefined;
+    if (entry !== undefined && !areReloaded) return sessionOf(entry);
+    const row = await this.#backing.get(id);
+    if (entry === undefined) return row;
+    const isContradicted =
+      row === undefined ? await this.#copies.hadRow(entry) : !hasSameData(row, entry.value);
+    if (isContradicted) {
+      await this.#copies.discard(id, entry);
+      return row;
+    }
+    if (row !== undefined && entry.stamp === undefined)
+      await this.#copies.replace(id, sessionOf(entry), entry.version);
+    return sessionOf(entry);
   }
 
   async #readCopy(id: string): Promise<HostObject> {

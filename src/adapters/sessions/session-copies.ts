@@ -5,12 +5,22 @@ import type { Store } from "../../store/store.js";
 import type { StoreEntry } from "../../store/store-types.js";
 import { toStoreKey } from "../stores/store-keys.js";
 import type { HostObject, ReadFrom } from "./host-types.js";
+import { stamped, takeStamp } from "./row-stamps.js";
 import { ttlOf } from "./session-lifetimes.js";
 
 /** The maximum number of attempts for a write that conflicts with other writes to the same session. */
 export const MAX_ATTEMPTS = 20;
 
-export type SessionCopy = StoreEntry<HostObject>;
+/** The prefix of the keys that are not sessions. */
+export const MARKER_PREFIX = "gossip/ended/";
+/** Holds the time before which stamps prove nothing, because an operator may have emptied the backing store since. */
+const STAMPS_END_KEY = MARKER_PREFIX;
+/** Browsers keep a cookie for at most 400 days. */
+const STAMPS_END_TTL_MS = 400 * 86_400_000;
+
+export interface SessionCopy extends StoreEntry<HostObject> {
+  readonly stamp: number | undefined;
+}
 
 /** Reads and writes copies by session ID. A copy expires with its cookie. */
 export class SessionCopies {
@@ -28,27 +38,61 @@ export class SessionCopies {
     this.#timeoutMs = timeoutMs;
   }
 
-  entry(id: string): Promise<SessionCopy | undefined> {
-    return this.#store.entry(toStoreKey(id));
+  async entry(id: string): Promise<SessionCopy | undefined> {
+    const entry = await this.#store.entry(toStoreKey(id));
+    return entry && { ...entry, stamp: takeStamp(entry.value) };
+  }
+
+  /** Whether the copy is known to have had a row, so that a missing row ends the session. */
+  async hadRow({ stamp }: SessionCopy): Promise<boolean> {
+    return stamp !== undefined && stamp > Number((await this.#store.get(STAMPS_END_KEY)) ?? 0);
+  }
+
+  /** A migration empties the backing store while the replicas read only from the cluster. */
+  async endStamps(): Promise<void> {
+    await this.#store.ready();
+    await this.#store.set(STAMPS_END_KEY, Date.now(), { ttlMs: STAMPS_END_TTL_MS });
   }
 
   /** Creates a missing copy from the result of `load`, unless the key is written or deleted meanwhile. */
-  fill(id: string, load: () => Promise<HostObject>): ReturnType<Store["fill"]> {
+  async fill(id: string, load: () => Promise<HostObject>): ReturnType<Store["fill"]> {
     const loadEntry = async (): Promise<{ value: unknown; ttlMs?: number } | undefined> => {
       const value = await load();
-      return value && { value, ...lifetimeOf(value) };
+      return value && { value: stamped(value, this.#newStamp()), ...lifetimeOf(value) };
     };
     // Give the load twice the backing store's timeout, because it makes one call to the backing store and one to the
     // cluster. Those calls then time out first, with errors that identify the cause better.
-    return this.#store.fill(toStoreKey(id), loadEntry, 2 * this.#timeoutMs);
+    const filled = await this.#store.fill(toStoreKey(id), loadEntry, 2 * this.#timeoutMs);
+    takeStamp(filled.value);
+    return filled;
   }
 
-  replace(id: string, session: HostObject, ifVersion: number): Promise<boolean> {
-    return this.#store.set(toStoreKey(id), session, { ...lifetimeOf(session), ifVersion });
+  /** Writes a copy whose row has just been written or read. */
+  replace(id: string, session: HostObject, version: number): Promise<boolean> {
+    return this.extend(id, session, { version, stamp: this.#newStamp() });
+  }
+
+  /** Writes a copy with the stamp that it had. */
+  extend(
+    id: string,
+    session: HostObject,
+    { version, stamp }: Pick<SessionCopy, "version" | "stamp">,
+  ): Promise<boolean> {
+    const options = { ...lifetimeOf(session), ifVersion: version };
+    return this.#store.set(toStoreKey(id), stamped(session, stamp), options);
+  }
+
+  /** Deletes a copy that its row contradicts, unless the copy has changed since it was read. */
+  async discard(id: string, { version }: Pick<SessionCopy, "version">): Promise<void> {
+    await this.#store.deleteIf(toStoreKey(id), version);
   }
 
   async delete(id: string): Promise<void> {
     await this.#store.delete(toStoreKey(id));
+  }
+
+  #newStamp(): number | undefined {
+    return this.areReloaded ? Date.now() : undefined;
   }
 }
 

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { StoreEntry } from "../../store/store-types.js";
 import type { HostObject } from "./host-types.js";
+import { takeStamp } from "./row-stamps.js";
 
 /**
  * Lifetimes that differ by at most this much are treated as equal, because the session library computes them from the
@@ -62,6 +63,7 @@ export function extendedTtlOf(
  */
 export function sessionOf(entry: StoreEntry<HostObject> | undefined): HostObject {
   const { value: session = null, expiresAt = 0 } = entry ?? {};
+  takeStamp(session);
   if (expiresAt > Date.parse(session?.cookie?.expires) + TOLERANCE_MS)
     session.cookie.expires = new Date(expiresAt).toISOString();
   return session;
@@ -80,6 +82,10 @@ export function hasExpired(session: HostObject): boolean {
 /** Whether the two sessions differ in nothing but their expiry. */
 export function onlyExtends(stored: HostObject, session: HostObject): boolean {
   return isDeepStrictEqual(withoutExpiry(stored), withoutExpiry(session));
+}
+
+export function hasSameData(a: HostObject, b: HostObject): boolean {
+  return isDeepStrictEqual({ ...a, cookie: null }, { ...b, cookie: null });
 }
 
 function withoutExpiry(session: HostObject): HostObject {

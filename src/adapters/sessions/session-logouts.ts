@@ -4,12 +4,12 @@
 // logout. The marker makes loads ignore that row, and makes the save delete the row again.
 
 import type { Store } from "../../store/store.js";
+import type { StoreEntry } from "../../store/store-types.js";
 import type { Report } from "../stores/adapter-store.js";
 import { toStoreKey } from "../stores/store-keys.js";
 import type { Backing } from "./backing-store.js";
-import { MAX_ATTEMPTS, type SessionCopy } from "./session-copies.js";
+import { MARKER_PREFIX, MAX_ATTEMPTS } from "./session-copies.js";
 
-export const MARKER_PREFIX = "gossip/ended/";
 /**
  * How long the cluster keeps the key that records a session's logout. It must outlast any save in flight, and a short
  * database outage.
@@ -78,7 +78,7 @@ export class SessionLogouts {
    * Deletes a session from the cluster's store. Returns false if the stored entry was not `expected`, which means that
    * a concurrent save may have written the session to the backing store again.
    */
-  async #deleteCopy(key: string, expected: SessionCopy | undefined): Promise<boolean> {
+  async #deleteCopy(key: string, expected: StoreEntry<unknown> | undefined): Promise<boolean> {
     if (expected !== undefined && (await this.#store.deleteIf(key, expected.version))) return true;
     const wasPresent = await this.#store.delete(key);
     return expected === undefined && !wasPresent;

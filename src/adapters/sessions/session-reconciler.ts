@@ -49,6 +49,10 @@ export class SessionReconciler {
     // With `readFrom: "both"`, the session in the backing store takes precedence. It may hold a later save by a process
     // that does not write to the cluster.
     const row = this.#copies.areReloaded ? await this.#reads.readRow(id) : undefined;
+    if (row === undefined && this.#copies.areReloaded && (await this.#copies.hadRow(entry))) {
+      await this.#copies.discard(id, entry);
+      return true;
+    }
     if (row === undefined || generationOf(row, id) !== generationOf(entry.value, id))
       return await this.#saves.replaceUnlessEnded(id, sessionOf(entry), entry.version);
     return onlyExtends(entry.value, row) || (await this.#copies.replace(id, row, entry.version));

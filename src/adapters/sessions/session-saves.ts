@@ -18,6 +18,8 @@ export interface StoredSession {
    * instead.
    */
   readonly version: number | undefined;
+  /** Set if the entry is a copy that has had a row in the backing store. */
+  readonly stamp?: number | undefined;
   /** When the entry in the cluster's store expires. */
   readonly expiresAt?: number | undefined;
 }

@@ -1,4 +1,4 @@
-// Tests which saves of express-session a logout overrides, if `sessionStore` has a backing store.
+// Tests which saves of express-session a logout overrides, and that a backing store decides whether a session exists.
 
 import { Session } from "express-session";
 import { expect, test } from "vitest";
@@ -13,7 +13,7 @@ test.each(["backing", "both", "cluster"])(
     const loaded = await load();
     await run(there.destroy("id"));
     await run(here.set("id", loaded));
-    expect(database.calls.at(-1)).toBe("destroy");
+    expect(database.calls.filter((call) => call === "set")).toHaveLength(1);
     expect(await userAt()).toBeUndefined();
     expect(await run(here.store.get(MARKER))).toBeNull();
   },
@@ -89,13 +89,52 @@ test("if a new session under a logged-out ID cannot be read back, its save fails
   expect(database.rows.size).toBe(0);
 });
 
-test("a request can save its session after it has called the adapter's destroy, until the next logout", async () => {
-  const { here, there, run, load, userAt } = await withLogin();
+test.each(["no backing", "both"])(
+  "a running request undoes no logout, in its own process or in another (readFrom: %s)",
+  async (readFrom) => {
+    for (const index of [0, 1]) {
+      const { adapters, here, run, load, userAt } = await withLogin([readFrom, readFrom]);
+      const loaded = await load();
+      await run(adapters[index].destroy("id"));
+      await run(here.set("id", loaded));
+      expect(await userAt()).toBeUndefined();
+    }
+  },
+);
+
+test("without a backing store, a request's last save wins, also after another request's save", async () => {
+  const { here, there, run, load, userAt } = await withLogin(["no backing", "no backing"]);
   const loaded = await load();
-  await run(here.destroy("id"));
-  await run(here.set("id", loaded));
-  expect(await userAt()).toBe("ada");
-  await run(there.destroy("id"));
-  await run(here.set("id", loaded));
-  expect(await userAt()).toBeUndefined();
+  await run(there.set("id", sessionWith({ user: "bob" })));
+  const saves = ["eve", "joe"].map((user) => here.set("id", Object.assign(loaded, { user })));
+  await run(Promise.all(saves));
+  expect(await userAt()).toBe("joe");
+});
+
+test.each(["touch", "set"])(
+  "a session whose row was deleted ends at its next %s",
+  async (method) => {
+    const { sim, database, here, run, load, userAt } = await withLogin();
+    const loaded = await load();
+    database.rows.clear();
+    await run(here[method]("id", loaded));
+    await sim.runForAsync(2_000);
+    expect([await userAt(), database.rows.size]).toEqual([undefined, 0]);
+  },
+);
+
+test("a touch replaces a copy whose row was changed by hand", async () => {
+  const { sim, database, here, run, load, userAt } = await withLogin();
+  database.rows.get("id").text = JSON.stringify(sessionWith({ user: "bob" }));
+  await run(here.touch("id", await load()));
+  await sim.runForAsync(2_000);
+  expect(await userAt()).toBe("bob");
+});
+
+test("a session that has never had a row survives a touch, and gets its row at its next save", async () => {
+  const { sim, database, there, run, load } = await withLogin(["no backing", "both"]);
+  await run(there.touch("id", await load(there)));
+  await sim.runForAsync(2_000);
+  await run(there.set("id", await load(there)));
+  expect(database.sessionOf("id").user).toBe("ada");
 });

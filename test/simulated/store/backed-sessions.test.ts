@@ -113,7 +113,7 @@ test("a Fastify request that only extends its session does not wait for the back
   const startMs = sim.nowMs;
   await run(here.compareAndSet("id", "id", sessionWith({ user: "ada" })));
   expect(sim.nowMs - startMs).toBeLessThan(100);
-  expect(database.calls).toEqual(["set", "touch"]);
+  expect(database.calls).toEqual(["set", "get"]);
   await sim.runForAsync(2_000);
   expect(database.rows.size).toBe(0);
 });
@@ -157,7 +157,7 @@ test("a touch that is queued when its peer leaves reaches the backing store, and
   for (const _page of range(2)) await run(here.touch("id", sessionWith({ user: "ada" })));
   await run(sim.peer(0).peer.leave());
   await sim.runForAsync(2_000);
-  expect(database.calls).toEqual(["set", "touch", "get", "touch"]);
+  expect(database.calls).toEqual(["set", "get", "touch", "get", "touch"]);
   expect(errors.map(({ code }) => code)).not.toContain("STOPPED");
 });
 

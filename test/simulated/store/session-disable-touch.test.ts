@@ -46,7 +46,7 @@ test.each([
     database.disableTouch = true;
     const adapter = sessionStore(sim.peer(0).peer, { backing: database, disableTouch });
     await run(adapter.compareAndSet("id", "id", sessionWith({ user: "ada" })));
-    expect(database.calls).toEqual(["set", method]);
+    expect(database.calls).toEqual(["set", "get", method]);
   },
 );
 
