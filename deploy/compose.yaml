@@ -19,6 +19,9 @@ x-agent: &agent
   environment:
     <<: *peer
     GOSSIP_CONFIG: /etc/gossip.yaml
+    GOSSIP_GRACE_PERIOD: 150s
+    # The volume keeps the keys, and the new container starts only after this one has ended.
+    GOSSIP_SUCCESSOR_WAIT: 0s
   configs:
     - source: agent
       target: /etc/gossip.yaml

@@ -38,6 +38,10 @@ data:
       - store-agents:7946
     keysFile: /etc/gossip-secrets/keys
     dataDir: /data/gossip
+    # The same as terminationGracePeriodSeconds.
+    gracePeriod: 150s
+    # The volume keeps the keys, and the new pod starts only after this one has ended.
+    successorWait: 0s
     stores:
       # After a crash of all pods, their volumes may take a while to attach.
       sessions: { maxBytes: 256 MiB, recoveryMs: 2 min }

@@ -97,8 +97,8 @@ spec:
         prometheus.io/path: /metrics
     spec:
       serviceAccountName: gossip
-      # Longer than an agent takes to tell the others that it leaves, and to end.
-      terminationGracePeriodSeconds: 20
+      # The default of gracePeriod.
+      terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000

@@ -88,10 +88,8 @@ peer.singleton("offers", async ({ signal }) => {
   console.log(`offers end in process ${process.pid}`);
 });
 
-// PM2 stops a worker with SIGINT. Naming it keeps the shutdown even if a dependency listens for that signal too.
 shutDownOnSignal(peer, {
   servers: [server],
-  signals: ["SIGTERM", "SIGINT"],
   onShutdown: () => io.close(),
 });
 await sessions.ready();

@@ -8,9 +8,9 @@ import { isTakingWork } from "../routing/core/working-members.js";
 import { isPromise, type PeerOrPromise, started } from "./common/starting-peer.js";
 
 export type { PeerOrPromise } from "./common/starting-peer.js";
-export type { AnyServerOptions, ShutdownOptions } from "./shutdown/options.js";
+export type { ShutdownOptions } from "./shutdown/options.js";
 export type { AnyServer, ClosableServer, StoppableServer } from "./shutdown/server-closer.js";
-export { shutDown } from "./shutdown/shutdown.js";
+export { shutDown } from "./shutdown/shut-down.js";
 export { shutDownOnSignal } from "./shutdown/signals.js";
 
 /** The URL paths that {@link healthHandler} serves. */

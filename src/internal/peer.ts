@@ -1,6 +1,5 @@
 // The internals of a peer that the agent (src/agent) uses. This is not a public API, and may change in any release.
 
-export { shutDown } from "../adapters/shutdown/shutdown.js";
 export { DEFAULT_STORES } from "../adapters/stores/default-stores.js";
 export { Callbacks, kept } from "../base/callbacks.js";
 export { GossipError, type GossipErrorCode } from "../base/core/errors.js";
@@ -44,6 +43,7 @@ export {
   pause,
   setInterval,
   setTimeout,
+  waitAtMost,
 } from "../base/platform-timers.js";
 export { printable } from "../base/printable-text.js";
 export { collapsed, REPEATS_WRITTEN } from "../base/repeated-log-lines.js";
@@ -61,7 +61,8 @@ export { isOneOff } from "../membership/core/table/one-off.js";
 export { type AskedMember, predicateOf } from "../membership/member-filter.js";
 export { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 export { enableChecks } from "../peer/checks/check-settings.js";
-export { NO_GRACE_PERIOD, ONE_MACHINE, SHARED_MACHINE } from "../peer/checks/check-table.js";
+export { NO_SUCCESSOR_WAIT, ONE_MACHINE, SHARED_MACHINE } from "../peer/checks/check-table.js";
+export { launcherAt } from "../peer/checks/launcher.js";
 export type { SetupReport } from "../peer/checks/setup-checks.js";
 export type { ExplainedStep } from "../peer/engine/explained-step.js";
 export { flatFigures } from "../peer/engine/flat-stats.js";
@@ -78,6 +79,7 @@ export { AcceptErrors } from "../peer/network/accept-errors.js";
 export { HealthChecks } from "../peer/network/grpc-health.js";
 export { isUnspecified, type PeerOptions, resolveOptions } from "../peer/options/options.js";
 export { Peer } from "../peer/peer.js";
+export { ECHO_MS, exitWithSignal, isCtrlC } from "../peer/process-end.js";
 export { observedProject } from "../peer/project-ports.js";
 export {
   readSecretFile,
@@ -118,6 +120,8 @@ export {
   wholeNumberOf,
 } from "../peer/settings/setting-types.js";
 export { hasStrayCharacters, strayCharacterHints } from "../peer/settings/stray-characters.js";
+export { Shutdown } from "../peer/shutdown.js";
+export { DEFAULT_GRACE_PERIOD_MS } from "../peer/shutdown-deadlines.js";
 export { checkStart } from "../peer/start.js";
 export { projectDataDir } from "../peer/storage/project-folders.js";
 export { DIAGNOSIS_QUESTION, STORES_QUESTION } from "../requests/core/message.js";

@@ -23,6 +23,7 @@ export interface MeasuredPeer
   blockedMs(): number;
   eventLoopDelayMs(): number;
   readonly redis?: RedisFigures | undefined;
+  programRestarts?(): number;
 }
 
 /** A metric whose values are read from the peer at scrape time. */

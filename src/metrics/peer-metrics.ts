@@ -76,6 +76,7 @@ function measuredOnce(peer: Peer, holders: HoldersFullness, sources: MetricSourc
   return {
     address: peer.address,
     redis,
+    programRestarts: () => peer.runtime.programRestarts,
     // Fall back to `knownSinceMs`, because the legacy protocol has no start times.
     startedAtMs: own?.startedAtMs ?? own?.knownSinceMs ?? 0,
     crashLoops: () => engine.crashLoops(),

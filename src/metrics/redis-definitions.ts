@@ -13,6 +13,13 @@ export const REDIS_DEFINITIONS: readonly MetricDefinition[] = [
     ["kind"],
     ({ redis }) => samplesBy("kind", Object.fromEntries(redis?.refusals ?? [])),
   ),
+  metric(
+    "counter",
+    "program_restarts_total",
+    "Restarts of the failed program of gossip run",
+    [],
+    (peer) => [[{}, peer.programRestarts?.() ?? 0]],
+  ),
   metric("gauge", "redis_connections", "Open connections of Redis clients", [], ({ redis }) => [
     [{}, redis?.openConnections ?? 0],
   ]),

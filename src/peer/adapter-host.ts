@@ -4,14 +4,7 @@ import { CAPABILITIES } from "../base/core/capabilities.js";
 import type { GossipError } from "../base/core/errors.js";
 import type { PubSubContext } from "../pubsub/pubsub-context.js";
 import type { Peer } from "./peer.js";
-import type { PeerRuntime } from "./peer-runtime.js";
-
-const DRAINS = Symbol.for("gossip.shutdown.drains");
-
-/**
- * Resolves when an adapter's work has ended. At `deadline` it aborts the work, and logs a warning that advises `cure`.
- */
-export type AdapterDrain = (deadline: AbortSignal, cure: string) => Promise<void>;
+import type { AdapterDrain, PeerRuntime } from "./peer-runtime.js";
 
 /** One table of the registry. Each member writes its own entries, and reads the entries of all members. */
 export interface RegistryTable {
@@ -32,8 +25,8 @@ export interface RegistryTable {
 /**
  * What adapters need from a peer beyond the methods of `Peer`.
  *
- * Each adapter constructs its own `AdapterHost`, because its peer may come from another copy or an earlier release of
- * this package. An `AdapterHost` therefore has no state of its own, and any number of them may share a peer.
+ * Each adapter constructs its own `AdapterHost`, because its peer may come from another copy of this
+ * package. An `AdapterHost` therefore has no state of its own, and any number of them may share a peer.
  */
 export class AdapterHost {
   readonly #peer: Peer;
@@ -71,9 +64,7 @@ export class AdapterHost {
 
   /** The callbacks that a graceful shutdown awaits, so that adapters can finish their running work. */
   get drains(): Set<AdapterDrain> {
-    const drains = this.getShared<Set<AdapterDrain>>(DRAINS) ?? new Set();
-    this.setShared(DRAINS, drains);
-    return drains;
+    return this.#runtime.drains;
   }
 
   /** Whether the peer is stopping, or has stopped. */
@@ -89,58 +80,9 @@ export class AdapterHost {
     return this.#runtime.beforeEnd;
   }
 
-  /** Whether a store would lose data if this process were killed before the peer has left the cluster. */
-  get storesDependOnLeave(): boolean {
-    return this.#runtime.features.stores.dependOnLeave;
-  }
-
-  /** The option `gracePeriodMs`. Always undefined for a peer of release 0.9.0 or earlier. */
-  get gracePeriodMs(): number | undefined {
-    return this.#runtime.setup.options.gracePeriodMs;
-  }
-
-  /**
-   * If this peer is a store's last holder, waits until a successor serves the keys, and then for `extraMs` more.
-   * Aborting `over` ends the wait. A later leave also waits for a successor. Returns how much of the extra time has
-   * passed, or undefined for a peer of 0.10.0.
-   */
-  awaitSuccessor(over: AbortController, extraMs: number): Promise<number | undefined> {
-    return this.#runtime.awaitSuccessor(over, extraMs);
-  }
-
-  /** Ends a last holder's wait for a successor. Returns false if the peer is not waiting. */
-  endSuccessorWait(): boolean {
-    return this.gracePeriodMs !== undefined && this.#runtime.features.stores.endSuccessorWait();
-  }
-
-  /** Marks the start of the application's graceful shutdown, and notifies the clients of the gRPC health check. */
-  beginShutdown(noticeMs: number): void {
-    this.#runtime.noticeMs = noticeMs;
-    this.#runtime.isShuttingDown = true;
-    this.#runtime.announceShutdown();
-  }
-
-  /**
-   * Fails the check `lost-signal`, because PM2's SIGINT will start no shutdown. Only the first call warns. If the process
-   * may end before a logger or a process warning has written anything, pass a synchronous `print`.
-   */
-  reportLostInterrupt(print?: (message: string) => void): void {
-    this.#checks?.onInterruptLost(print);
-  }
-
   /** Tells the checks and the shutdown that the adapter reloads a store's lost keys from a backing store. */
   noteBackingStore(name: string): void {
-    this.#checks?.backedStores.add(name);
-  }
-
-  /** Undefined for a peer of release 0.8.0 or earlier. */
-  get #checks(): PeerRuntime["checks"] | undefined {
-    return this.#runtime.checks;
-  }
-
-  /** Lets the hand-over of shards proceed without waiting for their running request handlers. */
-  abandonShardHandlers(): void {
-    this.#runtime.features.shards.abandonHandlers();
+    this.#runtime.checks.backedStores.add(name);
   }
 
   /** Reports a background failure in the same way as stores and shards do: it is counted, logged and passed to `onError`. */

@@ -44,6 +44,11 @@ import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
 
 const LEAVE_STAGES: readonly LeaveStage[] = ["handOver", "finish", "flush"];
 
+/**
+ * Resolves when an adapter's work has ended. At `deadline` it aborts the work, and logs a warning that advises `cure`.
+ */
+export type AdapterDrain = (deadline: AbortSignal, cure: string) => Promise<void>;
+
 export class PeerRuntime {
   readonly setup: PeerSetup;
   readonly callbacks: Callbacks;
@@ -65,8 +70,12 @@ export class PeerRuntime {
   readonly checks: SetupChecks = new SetupChecks(this);
   /** Set by an agent that serves Redis's protocol. */
   redis: RedisFigures | undefined;
+  /** How often `gossip run` has restarted its program after a failure. */
+  programRestarts = 0;
   /** Callbacks that run when a shutdown, leave or stop begins, so that adapters can flush their buffered messages. */
   readonly beforeEnd = new Set<() => void>();
+  /** The callbacks that a graceful shutdown awaits, so that adapters can finish their running work. */
+  readonly drains = new Set<AdapterDrain>();
   /**
    * The peer's components, in the order in which they are stopped. The runtime also calls them in each stage of a
    * leave, and collects their statistics.
@@ -75,8 +84,8 @@ export class PeerRuntime {
   readonly #values: ValuesContext;
   readonly #goingAlone: GoingAlone;
   readonly #startWarning: StartWarning = new StartWarning(this);
-  /** True if the application has begun a graceful shutdown. A call of `leave()` alone does not set it. */
-  isShuttingDown = false;
+  /** When the first graceful shutdown began. A later one, as in a hook, counts its grace period from then too. */
+  shutdownBeganAtMs: number | undefined;
   /** The `noticeMs` of the running shutdown. A cordon without a shutdown is given the default. */
   noticeMs = DEFAULT_NOTICE_MS;
   readonly #shutdown = new AbortController();
@@ -96,6 +105,8 @@ export class PeerRuntime {
   #onLeaveEnded: () => void = () => {};
   #leaving: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
+  /** Called when the peer has stopped. */
+  onStopped = (): void => {};
 
   constructor(setup: PeerSetup) {
     const { options, environment } = setup;
@@ -257,14 +268,22 @@ export class PeerRuntime {
     this.setup.network.announceShutdown?.();
   }
 
+  /** Whether a graceful shutdown has begun. A call of `leave()` alone does not count. */
+  get isShuttingDown(): boolean {
+    return this.shutdownBeganAtMs !== undefined;
+  }
+
   /** Whether the peer has a seed, through which it can meet a later replica. */
   get hasSeeds(): boolean {
     const { seeds, seedSources } = this.setup.options;
     return seeds.length + seedSources.length + this.seeds.latest.length > 0;
   }
 
-  /** Implements `AdapterHost.awaitSuccessor`. The adapters of 0.10.0 pass no `extraMs`. */
-  async awaitSuccessor(over: AbortController, extraMs = 0): Promise<number> {
+  /**
+   * If no other holder of a store takes work, waits until a successor serves the keys, and then for `extraMs` more. A
+   * later leave also waits for a successor. Returns how much of the extra time has passed.
+   */
+  async awaitSuccessor(over: AbortSignal, extraMs = 0): Promise<number> {
     if (this.setup.options.isDev || !this.hasSeeds) return 0;
     return await this.features.stores.awaitSuccessors(over, this.checks.backedStores, extraMs);
   }
@@ -513,6 +532,7 @@ export class PeerRuntime {
     await network.close();
     await snapshotKept;
     this.events.close();
+    this.onStopped();
     options.logger.info({ address: this.engine.address }, "stopped");
     options.logger.flushRepeats?.();
   }

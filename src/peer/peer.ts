@@ -62,6 +62,7 @@ import type { PeerOptions } from "./options/options.js";
 import { PeerRuntime } from "./peer-runtime.js";
 import { PeerView } from "./peer-view.js";
 import { pendingStart } from "./pending-start.js";
+import { leaveOnStopSignal } from "./process-end.js";
 import type { CordonOptions } from "./readiness.js";
 import { warnOfSecondDevPeer } from "./second-dev-peer.js";
 import { checkedKeys, type SharedKeys } from "./security/shared-keys.js";
@@ -128,6 +129,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     const newPeer = (setup: PeerSetup): Peer => {
       const peer = new Peer(setup);
       warnOfSecondDevPeer(peer);
+      leaveOnStopSignal(peer);
       return peer;
     };
     return pendingStart(startListening(options, newPeer));
@@ -672,7 +674,8 @@ export class Peer extends PeerView implements AsyncDisposable {
    *   each get at most half of `leaveTimeoutMs`. The delivery of maps continues for as long as it makes progress.
    * - It notifies the other members, for at most `leaveTimeoutMs`, and then stops.
    *
-   * It is safe to call at any time, and more than once.
+   * It is safe to call at any time, and more than once. A peer that holds a store, shards or a singleton leaves by
+   * itself on SIGTERM and SIGINT, unless the program listens for the signal:
    *
    * ```ts
    * process.once("SIGTERM", () => void peer.leave());

@@ -19,13 +19,8 @@ import type { PeerHealth } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
 import { besideReplica, meetCluster, withOneOffAdvice } from "./one-off-start.js";
 import { advertisedAddress } from "./options/advertised-address.js";
-import {
-  isUnspecified,
-  type PeerOptions,
-  type ResolvedOptions,
-  resolveOptions,
-} from "./options/options.js";
-import { findOwnAddress } from "./options/own-address.js";
+import { type PeerOptions, type ResolvedOptions, resolveOptions } from "./options/options.js";
+import { withOwnAddress } from "./options/own-address.js";
 import type { PeerRuntime } from "./peer-runtime.js";
 import { ProjectPorts } from "./project-ports.js";
 import { hasSharedPeer } from "./shared-slot.js";
@@ -95,15 +90,6 @@ export async function checkStart(given: PeerOptions): Promise<void> {
   } finally {
     await network.close();
   }
-}
-
-async function withOwnAddress(
-  options: ResolvedOptions,
-  mayWait: boolean,
-): Promise<ResolvedOptions> {
-  const isUnknown = options.advertiseAddress === undefined && isUnspecified(options.address);
-  if (!isUnknown) return options;
-  return { ...options, advertiseAddress: await findOwnAddress(options, mayWait) };
 }
 
 async function begin<Started extends StartablePeer>(

@@ -105,6 +105,9 @@ export class ShardGroups implements Feature, Service {
   readonly cutShutdowns: CutShutdowns = new CutShutdowns((address) =>
     this.context.mesh.context.membership.statusOf(address),
   );
+  /** Whether this peer has offered to hold a store, a set of shards or a singleton. */
+  hasHosted = false;
+  onFirstHost = (): void => {};
   readonly #failed: FailedMembers;
   readonly #hosts = new Map<GroupId, ShardHost>();
   /**
@@ -119,7 +122,6 @@ export class ShardGroups implements Feature, Service {
   readonly latestLosses: { readonly message: string; readonly at: number }[] = [];
   #losses = 0;
   #faults = 0;
-  #hasHosted = false;
   #hasLeft = false;
   #isLeaving = false;
 
@@ -215,7 +217,7 @@ export class ShardGroups implements Feature, Service {
         `this peer already runs ${groupText(group)}: stop that first`,
       );
     }
-    if (!this.#hasHosted) this.#begin();
+    if (!this.hasHosted) this.#begin();
     const listener = onError && !lifecycle.isInternal ? keepContext(onError) : onError;
     const report = (error: GossipError): void => this.report(error, listener);
     const hosted = { ...lifecycle, group, count, timeoutMs, report };
@@ -402,7 +404,8 @@ export class ShardGroups implements Feature, Service {
   }
 
   #begin(): void {
-    this.#hasHosted = true;
+    this.hasHosted = true;
+    this.onFirstHost();
     this.context.requests.handlers.add(
       PIECE_REQUEST,
       { schema: PIECE_SCHEMA },

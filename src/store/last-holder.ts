@@ -1,4 +1,4 @@
-// The wait of a store's last holder for a successor, in a shutdown whose grace period is known.
+// The wait of a store's last holder for a successor.
 
 import { warnOnce } from "../base/logger.js";
 import { isServed } from "./core/directory/store-directory.js";
@@ -9,7 +9,7 @@ import type { StoresContext } from "./stores-context.js";
 /** The terms on which a shutdown waits for successors. */
 export interface SuccessorWait {
   /** Aborted when the shutdown can wait no longer. */
-  readonly over: AbortController;
+  readonly over: AbortSignal;
   /** The stores whose keys are also in a backing store. They need no successor. */
   readonly backedStores: ReadonlySet<string>;
   /** The stores that are waiting now. */
@@ -24,7 +24,7 @@ export interface SuccessorWait {
 export async function awaitSuccessor(
   store: StoreState,
   { address: own, logger, environment }: Pick<StoresContext, "address" | "logger" | "environment">,
-  { over: { signal }, backedStores, waiting }: SuccessorWait,
+  { over: signal, backedStores, waiting }: SuccessorWait,
   extraMs = 0,
 ): Promise<number> {
   const { directory, rules } = store;
@@ -33,7 +33,7 @@ export async function awaitSuccessor(
   const isSuccessor = (address: string): boolean =>
     address !== own && directory.weightOf(address) > 0;
   const haveShardsMoved = (): boolean =>
-    copiesWithKeys(store).every(({ shard }) => {
+    awaitedShards(store, own).every((shard) => {
       const holder = directory.holderOf(shard) ?? own;
       return isSuccessor(holder) && isServed(directory.copiesOf(shard).get(holder));
     });
@@ -52,4 +52,16 @@ export async function awaitSuccessor(
     .catch(() => {});
   waiting.delete(store);
   return endedAtMs;
+}
+
+/**
+ * The shards that need a successor. A holder without copies cannot tell whether the store has keys, so it keeps serving
+ * its clients for as long as the members with copies stay.
+ */
+function awaitedShards(store: StoreState, own: string): number[] {
+  const { core, directory, shardCount } = store;
+  if (core.copies.all.size > 0 || !directory.candidates.has(own))
+    return copiesWithKeys(store).map(({ shard }) => shard);
+  const shards = Array.from({ length: shardCount }, (_, shard) => shard);
+  return shards.filter((shard) => directory.copiesOf(shard).size > 0);
 }

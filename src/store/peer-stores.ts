@@ -10,7 +10,7 @@ import { groupText } from "../shards/shard-faults.js";
 import { checkFunction } from "../shards/shard-groups.js";
 import { awaitSuccessor, type SuccessorWait } from "./last-holder.js";
 import { Store } from "./store.js";
-import { dependsOnLeave } from "./store-leave.js";
+import { copiesWithKeys } from "./store-leave.js";
 import type { StoreMember } from "./store-member.js";
 import { invalidOption, rulesIn, STORE_OPTIONS, settingsOf } from "./store-options.js";
 import { StoreService } from "./store-service.js";
@@ -39,9 +39,13 @@ export class PeerStores implements Feature {
     this.#context = this.table.context;
   }
 
-  /** Whether a store that does not evict would lose keys if this peer were killed instead of leaving gracefully. */
-  get dependOnLeave(): boolean {
-    return [...this.members.values()].some((member) => dependsOnLeave(member, this.#context));
+  /** Whether this peer keeps a copy of any shard. */
+  get hasCopies(): boolean {
+    return [...this.members.values()].some(({ core }) => core.copies.all.size > 0);
+  }
+
+  get isAwaitingSuccessor(): boolean {
+    return (this.#successorWait?.waiting.size ?? 0) > 0;
   }
 
   /** Descriptions of current problems that need an operator's attention. */
@@ -55,7 +59,7 @@ export class PeerStores implements Feature {
    * for successors.
    */
   async awaitSuccessors(
-    over: AbortController,
+    over: AbortSignal,
     backedStores: ReadonlySet<string>,
     extraMs: number,
   ): Promise<number> {
@@ -70,11 +74,9 @@ export class PeerStores implements Feature {
     return environment.now() - Math.max(beganAtMs, ...endedAtMs);
   }
 
-  /** Lets a last holder go on without a successor. Returns false if it is not waiting for one. */
-  endSuccessorWait(): boolean {
-    if (!this.#successorWait?.waiting.size) return false;
-    this.#successorWait.over.abort();
-    return true;
+  /** Called repeatedly while a shutdown lasts, because this peer may become a store's last holder at any time. */
+  saveLastCopies(): void {
+    for (const member of this.members.values()) member.saveLastCopies();
   }
 
   /** Opens a store. The simulator passes a smaller `shardCount`, which makes its runs cheaper. */
@@ -132,7 +134,8 @@ export class PeerStores implements Feature {
   async #handOver(member: StoreMember): Promise<void> {
     await member.handOver();
     // Check again, because the other holders may have begun to shut down since `awaitSuccessors` returned.
-    if (this.#successorWait) await awaitSuccessor(member, this.#context, this.#successorWait);
+    if (this.#successorWait && copiesWithKeys(member).length > 0)
+      await awaitSuccessor(member, this.#context, this.#successorWait);
   }
 
   #forAll(step: (member: StoreMember) => Promise<void>, onDone: () => void): void {

@@ -32,23 +32,6 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
 }
 
 /**
- * Whether keys of the store would be lost unless this member leaves gracefully. A graceful leave saves such keys by
- * writing them to disk, or by handing them to members that have not opened the store. Always false for a store that
- * evicts. A starting member that has opened the store does not count, because it gets its copies without the leave.
- * Otherwise every ordinary deploy would hurry the shutdown, and cut running requests short.
- */
-export function dependsOnLeave(
-  store: StoreState,
-  context: Pick<StoresContext, "mesh" | "members" | "storeFolder">,
-): boolean {
-  const { rules, directory } = store;
-  if (rules.whenFull === "evict" || directory.hasTaker || copiesWithKeys(store).length === 0)
-    return false;
-  const isSavedByStop = context.storeFolder !== undefined && !rules.journal;
-  return isSavedByStop || heirCandidates(context).some((heir) => !directory.holders.has(heir));
-}
-
-/**
  * Called after this member has left or stopped. Reports a loss or a warning if this member had the last copy of any
  * keys. `areSaved` is true if its data directory has those copies.
  */
@@ -98,7 +81,7 @@ function lossText(lost: readonly Copy[]): string {
   const keys = count === 1 ? "1 key is" : `${count} keys are`;
   return [
     `${keys} lost, because this member has ended with ${lastCopiesText(lost)}.`,
-    "Keep it running until its replacement is ready (see GOSSIP_GRACE_PERIOD), give it a dataDir (GOSSIP_DATA_DIR) that outlasts it, or let agents hold the store.",
+    "Keep it running until its replacement is ready (raise GOSSIP_GRACE_PERIOD), give it a dataDir (GOSSIP_DATA_DIR) that outlasts it, or let agents hold the store.",
     "If a replacement was running, its framework may start the peer only at the first request that needs it:",
     "open the store before the server listens, with node --import (see docs/guides/any-framework.md)",
   ].join(" ");

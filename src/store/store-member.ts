@@ -265,6 +265,16 @@ export class StoreMember implements StoreState {
   }
 
   /**
+   * If this member is the last holder, keeps its keys where a kill cannot take them. A platform may allow less time
+   * than the grace period says, as Docker does by default.
+   */
+  saveLastCopies(): void {
+    if (this.role !== "holder" || this.stage !== "running") return;
+    if (this.directory.hasTaker || this.rules.whenFull === "evict") return;
+    this.#disk?.journalUntilStop();
+  }
+
+  /**
    * The first step of a leave: hands the shards over to other members. This member keeps serving any shard that no
    * other member takes.
    */

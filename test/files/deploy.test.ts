@@ -5,16 +5,11 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { STOP_GRACE_MS, STORES_HAND_OVER_MS } from "../../src/agent/cli/agent/agent-run.js";
-import { resolveOptions } from "../../src/peer/options/options.js";
+import { DEFAULT_GRACE_PERIOD_MS } from "../../src/peer/shutdown-deadlines.js";
 import { gossip } from "../support/command.js";
 import { testFolder } from "../support/folder.js";
 import { read } from "../support/markdown.js";
 import { ROOT } from "./packages.js";
-
-const { leaveTimeoutMs } = resolveOptions({ address: "127.0.0.1:0" }).timing;
-/** The longest time that an agent with the default settings and no stores takes to exit after a stop signal. */
-const END_MS = leaveTimeoutMs + STOP_GRACE_MS;
 
 const packageJson = JSON.parse(read("package.json"));
 
@@ -63,10 +58,8 @@ describe("deploy/gossip-agent.service", () => {
     for (const name of names) expect(manual).toContain(`\`${name}\``);
   });
 
-  test("the systemd unit sets a stop timeout long enough for the agent to leave the cluster, reloads with SIGHUP, and restarts on failure without a rate limit", () => {
-    expect(Number.parseInt(settingIn("TimeoutStopSec"), 10) * 1_000).toBeGreaterThan(
-      END_MS + STORES_HAND_OVER_MS,
-    );
+  test("the systemd unit tells the agent its stop timeout, reloads with SIGHUP, and restarts on failure without a rate limit", () => {
+    expect(settingIn("Environment")).toContain(`GRACE_PERIOD=${settingIn("TimeoutStopSec")}`);
     expect(settingIn("ExecReload")).toBe("/bin/kill -HUP $MAINPID");
     expect(settingIn("Restart")).toBe("on-failure");
     // Without this setting, systemd would stop restarting the agent after five starts in ten seconds.
@@ -186,11 +179,11 @@ describe("deploy/kubernetes.yaml", () => {
     });
   });
 
-  test("deploy/kubernetes.yaml points its probes and metrics scraping at the agent's ports, and its grace period is long enough for the agent to leave the cluster", () => {
+  test("deploy/kubernetes.yaml points its probes and metrics scraping at the agent's ports, and its grace period is the default of the agent", () => {
     expect(container.readinessProbe.grpc.port).toBe(ports["admin"]);
     expect(ports[container.livenessProbe.tcpSocket.port]).toBe(ports["peer"]);
     expect(template.metadata.annotations["prometheus.io/port"]).toBe(String(ports["admin"]));
-    expect(template.spec.terminationGracePeriodSeconds * 1_000).toBeGreaterThan(END_MS);
+    expect(template.spec.terminationGracePeriodSeconds * 1_000).toBe(DEFAULT_GRACE_PERIOD_MS);
   });
 
   test("deploy/kubernetes.yaml has consistent names, labels and selectors across its resources", () => {
@@ -234,11 +227,11 @@ test("deploy/kubernetes-stores.yaml keeps the example shop's stores on a volume,
     keysFile: { value: `${folder}/keys` },
     seeds: { value: [`${service.metadata.name}:7946`] },
     dataDir: { value: `${folder}/gossip` },
+    gracePeriod: { value: terminationGracePeriodSeconds * 1_000 },
     stores: { value: { sessions: { maxBytes: 2 ** 28 }, "rate-limits": {}, cache: {} } },
   });
   expect(container.volumeMounts.at(-1).name).toBe(spec.volumeClaimTemplates[0].metadata.name);
   expect(service.spec.selector).toEqual(spec.template.metadata.labels);
-  expect(terminationGracePeriodSeconds * 1_000).toBeGreaterThan(END_MS + STORES_HAND_OVER_MS);
   expect(container.image).toBe(`gossip:${packageJson.version}`);
 });
 
@@ -280,9 +273,7 @@ test("deploy/compose.yaml makes the agents, not the example shop, hold the sessi
       stores: { value: { sessions: { recoveryMs: 120_000 }, "rate-limits": {}, cache: {} } },
     });
     expect(agent.environment.GOSSIP_SEEDS).toBe(shop.environment.GOSSIP_SEEDS);
-    expect(Number.parseInt(agent.stop_grace_period, 10) * 1_000).toBeGreaterThan(
-      END_MS + STORES_HAND_OVER_MS,
-    );
+    expect(agent.environment.GOSSIP_GRACE_PERIOD).toBe(agent.stop_grace_period);
   }
 });
 

@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { optionsFromEnv, type PeerOptions } from "gossip";
 import { shutDown } from "gossip/http";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import * as timers from "../../src/base/platform-timers.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
 import { startPeer } from "../support/peers.js";
@@ -33,9 +32,8 @@ test("with GOSSIP_DEV, a lone peer keeps its data in a git-ignored folder across
   const options = optionsIn(newProject());
   const first = await startPeer(options);
   await first.store("sessions").set("ada", 1);
-  const pause = vi.spyOn(timers, "pause");
   await shutDown(first);
-  expect(pause.mock.calls[0]).toEqual([0]);
+  expect(first.runtime.noticeMs).toBe(0);
   const next = await eventually(() => startPeer({ ...options, address: first.address }));
   expect(next.health().stage).toBe("alone");
   expect(await next.store("sessions").get("ada")).toBe(1);
@@ -56,9 +54,8 @@ test.each([
   await server.store("sessions").set("ada", 1);
   const other = await startPeer({ seeds: [server.address], ownsKeys });
   await eventually(() => expect(server.members().has(other.address)).toBe(true));
-  const pause = vi.spyOn(timers, "pause");
   await shutDown(server);
-  expect(pause.mock.calls[0]).toEqual([noticeMs]);
+  expect(server.runtime.noticeMs).toBe(noticeMs);
   expect(logger.warn.mock.calls).toHaveLength(warnings);
 });
 

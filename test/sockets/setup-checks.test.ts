@@ -53,7 +53,7 @@ test.each([
 );
 
 test("the only holder warns once for each store without a backing store, and a one-off member neither counts nor runs checks", async () => {
-  const variables = { GOSSIP_IGNORE_CHECKS: "no-seeds,no-shutdown,lost-signal" };
+  const variables = { GOSSIP_IGNORE_CHECKS: "no-seeds,lost-signal" };
   const { peer, warnings } = await start(variables);
   const script = await start(variables, { oneOff: true, seeds: [peer.address] });
   expect(script.peer.runtime.checks.report().isChecked).toBe(false);

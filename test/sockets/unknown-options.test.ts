@@ -63,7 +63,6 @@ const CALLS: Record<string, (peer: Peer, options: object) => unknown> = {
   runCoordinator,
   healthHandler,
   createAdapter,
-  shutDownOnSignal: (peer, options) => shutDownOnSignal(peer, options)(),
   gossipDispatcher: (peer, options) => gossipDispatcher(peer, { port: 80, ...options }),
 };
 
@@ -105,10 +104,8 @@ test("without a logger, a misspelt option causes one process warning that sugges
   expect(emit.mock.calls).toEqual([[message, "GossipWarning"]]);
 });
 
-test("shutDownOnSignal() and shutDown() each warn once if an HTTP server is passed in place of their options", async () => {
-  const { peer, warnings } = await loggingPeer();
-  shutDownOnSignal(peer, createServer())();
-  await shutDown(peer, createServer());
-  const advice = "ignores a server in place of its options: give { servers: [server] }";
-  expect(warnings).toEqual([`shutDownOnSignal ${advice}`, `shutDown ${advice}`]);
+test("shutDownOnSignal() and shutDown() refuse an HTTP server in place of their options", async () => {
+  const peer = await startPeer();
+  expect(() => shutDownOnSignal(peer, createServer())).toThrow("{ servers: [server] }");
+  await expect(shutDown(peer, createServer())).rejects.toThrow("{ servers: [server] }");
 });

@@ -1,8 +1,8 @@
 // Reports a `process.exit` that ends an unfinished shutdown.
 
+import { processWide } from "../../base/process-wide.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import { processWide } from "./process-wide.js";
 
 const MESSAGE =
   "GossipWarning: process.exit cut the shutdown short before the peer had left, so keys may be lost: remove that call and do its clean-up in onShutdown, or raise the framework's timeout, as with fastify start --close-grace-delay 30000";
@@ -14,15 +14,14 @@ interface Watched {
 class ExitWatch {
   readonly #shutdowns = new Set<Watched>();
 
-  add(shutdown: Watched): void {
+  add(shutdown: Watched, ended: Promise<void>): void {
     if (this.#shutdowns.size === 0)
       process.on("exit", this.#onExit).on("uncaughtExceptionMonitor", this.#onUncaught);
     this.#shutdowns.add(shutdown);
-  }
-
-  delete(shutdown: Watched): void {
-    this.#shutdowns.delete(shutdown);
-    if (this.#shutdowns.size === 0) this.stop();
+    void ended.then(() => {
+      this.#shutdowns.delete(shutdown);
+      if (this.#shutdowns.size === 0) this.stop();
+    });
   }
 
   /** Call this before an exit that has another cause, such as a second signal. */
@@ -44,4 +43,4 @@ class ExitWatch {
 }
 
 /** Prints one line if the process exits while the peer of an added shutdown still runs. */
-export const exitWatch = processWide("exitWatch", () => new ExitWatch());
+export const exitWatch = processWide("shutdown.exitWatch", () => new ExitWatch());

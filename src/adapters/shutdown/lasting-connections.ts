@@ -36,13 +36,6 @@ export function mayBeFiniteStream(response: ServerResponse): boolean {
   return isEventStream(response) && !asksToStayOpen(response.req);
 }
 
-/** Whether the response answers a GET request, and has sent nothing although no pipelined response precedes it. */
-export function mayBeLongPoll(response: ServerResponse): boolean {
-  // `headersSent` is already true after `writeHead`, which sends nothing.
-  const hasSent: boolean = Reflect.get(response, "_headerSent") ?? response.headersSent;
-  return response.req.method === "GET" && response.socket !== null && !hasSent;
-}
-
 function asksToStayOpen({ url = "", headers }: Pick<IncomingMessage, "url" | "headers">): boolean {
   return headers.accept === "text/event-stream" || /[?&]transport=polling(&|$)/.test(url);
 }

@@ -1,18 +1,20 @@
 // The options of a shutdown, and their validation.
 
+import { knownOptions } from "../../base/input/call-options.js";
+import { SILENT_LOGGER } from "../../base/logger.js";
 import { checkDuration, checkOption } from "../common/option-checks.js";
-import type { AnyServer, ClosableServer } from "./server-closer.js";
+import type { AnyServer } from "./server-closer.js";
 
-export const OPTIONS = ["servers", "noticeMs", "timeoutMs", "onDrain", "onShutdown"];
+const OPTIONS = ["servers", "noticeMs", "timeoutMs", "onDrain", "onShutdown"];
 
-/** Options of `shutDownOnSignal` and {@link shutDown}. For Bun's server, `Server` is `StoppableServer`. */
-export interface ShutdownOptions<Server extends AnyServer = ClosableServer> {
+/** Options of `shutDownOnSignal` and {@link shutDown}. */
+export interface ShutdownOptions {
   /**
    * Servers to close after `noticeMs`. Their running requests finish first. WebSockets and event streams stay open for
    * `onShutdown`. Without this option, `shutDownOnSignal` closes no server, but waits for the running HTTP requests.
    */
-  readonly servers?: readonly Server[] | undefined;
-  /** The signals that start the shutdown. Default SIGTERM, and SIGINT unless the program listens for it itself. */
+  readonly servers?: readonly AnyServer[] | undefined;
+  /** The signals that start the shutdown. Default SIGTERM and SIGINT. Outside PM2, SIGINT is left to its other listeners. */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
   /**
    * How long to wait, in milliseconds, for callers to notice that this peer has stopped taking work. Default 1,000, or
@@ -23,8 +25,7 @@ export interface ShutdownOptions<Server extends AnyServer = ClosableServer> {
   /**
    * The timeout of each shutdown step, in milliseconds: a last holder's wait for a successor, closing the servers,
    * finishing the request handlers, handing over shards, and `onShutdown`. By default, the steps share the peer's
-   * `gracePeriodMs`, which this option never extends. Without a grace period they share 28 s, of which running requests
-   * get 13 s.
+   * `gracePeriodMs`, which this option never extends.
    */
   readonly timeoutMs?: number | undefined;
   /** Runs when the servers close. End here what never ends by itself, such as long polls and endless answers to a POST. */
@@ -33,14 +34,15 @@ export interface ShutdownOptions<Server extends AnyServer = ClosableServer> {
   readonly onShutdown?: (() => void | Promise<void>) | undefined;
 }
 
-/**
- * Shutdown options that accept both Node's servers and servers with `stop`, such as Bun's. The intersection with
- * `ShutdownOptions<any>` keeps a wrapper function that takes plain `ShutdownOptions` assignable to `typeof shutDown`.
- */
-// biome-ignore lint/suspicious/noExplicitAny: only `any` is assignable in both directions.
-export type AnyServerOptions = ShutdownOptions<AnyServer> & ShutdownOptions<any>;
-
-export function checkOptions(options: ShutdownOptions<AnyServer>): void {
+export function checkOptions(name: string, options: ShutdownOptions): void {
+  const isServer = typeof Reflect.get(Object(options), "listen") === "function";
+  checkOption(
+    `the second argument of ${name}`,
+    !isServer,
+    "{ servers: [server] }, and not the server",
+  );
+  const known = name === "shutDown" ? OPTIONS : [...OPTIONS, "signals"];
+  knownOptions(name, options, known, SILENT_LOGGER);
   const { servers = [], noticeMs, timeoutMs, onDrain = () => {}, onShutdown = () => {} } = options;
   const areServers =
     Array.isArray(servers) &&

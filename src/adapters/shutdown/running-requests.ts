@@ -4,7 +4,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pause } from "../../base/platform-timers.js";
-import { isLongLived, mayBeLongPoll } from "./lasting-connections.js";
+import { isLongLived } from "./lasting-connections.js";
 
 const STARTED = "http.server.request.start";
 const FINISHED = "http.server.response.finish";
@@ -54,28 +54,22 @@ export class RunningRequests {
 
   /**
    * Resolves when every request that is running at the time of the call has finished, or has turned out to be a
-   * long-lived stream. It also resolves if `signal` is aborted. Requests that may be long polls count only for
-   * `longPollsMs`.
+   * long-lived stream. It also resolves if `signal` is aborted.
    */
-  async finished(signal: AbortSignal, longPollsMs = Infinity): Promise<void> {
-    let awaitsLongPolls = true;
-    void pause(longPollsMs, signal).then(() => {
-      awaitsLongPolls = false;
-    });
-    const countRunning = this.watch((response) => awaitsLongPolls || !mayBeLongPoll(response));
+  async finished(signal: AbortSignal): Promise<void> {
+    const countRunning = this.watch();
     // Poll, because no event signals that a response's headers have made it an event stream.
     while (!signal.aborted && countRunning() > 0) await pause(POLL_PERIOD_MS, signal);
   }
 
   /** Returns a function that counts how many of the requests that are running now are still awaited. */
-  watch(isAwaited = (_: ServerResponse): boolean => true): () => number {
+  watch(): () => number {
     const running = [...this.#responses];
     const isRunning = ([socket, response]: (typeof running)[number]): boolean =>
       response !== undefined &&
       !response.writableFinished &&
       !socket.destroyed &&
-      !isLongLived(socket) &&
-      isAwaited(response);
+      !isLongLived(socket);
     return () => running.filter(isRunning).length;
   }
 

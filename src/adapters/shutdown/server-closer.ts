@@ -7,12 +7,7 @@ import { Server, type Socket } from "node:net";
 import { clearInterval, monotonicMs, pause, setInterval } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
 import { Http2Sessions } from "./http2-sessions.js";
-import {
-  isLongLived,
-  mayBeFiniteStream,
-  mayBeLongPoll,
-  responseOf,
-} from "./lasting-connections.js";
+import { isLongLived, mayBeFiniteStream, responseOf } from "./lasting-connections.js";
 
 const POLL_PERIOD_MS = 50;
 /**
@@ -151,22 +146,8 @@ export class ServerCloser {
   }
 
   /** Resolves once the event streams that may end by themselves have been sent in full, or `signal` is aborted. */
-  streamsFinished(signal: AbortSignal): Promise<void> {
-    return this.#while(() => this.#hasResponse(mayBeFiniteStream), signal);
-  }
-
-  /** Resolves once every request that keeps the server from draining may be a long poll, or `signal` is aborted. */
-  onlyPollsRun(signal: AbortSignal): Promise<void> {
-    const isOrdinary = (response: ServerResponse, socket: Socket): boolean =>
-      !isLongLived(socket) && !mayBeLongPoll(response);
-    const isBusy = (): boolean =>
-      !this.#isDrained &&
-      (!this.#http || !!this.#http2?.requestCount || this.#hasResponse(isOrdinary));
-    return this.#while(isBusy, signal);
-  }
-
-  async #while(isBusy: () => boolean, signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && isBusy()) {
+  async streamsFinished(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted && this.#hasResponse(mayBeFiniteStream)) {
       await pause(POLL_PERIOD_MS, signal);
       // The connection of a finished response must not bring a new request, which nothing would wait for.
       this.#closeIdle(false);

@@ -5,30 +5,31 @@ import { createServer, request } from "node:http";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startPeer } from "../../../test/support/peers.js";
 import { pause, renewTimers } from "../../base/platform-timers.js";
-import { AdapterHost } from "../../peer/adapter-host.js";
+import { Shutdown } from "../../peer/shutdown.js";
 import { ShutdownCall } from "./call.js";
 import { RunningRequests } from "./running-requests.js";
-import { Shutdown, shutDown } from "./shutdown.js";
+import { shutDown } from "./shut-down.js";
 
 // Fake timers do not advance the monotonic clock, from which the deadlines count.
 vi.mock("../../base/platform-timers.js", async (original) =>
   Object.create(await original(), { monotonicMs: { value: () => Date.now() } }),
 );
 
+const WAITING = { awaitsSuccessor: true };
+
 /** A peer that only reports the steps of its shutdown. */
-function stubPeer(
-  onStep,
-  { isDev, dependOnLeave, gracePeriodMs, successorMs = 0, leaveMs, isRouted },
-) {
+function stubPeer(onStep, setup) {
+  const { isDev, gracePeriodMs, successorWaitMs, successorMs = 0, leaveMs, isRouted } = setup;
   return {
     runtime: {
-      setup: { options: { isDev, gracePeriodMs } },
-      async awaitSuccessor({ signal }, extraMs) {
+      setup: { options: { isDev, gracePeriodMs, successorWaitMs } },
+      async awaitSuccessor(signal, extraMs) {
         const servedMs = isRouted ? extraMs : 0;
-        await pause(successorMs + servedMs, signal);
+        if (successorMs > 0) await pause(successorMs + servedMs, signal);
         return servedMs;
       },
-      features: { stores: { dependOnLeave } },
+      drains: new Set(setup.adapterDrain && [setup.adapterDrain]),
+      features: { stores: { saveLastCopies() {} }, shards: { hasHosted: setup.isHolder ?? true } },
       announceShutdown() {},
     },
     members: () => new Map(),
@@ -66,7 +67,6 @@ async function stepSeconds(setup) {
     seconds[step] = message ?? Math.floor(Date.now() / 1_000);
   };
   const peer = stubPeer(onStep, setup);
-  if (setup.adapterDrain) new AdapterHost(peer).drains.add(setup.adapterDrain);
   const options = {
     servers: hasServers ? [server] : [],
     noticeMs: 0,
@@ -76,6 +76,7 @@ async function stepSeconds(setup) {
       onStep("onShutdown");
       return cleanUp?.(response);
     },
+    ...setup.options,
   };
   const call = new ShutdownCall("shutDown", peer, options, hasServers ? undefined : requests);
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -86,32 +87,23 @@ async function stepSeconds(setup) {
   vi.useFakeTimers({ now: 0 });
   renewTimers();
   respond?.(response);
-  const shutdown = new Shutdown(call);
-  const onShutdown = () => {
-    onStep("otherOnShutdown");
-    if (otherCall.endsPolls) response.end();
-  };
-  if (setup.thirdOptions) shutdown.add(new ShutdownCall("shutDown", peer, setup.thirdOptions));
-  if (otherCall)
-    shutdown.add(
-      new ShutdownCall("shutDown", peer, { noticeMs: 0, onShutdown, ...otherCall.options }),
-    );
+  const shutdown = new Shutdown(call, WAITING);
+  const onShutdown = () => onStep("otherOnShutdown");
+  if (otherCall) shutdown.add(new ShutdownCall("shutDown", peer, { noticeMs: 0, onShutdown }));
   await vi.runAllTimersAsync();
   return seconds;
 }
 
+const NO_CLEAN_UP = { options: { onShutdown: undefined } };
+
 test.each([
-  ["a long poll that onShutdown ends", 6, 6, { cleanUp: (response) => response.end() }],
-  ["a GET that has sent nothing", 6, 13, { respond: (response) => response.writeHead(200) }],
-  ["a download", 13, 13, { respond: (response) => response.write("part") }],
-  ["a POST", 13, 13, { method: "POST" }],
-  ["a GET under timeoutMs", 9, 9, { timeoutMs: 9_000 }],
-])(
-  "without servers, %s delays onShutdown by %i s and the leave by %i s",
-  async (_, onShutdown, leave, setup) => {
-    expect(await stepSeconds(setup)).toMatchObject({ handOver: 0, onShutdown, leave });
-  },
-);
+  ["a holder", 15, {}],
+  ["a process with nothing to hand over", 28, { isHolder: false, ...NO_CLEAN_UP }],
+  ["the same in a period of 10 s", 8, { isHolder: false, gracePeriodMs: 10_000, ...NO_CLEAN_UP }],
+  ["a process that has only an onShutdown", 22, { isHolder: false }],
+])("%s gives a running request %i s", async (_, leave, setup) => {
+  expect(await stepSeconds({ method: "POST", ...setup })).toMatchObject({ leave });
+});
 
 const endsAfter = (durationMs) => (response) => setTimeout(() => response.end(), durationMs);
 
@@ -119,7 +111,7 @@ test.each(["onDrain", "onShutdown"])("a shutdown warns if it cuts %s", async (na
   const warnings = [];
   const peer = stubPeer((step, message) => step === "warning" && warnings.push(message), {});
   const options = { noticeMs: 0, timeoutMs: 1, [name]: () => new Promise(() => {}) };
-  await new Shutdown(new ShutdownCall("shutDownOnSignal", peer, options)).ended;
+  await new Shutdown(new ShutdownCall("shutDownOnSignal", peer, options), WAITING).ended;
   expect(warnings).toEqual([expect.stringMatching(`has cut ${name} .* raise timeoutMs`)]);
 });
 
@@ -138,7 +130,7 @@ test.each([true, false])(
   "a shutdown that cuts a request says so, and names the grace period (servers: %s)",
   async (hasServers) => {
     const { warning } = await stepSeconds({ hasServers, method: "POST" });
-    expect(warning).toMatch(/cut 1 running request .* set GOSSIP_GRACE_PERIOD/);
+    expect(warning).toMatch(/cut 1 running request .* and GOSSIP_GRACE_PERIOD/);
   },
 );
 
@@ -154,11 +146,10 @@ test.each([
   ["a request of 40 s finishes", { hasServers: true, respond: endsAfter(40_000) }, { leave: 40 }],
   ["so does one outside servers", { respond: endsAfter(40_000) }, { handOver: 40, leave: 40 }],
   [
-    "a last holder does not hurry",
-    { respond: endsAfter(9_000), dependOnLeave: true },
-    { leave: 9 },
+    "successorWaitMs limits the wait",
+    { successorMs: 99_000, successorWaitMs: 2_000, drain: endsAfter(0) },
+    { leave: 2 },
   ],
-  ["an event stream delays nothing", { hasServers: true, respond: stream }, { leave: 0 }],
   ["timeoutMs bounds a step", { timeoutMs: 5_000 }, { leave: 5 }],
   ["timeoutMs extends no step", { timeoutMs: 99_000, leaveMs: 99_000 }, { leave: 45, stop: 58 }],
   [
@@ -190,61 +181,18 @@ test.each([
   expect(await stepSeconds({ gracePeriodMs: 60_000, ...setup })).toMatchObject(expected);
 });
 
-test.each([
-  [
-    "ends a long poll at another call's server after 6 s",
-    { hasServers: true },
-    { endsPolls: true },
-    6,
-  ],
-  [
-    "waits for a GET at another call's server under that call's timeoutMs",
-    { hasServers: true, timeoutMs: 25_000, respond: endsAfter(9_000) },
-    {},
-    9,
-  ],
-  [
-    "waits for that GET under its own timeoutMs",
-    { hasServers: true, respond: endsAfter(9_000) },
-    { options: { timeoutMs: 25_000 } },
-    9,
-  ],
-  [
-    "waits for that GET under its own timeoutMs, although a third call's is infinite",
-    {
-      hasServers: true,
-      respond: endsAfter(9_000),
-      thirdOptions: { noticeMs: 0, timeoutMs: Infinity, onShutdown() {} },
-    },
-    { options: { timeoutMs: 25_000 } },
-    9,
-  ],
-  [
-    "ends that long poll after 6 s even if timeoutMs is infinite",
-    { hasServers: true, timeoutMs: Infinity },
-    { endsPolls: true },
-    6,
-  ],
-  ["waits for a POST at another call's server", { hasServers: true, method: "POST" }, {}, 13],
-  ["waits for another call's requests", { method: "POST" }, {}, 13],
-  [
-    "waits for them only up to its timeoutMs",
-    { method: "POST" },
-    { options: { timeoutMs: 2_000 } },
-    2,
-  ],
-])("the onShutdown of a second call %s", async (_, setup, otherCall, otherOnShutdown) => {
-  expect(await stepSeconds({ ...setup, otherCall })).toMatchObject({ otherOnShutdown });
-});
+test.each([true, false])(
+  "the onShutdown of a second call waits for the first call's requests (servers: %s)",
+  async (hasServers) => {
+    const steps = await stepSeconds({ hasServers, respond: endsAfter(9_000), otherCall: {} });
+    expect(steps).toMatchObject({ otherOnShutdown: 9 });
+  },
+);
 
-test.each([
-  ["timeoutMs", 4, { timeoutMs: 4_000 }],
-  ["timeoutMs within a grace period", 4, { timeoutMs: 4_000, gracePeriodMs: 60_000 }],
-  ["a last holder's 2.5 s", 2, { dependOnLeave: true }],
-])("both waits for a stuck adapter share one timeout: %s", async (_, leave, setup) => {
+test("both waits for a stuck adapter share one timeoutMs", async () => {
   const adapterDrain = (deadline) => pause(99_000, deadline);
-  const steps = await stepSeconds({ adapterDrain, drain: endsAfter(0), ...setup });
-  expect(steps).toMatchObject({ leave });
+  const steps = await stepSeconds({ adapterDrain, drain: endsAfter(0), timeoutMs: 4_000 });
+  expect(steps).toMatchObject({ leave: 4 });
 });
 
 function stream(response) {
@@ -262,10 +210,9 @@ test.each([
   ["under a shorter timeoutMs", 1, { timeoutMs: 1_000 }],
   ["of an EventSource", 0, { headers: { accept: "text/event-stream" } }],
   ["in development", 0, { isDev: true }],
-  ["at a store's last holder", 0, { dependOnLeave: true }],
 ])("with servers, an event stream %s delays onShutdown by %i s", async (_, seconds, setup) => {
   const steps = await stepSeconds({ hasServers: true, respond: stream, ...setup });
-  expect(steps).toEqual({ handOver: 0, onShutdown: seconds, leave: seconds });
+  expect(steps).toEqual({ handOver: seconds, onShutdown: seconds, leave: seconds });
 });
 
 test.each([
@@ -283,19 +230,12 @@ test.each([
   };
   const peer = stubPeer((step) => steps.push(step), {});
   const options = { servers: [server], noticeMs: 0, timeoutMs };
-  await new Shutdown(new ShutdownCall("shutDown", peer, options)).ended;
+  await new Shutdown(new ShutdownCall("shutDown", peer, options), WAITING).ended;
   expect(steps).toEqual(expected);
 });
 
 /** Runs a call with the default options beside another call. Returns the second in which each step first began. */
-async function jointSeconds({
-  drainMs = 0,
-  cleanUpMs = 0,
-  leaveMs = 0,
-  dependOnLeave,
-  lastHolderFromMs,
-  ...options
-}) {
+async function jointSeconds({ drainMs = 0, cleanUpMs = 0, leaveMs = 0, ...options }) {
   vi.useFakeTimers({ now: 0 });
   renewTimers();
   onTestFinished(() => {
@@ -308,50 +248,27 @@ async function jointSeconds({
     return pause(durationMs);
   };
   const peer = {
-    ...stubPeer((step) => taking(step, 0)(), { dependOnLeave }),
+    ...stubPeer((step) => taking(step, 0)(), {}),
     leave: taking("leave", leaveMs),
     stop: taking("stop", 0),
   };
-  const becomeLastHolder = () =>
-    Object.assign(peer.runtime.features.stores, { dependOnLeave: true });
-  if (lastHolderFromMs !== undefined) setTimeout(becomeLastHolder, lastHolderFromMs);
   const first = {
     servers: [{ stop: taking("close", 0) }],
     onShutdown: taking("onShutdown", 1_000),
   };
   const second = { servers: [{ stop: () => pause(drainMs) }], onShutdown: () => pause(cleanUpMs) };
-  const shutdown = new Shutdown(new ShutdownCall("shutDown", peer, first));
+  const shutdown = new Shutdown(new ShutdownCall("shutDown", peer, first), WAITING);
   shutdown.add(new ShutdownCall("shutDown", peer, { ...options, ...second }));
   await vi.runAllTimersAsync();
   return seconds;
 }
 
 test.each([
-  ["wait for the longer notice", { noticeMs: 30_000 }, { close: 30, leave: 31 }],
+  ["wait for the longer notice", { noticeMs: 10_000 }, { close: 10, leave: 11 }],
   ["wait for all servers", { drainMs: 5_000 }, { handOver: 6, onShutdown: 6 }],
   ["wait for every onShutdown", { cleanUpMs: 5_000 }, { onShutdown: 1, leave: 6 }],
-  ["share the default 28 s", { drainMs: 99_000, cleanUpMs: 99_000, leaveMs: 99_000 }, { stop: 29 }],
-  [
-    "let a longer timeoutMs extend the steps",
-    { timeoutMs: 60_000, drainMs: 40_000, leaveMs: 40_000 },
-    { leave: 42, stop: 82 },
-  ],
+  ["share the default 30 s", { drainMs: 99_000, cleanUpMs: 99_000, leaveMs: 99_000 }, { stop: 28 }],
   ["let no shorter timeoutMs cut the other's onShutdown", { timeoutMs: 1 }, { leave: 2 }],
-  [
-    "delay a last holder's leave by at most 2.5 s",
-    { noticeMs: 30_000, dependOnLeave: true },
-    { leave: 3, warning: 3 },
-  ],
-  [
-    "also hurry if the peer becomes a last holder after the shorter notice",
-    { noticeMs: 0, drainMs: 99_000, lastHolderFromMs: 20 },
-    { onShutdown: 1, leave: 3, warning: 3 },
-  ],
-  [
-    "also hurry if the peer becomes a last holder while the servers drain",
-    { drainMs: 99_000, lastHolderFromMs: 5_000 },
-    { onShutdown: 5, leave: 6, warning: 6 },
-  ],
 ])("two calls %s", async (_, setup, expected) => {
   expect(await jointSeconds(setup)).toMatchObject(expected);
 });

@@ -1,13 +1,12 @@
 // Decides which `shutDownOnSignal` calls a signal starts.
 
+import { holders, isUnderPm2 } from "../../peer/process-end.js";
 import { type Handler, SharedListener } from "./shared-listener.js";
 
 type Signals = readonly NodeJS.Signals[];
 
 /** The signal listeners of all `shutDownOnSignal` calls in this process. */
 export class SignalListeners {
-  /** Callbacks that run when SIGINT reaches the calls without the option `signals`. */
-  readonly beforeInterrupt = new Set<() => void>();
   readonly #listeners = new Map<NodeJS.Signals, SharedListener>();
   /** The option `signals` of each call. */
   readonly #signals = new Map<Handler, Signals | undefined>();
@@ -15,15 +14,7 @@ export class SignalListeners {
    * The SIGINT listener of the calls without the option `signals`. If it must yield when the signal arrives, it removes
    * itself and starts no shutdown. It runs first, so the other listeners behave as if it had never been installed.
    */
-  readonly #defaultInterrupt = new SharedListener("SIGINT", () => {
-    for (const callback of this.beforeInterrupt) callback();
-    return this.#mustYield;
-  });
-
-  /** Whether another listener keeps SIGINT from starting any shutdown. */
-  get isInterruptLost(): boolean {
-    return this.#mustYield && !this.#hasCallFor("SIGINT");
-  }
+  readonly #defaultInterrupt = new SharedListener("SIGINT", () => this.#mustYield);
 
   add(handler: Handler, signals: Signals | undefined): void {
     this.#signals.set(handler, signals);
@@ -39,19 +30,21 @@ export class SignalListeners {
 
   /** Returns the listeners that the program or other libraries have for `signal`. */
   othersOf(signal: NodeJS.Signals): NodeJS.SignalsListener[] {
-    const own: unknown[] = [this.#listenerFor(signal).listener, this.#defaultInterrupt.listener];
+    const own: unknown[] = [
+      this.#listenerFor(signal).listener,
+      this.#defaultInterrupt.listener,
+      holders.listener,
+    ];
     return process.listeners(signal).filter((listener) => !own.includes(listener));
   }
 
-  /** Whether SIGINT is left to its other listeners. A call that names both signals makes SIGINT act like SIGTERM. */
+  /** Whether SIGINT is left to its other listeners. PM2, or a call that names both signals, makes it act like SIGTERM. */
   get #mustYield(): boolean {
-    return process.listenerCount("SIGINT") > 1 && !this.#hasCallFor("SIGINT", "SIGTERM");
-  }
-
-  #hasCallFor(...wanted: Signals): boolean {
-    return [...this.#signals.values()].some((named) =>
-      wanted.every((each) => named?.includes(each)),
-    );
+    const namesBoth = (named: Signals = []): boolean =>
+      named.includes("SIGINT") && named.includes("SIGTERM");
+    if (isUnderPm2() || [...this.#signals.values()].some(namesBoth)) return false;
+    const own: unknown[] = [this.#defaultInterrupt.listener, holders.listener];
+    return process.listeners("SIGINT").some((listener) => !own.includes(listener));
   }
 
   #listenerFor(signal: NodeJS.Signals): SharedListener {

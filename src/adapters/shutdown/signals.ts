@@ -2,27 +2,20 @@
 
 import asyncHooks from "node:async_hooks";
 import { constants } from "node:os";
-import { GossipError } from "../../base/core/errors.js";
-import { monotonicMs, nextTick } from "../../base/platform-timers.js";
+import { monotonicMs } from "../../base/platform-timers.js";
+import { processWide } from "../../base/process-wide.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
+import { ECHO_MS, exitWithSignal, ignoreEndedWait, isCtrlC } from "../../peer/process-end.js";
+import { Shutdown } from "../../peer/shutdown.js";
 import { checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
 import { ShutdownCall } from "./call.js";
 import { exitWatch } from "./early-exit.js";
-import { watchInterrupt } from "./lost-interrupt.js";
-import type { AnyServerOptions, ShutdownOptions } from "./options.js";
-import { olderShutdowns, processWide } from "./process-wide.js";
+import type { ShutdownOptions } from "./options.js";
 import { RunningRequests } from "./running-requests.js";
-import type { AnyServer } from "./server-closer.js";
-import { Shutdown } from "./shutdown.js";
 import { SignalListeners } from "./signal-listeners.js";
 
-/**
- * After a SIGINT has started the shutdown, any further signal within this many milliseconds is ignored instead of
- * ending the process. npm and `node --watch` forward Ctrl-C, so the process receives it twice.
- */
-const ECHO_MS = 500;
 /**
  * Another library may raise the shutdown signal again from a timer. Within this time of the first signal, the repeat is
  * suppressed, because the timer has probably only waited for a clean-up such as flushing logs. A later repeat is
@@ -36,16 +29,19 @@ const SHORTEST_WATCHDOG_MS = 1_500;
 const REMOVERS = Symbol.for("gossip.shutdown.removers");
 
 /** The running shutdowns in this process, each with its peer. The last to finish exits the process. */
-const shutdowns = processWide("shutdowns", () => new Map<Shutdown, PeerOrPromise>());
-const listeners = processWide("listeners", () => new SignalListeners());
+const shutdowns = processWide("shutdown.shutdowns", () => new Map<Shutdown, PeerOrPromise>());
+const listeners = processWide("shutdown.listeners", () => new SignalListeners());
 const runningRequests = new RunningRequests();
 /** The signal that `dropRepeat` is still to suppress. */
-const repeat = processWide<{ expected?: NodeJS.Signals | undefined }>("repeat", () => ({}));
+const repeat = processWide<{ expected?: NodeJS.Signals | undefined }>(
+  "shutdown.repeat",
+  () => ({}),
+);
 
 /**
  * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers, waits for running
  * requests and handlers, leaves the cluster, and ends the process with that signal. The peer's `gracePeriodMs` sets the
- * deadlines, and lets a store's last holder wait for a successor. A second signal ends that wait, and otherwise ends the
+ * deadlines. A store's last holder first waits for a successor. A second signal ends that wait, and otherwise ends the
  * process immediately. Several calls for one peer make one shutdown, with the longest `noticeMs`, all servers and every
  * callback. Returns a function that removes the signal listeners.
  *
@@ -59,15 +55,7 @@ const repeat = processWide<{ expected?: NodeJS.Signals | undefined }>("repeat", 
  *
  * @throws GossipError INVALID_OPTION
  */
-export function shutDownOnSignal(peer: PeerOrPromise, options?: ShutdownOptions): () => void;
-/** This overload also takes servers with `stop`, such as Bun's. */
-export function shutDownOnSignal(peer: PeerOrPromise, options?: AnyServerOptions): () => void;
-/** Repeats the first signature, because `Parameters` reads the last one. */
-export function shutDownOnSignal(peer: PeerOrPromise, options?: ShutdownOptions): () => void;
-export function shutDownOnSignal(
-  peer: PeerOrPromise,
-  options: ShutdownOptions<AnyServer> = {},
-): () => void {
+export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions = {}): () => void {
   const { signals = ["SIGTERM"] } = options;
   const areSignals = Array.isArray(signals) && signals.every((each) => each in constants.signals);
   checkOption("signals", areSignals, 'an array of names such as "SIGTERM"');
@@ -81,9 +69,9 @@ export function shutDownOnSignal(
   const onSignal = (signal: NodeJS.Signals): void => {
     if (monotonicMs() < echoUntilMs) return;
     if (shutdown !== undefined) {
-      const waiting = [...shutdowns.keys()].filter((each) => each.endSuccessorWait());
+      const waiting = [...shutdowns.keys()].filter((each) => each.skipSuccessorWait());
       if (waiting.length > 0) return;
-      exitWithSignal(signal, exit);
+      end(signal, exit);
     }
     // Save `process.exit` now, because the Next.js adapter replaces it during the shutdown.
     ({ exit } = process);
@@ -92,13 +80,15 @@ export function shutDownOnSignal(
       process.on("uncaughtException", ignoreEndedWait);
       dropRepeat(signal);
     }
-    shutdown = begin(call, call.peer ?? peer, () => exitWithSignal(signal, exit));
+    const own = begin(call, call.peer ?? peer, signal);
+    shutdown = own;
+    void own.ended.finally(() => {
+      if (shutdowns.delete(own) && shutdowns.size === 0) end(signal, exit);
+    });
   };
   listeners.add(onSignal, options.signals);
   requests?.retain(call);
-  const unwatch = options.signals === undefined ? watchInterrupt(call, listeners) : undefined;
   const remove = (): void => {
-    unwatch?.();
     listeners.delete(onSignal);
     if (shutdown === undefined) requests?.release(call);
   };
@@ -109,18 +99,13 @@ export function shutDownOnSignal(
 }
 
 /** Adds the call to the shutdown that this signal has begun for its peer, or begins that shutdown. */
-function begin(call: ShutdownCall, peer: PeerOrPromise, exit: () => void): Shutdown {
-  const [begun] = [...shutdowns].find(([each, of]) => each.takesCalls && of === peer) ?? [];
+function begin(call: ShutdownCall, peer: PeerOrPromise, signal: NodeJS.Signals): Shutdown {
+  const [begun] = [...shutdowns].find(([each, of]) => each.takesParts && of === peer) ?? [];
   begun?.add(call);
-  const shutdown = begun ?? new Shutdown(call);
+  if (begun !== undefined) return begun;
+  const shutdown = new Shutdown(call, { awaitsSuccessor: !isCtrlC(signal) });
   shutdowns.set(shutdown, peer);
-  const older = olderShutdowns();
-  older?.add(shutdowns);
-  void shutdown.ended.finally(() => {
-    if (!shutdowns.delete(shutdown) || shutdowns.size > 0) return;
-    older?.delete(shutdowns);
-    if (older?.isEmpty !== false) exit();
-  });
+  exitWatch.add(call, shutdown.ended);
   return shutdown;
 }
 
@@ -128,11 +113,7 @@ function begin(call: ShutdownCall, peer: PeerOrPromise, exit: () => void): Shutd
  * For a `sharedPeer` in development, removes the listeners of an earlier `shutDownOnSignal` call with the same signals
  * and number of servers. Such a repeated call comes from a hot-reloaded module.
  */
-function replaceEarlierCall(
-  peer: Peer,
-  options: ShutdownOptions<AnyServer>,
-  remove: () => void,
-): void {
+function replaceEarlierCall(peer: Peer, options: ShutdownOptions, remove: () => void): void {
   if (!new AdapterHost(peer).expectsReloads) return;
   const removers: Map<string, () => void> = Reflect.get(peer, REMOVERS) ?? new Map();
   Reflect.set(peer, REMOVERS, removers);
@@ -172,29 +153,8 @@ function isInTimerCallback(): boolean {
   return asyncHooks.executionAsyncResource().constructor?.name === "Timeout";
 }
 
-/**
- * Ignores the STOPPED and NOT_READY errors with which a shutdown rejects pending waits, such as `await peer.ready()`.
- * Uncaught, they would crash the process before it has saved its data.
- */
-function ignoreEndedWait(error: unknown): void {
-  if (error instanceof GossipError && ["STOPPED", "NOT_READY"].includes(error.code)) return;
-  if (process.listenerCount("uncaughtException") > 1) return;
-  process.removeListener("uncaughtException", ignoreEndedWait);
-  nextTick(() => {
-    throw error;
-  });
-}
-
-/**
- * Runs the `exit` listeners, and then kills the process with the signal. PID 1 cannot be killed that way, and exits
- * with 128 plus the signal number.
- */
-function exitWithSignal(signal: NodeJS.Signals, exit: typeof process.exit): never {
+function end(signal: NodeJS.Signals, exit: typeof process.exit): never {
   repeat.expected = undefined;
   exitWatch.stop();
-  process.once("exit", () => {
-    process.removeAllListeners(signal);
-    process.kill(process.pid, signal);
-  });
-  return exit(128 + constants.signals[signal]);
+  return exitWithSignal(signal, exit);
 }

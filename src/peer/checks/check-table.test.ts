@@ -12,7 +12,6 @@ test.each([
   ["no-seeds", 0, "GOSSIP_LISTEN", { ...UNSEEDED, isOnLoopback: true }],
   ["no-backup", 60_000, "at the start", onlyHolder()],
   ["no-backup", 60_000, "second replica", { ...onlyHolder(), isAlone: true }],
-  ["no-shutdown", 60_000, "shutDownOnSignal", { isSigtermUnhandled: true }],
   ["lost-signal", 0, "node directly", { launcher: "npm" }],
 ])("%s warns after %i ms, and its remedy says %s", (check, toleratedMs, remedy, facts) => {
   const failed = failedChecks({ ...REPLICA, ...facts });
@@ -26,7 +25,6 @@ test.each([
   ["a single process with a disk", { ...UNSEEDED, ...onlyHolder(), hasDataDir: true }],
   ["the only holder of an empty store", onlyHolder({ hasKeys: false })],
   ["the only holder of a cache", onlyHolder({ isEvicting: true })],
-  ["a caller without a shutdown", { stores: [], isSigtermUnhandled: true }],
 ])("%s passes every check", (_, facts) => {
   expect(failedChecks({ ...REPLICA, ...facts })).toEqual([]);
 });

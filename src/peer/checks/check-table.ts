@@ -17,11 +17,8 @@ export interface SetupFacts {
   readonly hasDataDir: boolean;
   readonly isAlone: boolean;
   readonly hasMetMember: boolean;
-  readonly isSigtermUnhandled: boolean;
   /** The name of process 1, if it is a package manager or a shell that has started this process. */
   readonly launcher: string | undefined;
-  /** The name of the program of `gossip run`, if it is a package manager or a shell. */
-  readonly programLauncher?: string | undefined;
   readonly stores: readonly HeldStore[];
 }
 
@@ -83,27 +80,7 @@ const CHECKS: Record<string, (facts: SetupFacts) => Iterable<Mistake>> = {
     }
   },
 
-  *"no-shutdown"({ stores, isSigtermUnhandled }) {
-    if (stores.length === 0 || !isSigtermUnhandled) return;
-    yield {
-      toleratedMs: 60_000,
-      problem:
-        "this peer holds a store, and nothing listens for SIGTERM, so a deploy ends it without a hand-over and can lose keys",
-      remedy: "call shutDownOnSignal(peer), from gossip/http",
-    };
-  },
-
-  *"lost-signal"({ launcher, programLauncher }) {
-    if (programLauncher !== undefined) {
-      yield {
-        subject: "program",
-        // A start script may prepare something before it replaces itself with exec.
-        toleratedMs: 10_000,
-        problem: `the program of gossip run is ${programLauncher}, which may not pass SIGTERM on, so a deploy can cut the application's running requests`,
-        remedy:
-          "name the application itself, as in gossip run -- node server.js, or start it with exec in a shell script",
-      };
-    }
+  *"lost-signal"({ launcher }) {
     if (launcher === undefined) return;
     yield {
       problem: `process 1 is ${launcher}, which may not pass SIGTERM on, so a deploy can kill this peer without a hand-over and lose keys`,
@@ -113,25 +90,16 @@ const CHECKS: Record<string, (facts: SetupFacts) => Iterable<Mistake>> = {
   },
 };
 
-/** The second case of `lost-signal`. Only `shutDownOnSignal` can detect it, and does so for any peer. */
-export const LOST_INTERRUPT: FailedCheck = {
-  check: "lost-signal",
-  subject: "SIGINT",
-  problem:
-    "PM2 stops this process with SIGINT, and another listener for that signal disables the default of shutDownOnSignal, so a reload skips the hand-over and can lose keys",
-  remedy: 'pass signals: ["SIGTERM", "SIGINT"] to shutDownOnSignal',
-};
-
 // Only `gossip doctor` and `gossip check` run the next three checks. A peer never logs warnings for them.
 export const SHARED_MACHINE = "shared-machine";
 export const ONE_MACHINE = "one-machine";
-export const NO_GRACE_PERIOD = "no-grace-period";
+export const NO_SUCCESSOR_WAIT = "no-successor-wait";
 
 export const CHECK_NAMES: readonly string[] = [
   ...Object.keys(CHECKS),
   SHARED_MACHINE,
   ONE_MACHINE,
-  NO_GRACE_PERIOD,
+  NO_SUCCESSOR_WAIT,
 ];
 
 export function failedChecks(facts: SetupFacts): FailedCheck[] {

@@ -45,27 +45,7 @@ test.each([
   ["a cache's only copy", [], { store: { rules: { whenFull: "evict" } } }],
   ["a second holder", [], { store: { directory: { holders: new Set([OWN, "other:1"]) } } }],
 ])("a peer with %s fails the checks %j", (_, expected, changes) => {
-  expect(checksOf({ ...changes, ignored: ["no-shutdown"] }).failed()).toEqual(expected);
-});
-
-test.each([
-  [0, true],
-  [1, false],
-])(
-  "with %i SIGTERM listeners, the check no-shutdown fails for a store's holder: %s",
-  (count, isFailing) => {
-    using _ = vi.spyOn(process, "listenerCount").mockReturnValue(count);
-    expect(checksOf({ store: {} }).failed().includes("no-shutdown")).toBe(isFailing);
-  },
-);
-
-test.each([
-  [[], 1],
-  [["lost-signal"], 0],
-])("with the ignored checks %j, a lost SIGINT is reported %i times", (ignored, count) => {
-  const { checks, failed, warn } = checksOf({ ignored });
-  checks.onInterruptLost();
-  expect([failed().length, warn.mock.calls.length]).toEqual([count, count]);
+  expect(checksOf(changes).failed()).toEqual(expected);
 });
 
 test("a peer that ignores the check shared-machine omits its machine id from its report", () => {

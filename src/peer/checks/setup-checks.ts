@@ -1,6 +1,5 @@
 // Runs the checks of the set-up on a running peer, and warns once of each mistake. It changes nothing about the peer.
 
-import { isMainThread } from "node:worker_threads";
 import { isLoopback, parseListenAddress } from "../../base/core/members/address.js";
 import { warnOnce } from "../../base/logger.js";
 import { printable } from "../../base/printable-text.js";
@@ -14,11 +13,10 @@ import {
   type FailedCheck,
   failedChecks,
   type HeldStore,
-  LOST_INTERRUPT,
   type SetupFacts,
   SHARED_MACHINE,
 } from "./check-table.js";
-import { findLauncher, launcherAt } from "./launcher.js";
+import { findLauncher } from "./launcher.js";
 import { machineId } from "./machine-id.js";
 
 /** The checks run once in each period, and the duration of a mistake is counted in periods. */
@@ -39,8 +37,8 @@ export interface SetupReport {
   readonly hasGoneAlone: boolean;
   readonly hasDataDir: boolean;
   readonly backedStores: readonly string[];
-  /** Releases up to 0.9.0 report neither this nor the later fields. */
-  readonly hasGracePeriod?: boolean | undefined;
+  /** Whether `successorWaitMs` is 0. */
+  readonly skipsSuccessorWait?: boolean | undefined;
   readonly ignoredChecks?: readonly string[] | undefined;
   /** The stores that the member has opened with `hold: false`. */
   readonly calledStores?: readonly string[] | undefined;
@@ -65,14 +63,11 @@ export class SetupChecks {
   readonly backedStores = new Set<string>();
   /** An agent runs no checks, and the doctor expects none of it. */
   isAgent = false;
-  /** The process that `gossip run` has started. */
-  programPid: number | undefined;
   readonly #peer: Checked;
   readonly #warned = new Set<string>();
   /** How long each current mistake has lasted. */
   #lastedMs = new Map<string, number>();
   #launcher: string | undefined;
-  #isInterruptLost = false;
   #cancel: (() => void) | undefined;
 
   constructor(peer: Checked) {
@@ -111,28 +106,21 @@ export class SetupChecks {
       hasGoneAlone: this.#peer.join.hasGoneAlone,
       hasDataDir,
       backedStores: [...this.backedStores].slice(0, MAX_REPORTED),
-      hasGracePeriod: this.#peer.setup.options.gracePeriodMs !== undefined,
+      skipsSuccessorWait: this.#peer.setup.options.successorWaitMs === 0,
       ignoredChecks: CHECK_NAMES.filter((check) => this.#isIgnored(check)),
       calledStores: called.slice(0, MAX_REPORTED).map(({ name }) => name),
     };
   }
 
-  /** Records that PM2's SIGINT starts no shutdown. `print` replaces the usual way to warn. */
-  onInterruptLost(print?: (message: string) => void): void {
-    this.#isInterruptLost = true;
-    if (this.#failed().includes(LOST_INTERRUPT)) this.#warn(LOST_INTERRUPT, print);
-  }
-
   #failed(): FailedCheck[] {
-    // A shutdown removes signal listeners and holders, which is no mistake.
-    if (this.#peer.shutdown.aborted) return [];
-    const failed = this.#isInterruptLost ? [LOST_INTERRUPT] : [];
+    // A shutdown removes holders, which is no mistake.
+    if (!this.#isEnabled || this.#peer.shutdown.aborted) return [];
     try {
-      if (this.#isEnabled) failed.push(...failedChecks(this.#facts()));
+      return failedChecks(this.#facts()).filter(({ check }) => !this.#isIgnored(check));
     } catch {
       // Reading the members throws if the thread of `detector: "worker"` has died, which stops the peer too.
+      return [];
     }
-    return failed.filter(({ check }) => !this.#isIgnored(check));
   }
 
   #isIgnored(check: string): boolean {
@@ -161,13 +149,12 @@ export class SetupChecks {
     }
   }
 
-  #warn(failure: FailedCheck, print?: (message: string) => void): void {
+  #warn(failure: FailedCheck): void {
     if (this.#warned.has(kindOf(failure))) return;
     this.#warned.add(kindOf(failure));
     const { check, problem, remedy } = failure;
     const message = printable(`check ${check}: ${problem}: ${remedy}`);
-    if (print === undefined) warnOnce(this.#peer.setup.options.logger, message);
-    else print(message);
+    warnOnce(this.#peer.setup.options.logger, message);
   }
 
   #facts(): SetupFacts {
@@ -181,10 +168,7 @@ export class SetupChecks {
       hasDataDir: options.dataDir !== undefined,
       isAlone: others !== "present",
       hasMetMember: others !== "none",
-      // A worker thread cannot see the listeners of the main thread, which receives the signals.
-      isSigtermUnhandled: isMainThread && process.listenerCount("SIGTERM") === 0,
       launcher: this.#launcher,
-      programLauncher: this.programPid === undefined ? undefined : launcherAt(this.programPid),
       stores: this.#heldStores(),
     };
   }

@@ -161,6 +161,7 @@ export const OPTIONS_SCHEMA = v.strictObject({
   ),
   aloneAfterMs: milliseconds(0, MAX_TIMER_MS),
   gracePeriodMs: milliseconds(1_000, MAX_TIMER_MS),
+  successorWaitMs: milliseconds(0, MAX_TIMER_MS),
   dev: v.optional(v.boolean("must be true or false")),
   oneOff: v.optional(v.boolean("must be true or false")),
   waitForSeeds: v.optional(v.boolean("must be true or false")),

@@ -8,6 +8,7 @@ import type { Limits as ResolvedLimits } from "../../base/core/limits.js";
 import {
   addressHint,
   bareIp,
+  isLoopback,
   parseAddress,
   parseListenAddress,
 } from "../../base/core/members/address.js";
@@ -195,11 +196,16 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly aloneAfterMs?: number | undefined;
   /**
-   * The time from the stop signal until the platform kills the process, which `GOSSIP_GRACE_PERIOD` sets. Default:
-   * unknown. From 1,000 to 2,147,483,647. All deadlines of `shutDownOnSignal` and `shutDown` follow from it, and a
-   * store's last holder uses it to wait for a successor.
+   * The time from the stop signal until the platform kills the process, which `GOSSIP_GRACE_PERIOD` sets. Default
+   * 30,000. From 1,000 to 2,147,483,647. All deadlines of a shutdown follow from it.
    */
   readonly gracePeriodMs?: number | undefined;
+  /**
+   * The longest time for which a store's last holder delays its shutdown for a successor, which `GOSSIP_SUCCESSOR_WAIT`
+   * sets. Default: as long as the grace period allows. Set it to 0 if your deploys stop all replicas before they start
+   * new ones.
+   */
+  readonly successorWaitMs?: number | undefined;
   /**
    * Development mode, which `GOSSIP_DEV` sets. Default false. The peer prints warnings, does not wait for other members
    * when it runs alone, and joins the other processes that use the same `dataDir`.
@@ -271,6 +277,7 @@ export interface ResolvedOptions {
   readonly ownsKeys: OwnsKeys;
   readonly aloneAfterMs: number | undefined;
   readonly gracePeriodMs: number | undefined;
+  readonly successorWaitMs: number | undefined;
   readonly isDev: boolean;
   readonly isOneOff: boolean;
   readonly waitForSeeds: boolean;
@@ -323,6 +330,7 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     ownsKeys: options.ownsKeys ?? "always",
     aloneAfterMs: options.aloneAfterMs,
     gracePeriodMs: options.gracePeriodMs,
+    successorWaitMs: options.successorWaitMs,
     isDev: options.dev ?? false,
     isOneOff: options.oneOff ?? false,
     waitForSeeds: options.waitForSeeds ?? false,
@@ -437,6 +445,10 @@ function checkAdvertiseAddress(options: PeerOptions): string | undefined {
 export function isUnspecified(address: string): boolean {
   const host = parseListenAddress(address)?.host;
   return host === "0.0.0.0" || (host !== undefined && /^[0:]*:[0:]*$/.test(host));
+}
+
+export function isOnLoopback(address: string): boolean {
+  return isLoopback(parseListenAddress(address)?.host ?? "");
 }
 
 function checkLimits(limits: ResolvedLimits, seeds: readonly unknown[]): void {

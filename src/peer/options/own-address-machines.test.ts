@@ -1,9 +1,13 @@
 // Tests the detection of the advertised address on machines with various network interfaces.
 
+import { writeFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { join } from "node:path";
 import { expect, test, vi } from "vitest";
+import { testFolder } from "../../../test/support/folder.js";
+import { writeSnapshot } from "../storage/snapshot-format.js";
 import { resolveOptions } from "./options.js";
-import { findOwnAddress } from "./own-address.js";
+import { withOwnAddress } from "./own-address.js";
 
 vi.mock("node:os", async (original) => ({ ...(await original()), networkInterfaces: vi.fn() }));
 
@@ -12,7 +16,7 @@ function setIps(...ips) {
 }
 
 /** Detects the address with a name server that knows no name. */
-function detect(options, warn = vi.fn()) {
+function resolve(options, warn = vi.fn()) {
   const logger = { debug() {}, info() {}, warn, error() {} };
   const given = {
     address: "0.0.0.0:7946",
@@ -21,8 +25,10 @@ function detect(options, warn = vi.fn()) {
     logger,
     ...options,
   };
-  return findOwnAddress(resolveOptions(given), true);
+  return withOwnAddress(resolveOptions(given), true);
 }
+
+const detect = async (...setup) => (await resolve(...setup)).advertiseAddress;
 
 test.each([
   ["a seed's name", ["127.0.0.1:7946", "host-2:7946"]],
@@ -41,6 +47,26 @@ test("a machine that gets no network starts on loopback after the wait, with a w
   const warn = vi.fn();
   expect(await detect({ seeds: ["host-2:7946"], aloneAfterMs: 1 }, warn)).toBe("127.0.0.1:0");
   expect(warn).toHaveBeenLastCalledWith({}, expect.stringContaining("advertises 127.0.0.1"));
+});
+
+test("the wait for a network counts towards aloneAfterMs", async () => {
+  setIps();
+  expect(await resolve({ seeds: ["host-2:7946"], aloneAfterMs: 1 })).toMatchObject({
+    aloneAfterMs: 0,
+  });
+});
+
+test("a peer with a data directory waits only briefly for a network, and then advertises its last address", async () => {
+  const dataDir = testFolder();
+  const snapshot = { generation: 1, version: 1, savedAt: 1, members: [] };
+  const text = writeSnapshot(snapshot, { cluster: "shop", address: "10.0.0.5:7946" }, 100_000);
+  writeFileSync(join(dataDir, "snapshot.json"), text);
+  setIps();
+  const seeds = ["host-2:7946"];
+  expect(await detect({ seeds, dataDir, aloneAfterMs: 0 })).toBe("10.0.0.5:0");
+  const warn = vi.fn(() => setIps("10.0.0.6"));
+  expect(await detect({ seeds, dataDir }, warn)).toBe("10.0.0.6:0");
+  expect(warn).toHaveBeenCalledWith({}, expect.stringContaining("up to 5000 ms"));
 });
 
 test("a machine without a network stops waiting once its seed source answers", async () => {

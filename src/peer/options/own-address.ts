@@ -13,7 +13,8 @@ import { AddressFilter } from "../../transport/connections/address-filter.js";
 import { sourcesOf } from "../../transport/dns/custom-lookup.js";
 import { NameResolver } from "../../transport/dns/name-resolver.js";
 import { askSource } from "../discovery/seed-source.js";
-import type { ResolvedOptions } from "./options.js";
+import { savedHost } from "../storage/saved-host.js";
+import { isUnspecified, type ResolvedOptions } from "./options.js";
 
 /** The timeout for querying the seed sources, and again for resolving host names. Both steps delay the start. */
 const TIMEOUT_MS = 3_000;
@@ -26,6 +27,8 @@ const MAX_TARGETS = 16;
 const NETWORK_WAIT_MS = 15_000;
 /** The same wait in production. After a power cut, a switch or a DHCP server may boot minutes later than the machine. */
 const PRODUCTION_NETWORK_WAIT_MS = 300_000;
+/** The same wait for a peer that knows its last address. Its stores may have to open without a network. */
+const KNOWN_ADDRESS_WAIT_MS = 5_000;
 const NETWORK_POLL_MS = 500;
 const NO_NETWORK = "this machine has no network address, and the seeds cannot be looked up";
 const PRIVATE_NETWORKS = [
@@ -51,19 +54,36 @@ export function isPrivateIp(ip: string): boolean {
 }
 
 /**
- * Detects the address to advertise. The result has port 0, which stands for the port that the peer listens on. With
+ * Fills in `advertiseAddress`. It has port 0, which stands for the port that the peer listens on. With
  * `mayWait`, a machine that starts before its network waits for an address, because a peer cannot change its own later.
  */
-export async function findOwnAddress(options: ResolvedOptions, mayWait: boolean): Promise<string> {
+export async function withOwnAddress(
+  options: ResolvedOptions,
+  mayWait: boolean,
+): Promise<ResolvedOptions> {
+  if (options.advertiseAddress !== undefined || !isUnspecified(options.address)) return options;
   const candidates = candidateIps(options);
   // A typical container has a single private address. That address is then the only choice, so skip looking up the
   // routes to the seeds.
   const isPlain = candidates.length === 1 && isPrivateIp(candidates[0]?.ip ?? "");
   const { routes = [], hasUnknownSeed = false } = isPlain ? {} : await routesToSeeds(options);
   const ip = chooseOwnIp(options.address, candidates, routes, hasOnlyLoopbackSeeds(options));
-  if (mayWait && candidates.length === 0 && hasUnknownSeed && (await waitForNetwork(options)))
-    return await findOwnAddress(options, false);
-  return formatAddress(ip, 0);
+  if (!mayWait || candidates.length > 0 || !hasUnknownSeed)
+    return { ...options, advertiseAddress: formatAddress(ip, 0) };
+  const lastHost = options.dataDir && (await savedHost(options.dataDir, options));
+  const beganAtMs = monotonicMs();
+  if (await waitForNetwork(options, lastHost !== undefined))
+    return await withOwnAddress(options, false);
+  const host = lastHost ?? ip;
+  const remedy = "restart it once the network is up, or set advertiseAddress (GOSSIP_ADVERTISE)";
+  const risk = isLoopback(host)
+    ? "which other machines cannot reach"
+    : "as in its last run. If the machine gets another address";
+  warnOnce(options.logger, `${NO_NETWORK}, so this peer advertises ${host}, ${risk}: ${remedy}`);
+  // No seed has answered during the wait, so that time counts.
+  const aloneAfterMs =
+    options.aloneAfterMs && Math.max(0, options.aloneAfterMs - (monotonicMs() - beganAtMs));
+  return { ...options, advertiseAddress: formatAddress(host, 0), aloneAfterMs };
 }
 
 function candidateIps(options: ResolvedOptions): OwnIp[] {
@@ -89,28 +109,21 @@ function hasOnlyLoopbackSeeds(options: ResolvedOptions): boolean {
 }
 
 /**
- * Resolves with true once the machine has an address to advertise, or the seeds can be looked up. Warns and resolves
- * with false if neither happens in time.
+ * Resolves with true once the machine has an address to advertise, or the seeds can be looked up. Resolves with false
+ * if neither happens in time.
  */
-async function waitForNetwork(options: ResolvedOptions): Promise<boolean> {
+async function waitForNetwork(options: ResolvedOptions, hasLastHost: boolean): Promise<boolean> {
   const { aloneAfterMs = Infinity, logger, signal } = options;
   const isProduction = process.env["NODE_ENV"] === "production";
-  const usualMs = isProduction ? PRODUCTION_NETWORK_WAIT_MS : NETWORK_WAIT_MS;
+  const firstRunMs = isProduction ? PRODUCTION_NETWORK_WAIT_MS : NETWORK_WAIT_MS;
+  const usualMs = hasLastHost ? KNOWN_ADDRESS_WAIT_MS : firstRunMs;
   // Do not wait if the caller passed an AbortSignal. It could time out during the wait, which would fail the start.
   const waitMs = signal === undefined ? Math.min(aloneAfterMs, usualMs) : 0;
   const endAtMs = monotonicMs() + waitMs;
   if (waitMs > 0)
     warnOnce(logger, `${NO_NETWORK}: the start waits up to ${waitMs} ms for the network`);
   do {
-    if (monotonicMs() >= endAtMs) {
-      const remedy =
-        "restart it once the network is up, or set advertiseAddress (GOSSIP_ADVERTISE)";
-      warnOnce(
-        logger,
-        `${NO_NETWORK}, so this peer advertises ${LOOPBACK}, which other machines cannot reach: ${remedy}`,
-      );
-      return false;
-    }
+    if (monotonicMs() >= endAtMs) return false;
     await new Promise<void>((resolve) => setTimer(resolve, NETWORK_POLL_MS));
   } while (candidateIps(options).length === 0 && (await routesToSeeds(options)).hasUnknownSeed);
   return true;

@@ -176,7 +176,13 @@ export const PEER_SETTINGS = {
   }),
   gracePeriod: duration({
     flag: "--grace-period <duration>",
-    description: "the time from the stop signal until the platform kills the process",
+    description:
+      "the time from the stop signal until the platform kills the process (default: 30s)",
+  }),
+  successorWait: duration({
+    flag: "--successor-wait <duration>",
+    description:
+      "how long a store's last holder waits for a successor (default: as the grace period allows)",
   }),
   oneOff: toggle({
     flag: "--one-off",
@@ -265,6 +271,7 @@ export function optionsOfSettings(settings: PeerSettings): PeerOptions {
     minMembers: settings.minMembers,
     aloneAfterMs: settings.aloneAfter,
     gracePeriodMs: settings.gracePeriod,
+    successorWaitMs: settings.successorWait,
     oneOff: settings.oneOff,
     ownerId: settings.ownerId,
     ownsKeys: settings.ownsKeys,

@@ -67,7 +67,7 @@ export interface SnapshotOwner {
 
 /** The result of parsing a snapshot. */
 export type SnapshotReading =
-  | { readonly type: "snapshot"; readonly snapshot: Snapshot }
+  | { readonly type: "snapshot"; readonly snapshot: Snapshot & SnapshotOwner }
   /**
    * The file is invalid. `fault` gives the reason as a phrase that follows the file name in a message, such as "is
    * damaged".

@@ -84,6 +84,20 @@ export class JournalKeeper {
     return replay.roster.ownId || id;
   }
 
+  /** Starts a journal for a store that has run without one. It begins with the copies that are in memory. */
+  async begin(): Promise<void> {
+    const id = await this.#folder.id();
+    const { segments } = await this.#folder.filesOf(this.#store.name);
+    // An earlier run's journal has not been removed yet, or the store has stopped meanwhile.
+    if (segments.length > 0 || this.#store.stage === "stopped") return;
+    this.#isClosed = false;
+    const opened = this.#continue(new JournalReplay(this.#folder, this.#loaded), [], id);
+    const { journal } = this;
+    this.#store.core.copies.logTo(journal);
+    for (const copy of localCopiesOf(this.#store)) if (journal) copy.logTo(journal);
+    await opened;
+  }
+
   /**
    * Closes the journal. First it writes a `keep` entry for each shard whose local copy is outdated. Library version
    * 0.4.0 drops a copy when it reads that entry, so it cannot mistake the copy for an up-to-date one.

@@ -27,6 +27,7 @@ export class StoreDisk {
   readonly #stranded: StrandedJournals;
   /** The sizes of the loaded snapshot files, which were saved at earlier stops, by name. */
   readonly #savedBytes = new Map<string, number>();
+  #isJournalTemporary = false;
 
   constructor(folder: StoreFolder, store: SavedStore) {
     this.#folder = folder;
@@ -74,6 +75,16 @@ export class StoreDisk {
   }
 
   /**
+   * Keeps a journal until the stop, although the store has none. The snapshot comes only at the end of a shutdown, and
+   * the platform may kill the process before that.
+   */
+  journalUntilStop(): void {
+    if (!this.isLoaded || this.journal !== undefined || this.#isJournalTemporary) return;
+    this.#isJournalTemporary = true;
+    this.#folder.queue(() => this.#keeper.begin().catch(() => {}));
+  }
+
+  /**
    * Cleans up the files of earlier runs when the journal is turned off or has failed at the start. If it is turned off,
    * all those files are removed. Otherwise the snapshot files are removed if the journal has recovered, and only marked
    * as outdated if it has not. Call this only after the shard copies have backups, because until then the files are
@@ -83,6 +94,7 @@ export class StoreDisk {
     this.#folder.queue(async () => {
       const files = await this.#folder.filesOf(this.#store.name).catch(() => undefined);
       const { saved = [], segments = [] } = files ?? {};
+      if (this.#isJournalTemporary) return;
       if (this.journal === undefined)
         return await this.#remove([...saved, this.#keeper.manifest.name, ...segments]);
       if (this.journal.isWhole) return await this.#remove(saved);
@@ -102,6 +114,7 @@ export class StoreDisk {
     const { clock } = this.#folder;
     const markStopped = (): Promise<void> => this.#keeper.markStopped();
     this.#folder.queue(() => this.#save());
+    if (this.#isJournalTemporary) return;
     // Ignore a failure to write the clean-shutdown marker. The next start then simply assumes that the process crashed.
     this.#folder.queue(() =>
       withTimeout(clock, saveTimeoutMs(0), undefined, markStopped).catch(() => {}),
@@ -161,6 +174,9 @@ export class StoreDisk {
       disk.replace(file, writeStoreFile(name, copies, clock), () => signal.throwIfAborted());
     try {
       await withTimeout(clock, timeoutMs, undefined, write);
+      if (!this.#isJournalTemporary) return;
+      const { segments } = await this.#folder.filesOf(name);
+      await this.#remove([this.#keeper.manifest.name, ...segments]);
     } catch (error) {
       if (lacksSpace(error) && this.journal?.makeRoom()) return await this.#save();
       const hasJournal = this.journal !== undefined && this.journal.fault === undefined;

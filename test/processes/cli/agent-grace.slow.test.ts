@@ -1,4 +1,4 @@
-// Tests the shutdown of an agent that knows its grace period.
+// Tests the shutdown of an agent that is the last holder of a store.
 
 import { expect, test } from "vitest";
 import { startAgent } from "../../support/agent.js";

@@ -110,7 +110,7 @@ describe("a running agent", () => {
     await first.says(`listed ${second.address}`);
     second.signal("SIGTERM");
     expect(await second.ended()).toBe(0);
-    await second.says(/^leaving because of SIGTERM: the others are told, within 5 s$/);
+    await second.says(/^leaving because of SIGTERM: the others are told, within 30 s$/);
     await second.says("ended");
     await eventually(async () => {
       const { stdout } = await gossip(["members", "--admin", first.admin]);

@@ -7,18 +7,11 @@ import { eventually } from "../../support/eventually.js";
 import { freePorts } from "../../support/hosts.js";
 import { startPeer } from "../../support/peers.js";
 
-const PRODUCTION = {
-  NODE_ENV: "production",
-  GOSSIP_GRACE_PERIOD: "30s",
-  // The test process has no listener for SIGTERM.
-  GOSSIP_IGNORE_CHECKS: "no-shutdown",
-};
-
 /** Starts a replica on each machine, and returns the variables of the first. */
 async function replicas(machines, changes = {}) {
   const addresses = (await freePorts(machines.length)).map((port) => `127.0.0.1:${port}`);
   const variables = machines.map((machine, index) => ({
-    ...PRODUCTION,
+    NODE_ENV: "production",
     GOSSIP_LISTEN: addresses[index],
     GOSSIP_SEEDS: addresses[0],
     GOSSIP_METADATA: `machine=${machine}`,
@@ -42,9 +35,11 @@ test("after a crash, four concurrent runs of `gossip check` pass with a note, bu
   expect(await gossip(["doctor", "--join"], { env })).toMatchObject({ code: 1 });
 });
 
-test("`gossip check` fails for a shared machine or a missing grace period, which the doctor only notes", async () => {
-  const { env } = await replicas(["a", "a"], { GOSSIP_GRACE_PERIOD: undefined });
-  const risks = ["one-machine", "no-grace-period", "no-grace-period"].map((check) => ({ check }));
+test("`gossip check` fails for a shared machine or a skipped wait for a successor, which the doctor only notes", async () => {
+  const { env } = await replicas(["a", "a"], { GOSSIP_SUCCESSOR_WAIT: "0s" });
+  const risks = ["one-machine", "no-successor-wait", "no-successor-wait"].map((check) => ({
+    check,
+  }));
   const check = await gossip(["check", "--json"], { env });
   expect([check.code, JSON.parse(check.stdout).findings]).toMatchObject([1, risks]);
   const doctor = await gossip(["doctor", "--join", "--strict", "--json"], { env });

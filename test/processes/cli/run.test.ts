@@ -5,6 +5,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
+import { statOf } from "../../../src/agent/cli/run/process-group.js";
 import { start } from "../../support/child.js";
 import { gossip } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
@@ -12,7 +13,6 @@ import { testFolder } from "../../support/folder.js";
 import { freePorts } from "../../support/hosts.js";
 import { needsLinux, needsPosix } from "../../support/platform.js";
 
-const SLOW = { tags: "slow" };
 const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
 const GOSSIP = [process.execPath, pathOf("../../../dist/cli/main.js")];
 const PROGRAM = [process.execPath, pathOf("redis-program.js")];
@@ -27,8 +27,8 @@ function launch({ env, cwd }, [file, ...args] = [...GOSSIP, "run", "--", ...PROG
     child.write(`${line}\n`);
     return child.lines.next();
   };
-  const exit = () => {
-    child.write("exit\n");
+  const exit = (code = 7) => {
+    child.write(`exit ${code}\n`);
     return child.ended;
   };
   const warns = (text) => eventually(() => expect(child.stderr).toContain(text));
@@ -49,6 +49,9 @@ async function replicaSetups(count, env = {}) {
   }));
 }
 
+const run = (...words) => [...GOSSIP, "run", "--", ...words];
+const hasEnded = (pid) => eventually(() => expect(["Z", ""]).toContain(statOf(pid)[0]));
+
 test("the arguments, the streams and the exit code pass through, even without --", async () => {
   needsPosix("signals and sh");
   const words = ["sh", "-c", 'cat; printf "%s|" "$@"; exit 7', "sh", "--version", "$HOME x"];
@@ -56,31 +59,92 @@ test("the arguments, the streams and the exit code pass through, even without --
   expect(ended).toEqual({ code: 7, stdout: "in|--version|$HOME x|", stderr: "" });
 });
 
-test("the program gets signals, and can use Redis until it ends", async () => {
-  needsPosix("signals and sh");
-  const replica = await started(inDev());
-  for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"]) {
-    replica.kill(signal);
+test("the program gets every signal once, and a stop signal to the command's group too", async () => {
+  needsLinux("the command setsid of util-linux");
+  const replica = await started(inDev(), ["setsid", ...run(...PROGRAM)]);
+  for (const signal of ["SIGHUP", "SIGTERM", "SIGQUIT", "SIGINT"]) {
+    process.kill(-replica.process.pid, signal);
     expect(await replica.lines.next()).toBe(signal);
+    expect(await replica.ask("PING")).toBe("PONG");
   }
-  expect(await replica.ask("INCR count")).toBe("1");
   expect(await replica.exit()).toMatchObject({ code: 7, stderr: "" });
 });
 
-test("the command ends with the signal that has ended the program", SLOW, async () => {
-  needsPosix("signals and sh");
-  const replica = launch(inDev(), [...GOSSIP, "run", "--", "sh", "-c", "kill -HUP $$"]);
-  expect(await replica.ended).toMatchObject({ signal: "SIGHUP" });
+test("the program keeps Redis until it has ended, even beyond the grace period", async () => {
+  needsPosix("signals");
+  const { env, cwd } = inDev();
+  const replica = await started({ env: { ...env, GOSSIP_GRACE_PERIOD: "1s" }, cwd });
+  replica.kill("SIGTERM");
+  expect(await replica.lines.next()).toBe("SIGTERM");
+  await replica.ask("SET period running PX 1000");
+  await eventually(async () => expect(await replica.ask("GET period")).toBe("null"));
+  expect(await replica.exit()).toMatchObject({ code: 7, stderr: "" });
 });
 
-test("a missing program gives 127, and one that cannot be executed 126", SLOW, async () => {
+test.each([
+  ["a shell", "SIGTERM", ["sh", "-c", '"$@"; exit', "sh"]],
+  ["a shell", "SIGINT", ["sh", "-c", '"$@"; exit', "sh"]],
+  [
+    "a launcher that passes no signal on",
+    "SIGTERM",
+    [
+      process.execPath,
+      "-e",
+      'child_process.spawn(process.argv[1], process.argv.slice(2), { stdio: "inherit" })',
+    ],
+  ],
+])(
+  "a server behind %s gets %s once, and keeps Redis until it has ended",
+  async (_, signal, launcher) => {
+    needsLinux("/proc");
+    const replica = await started(inDev(), run(...launcher, ...PROGRAM));
+    replica.kill(signal);
+    expect(await replica.lines.next()).toBe(signal);
+    expect(await replica.ask("INCR count")).toBe("1");
+    expect((await replica.exit()).stdout.match(/SIG\w+/g)).toEqual([signal]);
+  },
+);
+
+test("a server behind npm start gets the stop signal once", async () => {
+  needsLinux("/proc");
+  const setup = inDev();
+  const scripts = { start: `exec ${PROGRAM.join(" ")}` };
+  writeFileSync(join(setup.cwd, "package.json"), JSON.stringify({ scripts }));
+  const replica = await started(setup, run("npm", "--no-update-notifier", "--silent", "start"));
+  replica.kill("SIGTERM");
+  expect(await replica.lines.next()).toBe("SIGTERM");
+  expect(await replica.ask("INCR count")).toBe("1");
+  expect((await replica.exit()).stdout.match(/SIG\w+/g)).toEqual(["SIGTERM"]);
+});
+
+test("the command leaves no process running, whether its program ends or it is killed", async () => {
+  needsLinux("/proc");
+  const { stdout } = await gossip(["run", "sh", "-c", "sleep 600 & echo $!"], inDev());
+  await hasEnded(Number(stdout));
+  const replica = launch(inDev(), run("sh", "-c", "sleep 600 & echo $!; wait"));
+  const pid = Number(await replica.lines.next());
+  replica.kill("SIGKILL");
+  await hasEnded(pid);
+});
+
+test.each([
+  ["HUP", { signal: "SIGHUP" }],
+  ["ABRT", { code: 134 }],
+  ["34", { code: 162 }],
+])("if the signal %s kills the program, the command ends with %j", async (signal, ending) => {
+  needsLinux("real-time signals");
+  const replica = launch(inDev(), run("sh", "-c", `kill -${signal} $$`));
+  expect(await replica.ended).toMatchObject(ending);
+});
+
+test("a missing program gives 127, and one that cannot be executed 126", async () => {
   needsPosix("signals and sh");
   const missing = await gossip(["run", "--", "no-such-program"], inDev());
   expect(missing).toMatchObject({ code: 127, stderr: expect.stringContaining("no-such-program") });
   expect(await gossip(["run", "--", testFolder()], inDev())).toMatchObject({ code: 126 });
 });
 
-test("Ctrl-C in a terminal reaches the program once", SLOW, async () => {
+test("Ctrl-C in a terminal reaches the program once", async () => {
   needsLinux("the command script of util-linux");
   const words = [...GOSSIP, "run", "--", ...PROGRAM];
   const line = `exec ${words.map((word) => `'${word}'`).join(" ")}`;
@@ -96,7 +160,7 @@ test("Ctrl-C in a terminal reaches the program once", SLOW, async () => {
   expect([code, stdout.match(/SIGINT/g)]).toEqual([7, ["SIGINT"]]);
 });
 
-test("with GOSSIP_DEV, the keys last between runs", SLOW, async () => {
+test("with GOSSIP_DEV, the keys last between runs", async () => {
   const setup = inDev();
   for (const count of ["1", "2"]) {
     const replica = await started(setup);
@@ -105,13 +169,13 @@ test("with GOSSIP_DEV, the keys last between runs", SLOW, async () => {
   }
 });
 
-test("two runs without settings work side by side, and warn of nothing", SLOW, async () => {
+test("two runs without settings work side by side, and warn of nothing", async () => {
   const replicas = await Promise.all([started({}), started({})]);
   for (const replica of replicas) expect(await replica.ask("INCR count")).toBe("1");
   for (const replica of replicas) expect(await replica.exit()).toMatchObject({ stderr: "" });
 });
 
-test("a taken Redis port and a replaced REDIS_URL are reported", SLOW, async () => {
+test("a taken Redis port and a replaced REDIS_URL are reported", async () => {
   const [port] = await freePorts(1);
   const server = createServer().listen(port, "127.0.0.1");
   onTestFinished(() => void server.close());
@@ -131,65 +195,99 @@ test("a taken Redis port and a replaced REDIS_URL are reported", SLOW, async () 
   expect(replica.stderr).not.toContain("secret");
 });
 
-test("a start that waits for its seeds says so, and a signal ends it", SLOW, async () => {
+test("NODE_OPTIONS=--inspect gives the program the inspector's port", async () => {
+  const [port] = await freePorts(1);
+  const { env, cwd } = inDev();
+  const setup = { env: { ...env, NODE_OPTIONS: `--inspect=127.0.0.1:${port}` }, cwd };
+  const { stdout } = await gossip(["run", process.execPath, "-p", "inspector.url()"], setup);
+  expect(stdout).toContain(`ws://127.0.0.1:${port}/`);
+});
+
+test("the command reads its own --env-file, and refuses settings that only its program would read", async () => {
+  const setup = inDev();
+  writeFileSync(join(setup.cwd, ".env"), "\uFEFFGOSSIP_REDIS_PASSWORD_FILE=password\r\n");
+  writeFileSync(join(setup.cwd, "password"), "secret\n");
+  const program = ["--", process.execPath, "--env-file=.env", "-p", "process.env.REDIS_PASSWORD"];
+  const refused = await gossip(["run", ...program], setup);
+  expect(refused).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("run --env-file .env"),
+  });
+  const read = await gossip(["run", "--env-file", ".env", ...program], setup);
+  expect(read).toMatchObject({ code: 0, stdout: "secret\n" });
+});
+
+test("a start that waits for its seeds says so, and a signal ends it", async () => {
   needsPosix("signals and sh");
   const [, second] = await replicaSetups(2);
   const replica = launch(second);
-  await replica.warns("the program has not started, because this peer waits for its seeds");
+  await replica.warns("gossip: the program starts once another replica answers");
   replica.kill("SIGTERM");
   expect(await replica.ended).toMatchObject({ signal: "SIGTERM", stdout: "" });
 });
 
-test(
-  "a last holder's program gets its signal only once a successor has the keys",
-  SLOW,
-  async () => {
-    needsPosix("signals and sh");
-    const [first, second] = await replicaSetups(2, { GOSSIP_GRACE_PERIOD: "90s" });
-    const old = await started(first);
-    await old.ask("INCR count");
-    old.kill("SIGTERM");
-    const successor = await started(second);
-    expect(await old.ask("INCR count")).toBe("2");
-    expect(await old.lines.next()).toBe("SIGTERM");
-    await old.exit();
-    expect(await successor.ask("INCR count")).toBe("3");
-    // A program that ends by itself waits for no successor, which would outlast this test.
-    expect(await successor.exit()).toMatchObject({ code: 7 });
-  },
-);
+/** The variables of a replica that has seeds, and starts without waiting for them. */
+async function soleReplica(env = {}) {
+  const [setup] = await replicaSetups(1, {
+    GOSSIP_ALONE_AFTER: "0s",
+    GOSSIP_GRACE_PERIOD: "1h",
+    ...env,
+  });
+  return setup;
+}
 
-test(
-  "at the grace period's deadline the command warns, and still waits for the program",
-  SLOW,
-  async () => {
-    needsPosix("signals and sh");
-    const { env, cwd } = inDev();
-    const replica = await started({ env: { ...env, GOSSIP_GRACE_PERIOD: "2s" }, cwd });
-    replica.kill("SIGTERM");
-    await replica.warns("the program still runs after SIGTERM");
-    expect(await replica.lines.next()).toBe("SIGTERM");
-    await eventually(async () => expect(await replica.ask("INCR count")).toMatch(/Error/));
-    expect(await replica.exit()).toMatchObject({ code: 7 });
-  },
-);
-
-test("gossip check inspects gossip run replicas, even without NODE_ENV", SLOW, async () => {
-  needsLinux("/proc");
-  const [first, second] = await replicaSetups(2, { GOSSIP_GRACE_PERIOD: "50s" });
-  const [, third] = await replicaSetups(2, { GOSSIP_SEEDS: first.env.GOSSIP_LISTEN });
-  await started(first);
-  await started(second);
-  expect(await gossip(["check"], first)).toMatchObject({ code: 0 });
-
-  await started(third, [...GOSSIP, "run", "--", "sh", "-c", '"$@"; exit', "sh", ...PROGRAM]);
-  const { code, stdout } = await gossip(["check", "--timeout", "1s"], first);
-  expect(code).toBe(1);
-  expect(stdout).toContain("no-grace-period");
-  expect(stdout).toContain("the program of gossip run is sh");
+test("a replica with seeds and no data directory starts a failed program again, and keeps the keys", async () => {
+  const [port] = await freePorts(1);
+  const replica = await started(await soleReplica({ GOSSIP_ADMIN: `127.0.0.1:${port}` }));
+  await replica.ask("INCR count");
+  expect(await replica.ask("exit 1")).toMatch(/^started/);
+  expect(await replica.ask("INCR count")).toBe("2");
+  expect(replica.stderr).toContain("the program has failed with 1, and starts again");
+  const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+  expect(metrics).toMatch(/^gossip_program_restarts_total\S* 1$/m);
+  // A program that succeeds ends the command, which waits for no successor.
+  expect(await replica.exit(0)).toMatchObject({ code: 0 });
 });
 
-test("a nested run and a one-off run share the replica's keys", SLOW, async () => {
+test("a second signal ends a last holder's wait, and the program gets only one", async () => {
+  needsPosix("signals");
+  const replica = await started(await soleReplica());
+  await replica.ask("INCR count");
+  replica.kill("SIGQUIT");
+  await replica.warns("waits for a successor");
+  expect(await replica.ask("INCR count")).toBe("2");
+  replica.kill("SIGQUIT");
+  expect(await replica.lines.next()).toBe("SIGQUIT");
+  const { code, stdout } = await replica.exit();
+  expect([code, stdout.match(/SIG\w+/g)]).toEqual([7, ["SIGQUIT"]]);
+});
+
+test("a last holder's program gets its signal only once a successor has the keys", async () => {
+  needsPosix("signals");
+  const [first, second] = await replicaSetups(2, {
+    GOSSIP_ALONE_AFTER: "0s",
+    GOSSIP_GRACE_PERIOD: "1h",
+  });
+  const old = await started(first);
+  await old.ask("INCR count");
+  old.kill("SIGTERM");
+  const successor = await started(second);
+  expect(await old.ask("INCR count")).toBe("2");
+  // The old replica goes on serving while the platform moves its traffic. A second signal ends that wait too.
+  old.kill("SIGTERM");
+  expect(await old.lines.next()).toBe("SIGTERM");
+  await old.exit();
+  expect(await successor.ask("INCR count")).toBe("3");
+});
+
+test("gossip check inspects gossip run replicas, even without NODE_ENV", async () => {
+  const [setup] = await replicaSetups(1, { GOSSIP_ALONE_AFTER: "0s" });
+  await (await started(setup)).ask("INCR count");
+  const { code, stdout } = await gossip(["check", "--timeout", "100ms"], setup);
+  expect([code, stdout]).toEqual([1, expect.stringContaining("no-backup")]);
+});
+
+test("a nested run and a one-off run share the replica's keys", async () => {
   const [redisPort] = await freePorts(1);
   const variables = { GOSSIP_REDIS: `127.0.0.1:${redisPort}`, GOSSIP_DATA_DIR: testFolder() };
   const [setup] = await replicaSetups(1, variables);

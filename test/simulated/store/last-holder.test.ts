@@ -1,24 +1,24 @@
 // Tests how the last holder of a store passes its keys to a successor that is only just starting.
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Simulator } from "../../../src/simulator/index.js";
 import { settle } from "../support/settle.js";
 import { range, SHARDS } from "./cluster.js";
 
 const KEYS = range(50).map((index) => `key-${index}`);
-const open = ({ peer }, options = {}) =>
-  peer.runtime.features.stores.open("s", { onError() {}, ...options }, SHARDS);
+const open = ({ peer }, options = {}, shardCount = SHARDS) =>
+  peer.runtime.features.stores.open("s", { onError() {}, ...options }, shardCount);
 
 /** Starts `count` holders and fills their store. One more peer is left to be their successor. */
-async function holders(count, { storeOptions, ...options } = {}) {
+async function holders(count, { storeOptions, shardCount, keys = KEYS, ...options } = {}) {
   const sim = new Simulator({ seed: 1, peers: count + 1, start: "stopped", ...options });
   const olds = sim.peers.slice(0, count);
   const next = sim.peers[count];
   const seeds = [olds[0].address];
   for (const old of olds) sim.restart(old, { seeds });
-  const stores = olds.map((old) => open(old, storeOptions));
+  const stores = olds.map((old) => open(old, storeOptions, shardCount));
   await settle(sim, Promise.all(stores.map((store) => store.ready())));
-  await settle(sim, Promise.all(KEYS.map((key) => stores[0].set(key, new Uint8Array(10_000)))));
+  await settle(sim, Promise.all(keys.map((key) => stores[0].set(key, new Uint8Array(10_000)))));
   for (const { peer } of olds) void peer.cordon("it shuts down", { untilRestart: true });
   await sim.runForAsync(1_000);
   const keptCount = async () => {
@@ -53,7 +53,7 @@ test.each([1, 3])(
     const { sim, olds, next, start, keptCount } = await holders(count);
     let waitingCount = count;
     const ended = olds.map(async ({ peer }) => {
-      await peer.runtime.awaitSuccessor(new AbortController(), 5_000);
+      await peer.runtime.awaitSuccessor(new AbortController().signal, 5_000);
       waitingCount -= 1;
       sim.crash(sim.peerAt(peer.address));
     });
@@ -71,14 +71,13 @@ test.each([1, 3])(
 test.each([
   ["for 5 s more", 5_000, () => {}],
   ["until its deadline", 0, (_, over) => over.abort()],
-  ["until a second signal", 0, ({ runtime }) => runtime.features.stores.endSuccessorWait()],
 ])(
   "after its successor has taken the shards, a last holder delays its shutdown %s",
   async (_, expectedMs, interrupt) => {
     const { sim, olds, next, start } = await holders(1);
     const [{ peer }] = olds;
     const over = new AbortController();
-    const served = peer.runtime.awaitSuccessor(over, 5_000);
+    const served = peer.runtime.awaitSuccessor(over.signal, 5_000);
     const endedAtMs = served.then(() => sim.nowMs);
     start();
     open(next);
@@ -94,24 +93,58 @@ test.each([
   },
 );
 
-test("a sole holder's keys depend on its graceful leave until a starting member has opened the store", async () => {
-  const optionsOf = (index) => (index === 1 ? { ready: "manual" } : undefined);
-  const { sim, olds, next, start } = await holders(1, { optionsOf });
-  const { stores } = olds[0].peer.runtime.features;
-  start();
-  await sim.runForAsync(3_000);
-  expect(stores.dependOnLeave).toBe(true);
-  open(next);
-  await sim.runForAsync(1_000);
-  expect(stores.dependOnLeave).toBe(false);
-});
+test.each([
+  ["has keys", 3, KEYS],
+  ["is empty", 0, []],
+])(
+  "if three holders of a store with one shard shut down, and it %s, %i of them wait",
+  async (_, expected, keys) => {
+    const { sim, olds, next, start } = await holders(3, { shardCount: 1, keys });
+    let waitingCount = olds.length;
+    const left = olds.map(async ({ peer }) => {
+      await peer.runtime.awaitSuccessor(new AbortController().signal);
+      waitingCount -= 1;
+      await peer.leave();
+    });
+    await sim.runForAsync(10_000);
+    expect(waitingCount).toBe(expected);
+    start();
+    open(next, {}, 1);
+    await settle(sim, Promise.all(left));
+  },
+);
+
+test.each([
+  ["is killed", ({ sim, olds }) => sim.crash(olds[0])],
+  ["leaves", ({ sim, olds }) => settle(sim, olds[0].peer.leave())],
+])(
+  "a last holder with a disk but no journal keeps its latest keys if it %s after a long wait",
+  async (_, end) => {
+    const onError = vi.fn();
+    const storeOptions = { journal: false, onError };
+    const cluster = await holders(1, { storeOptions, options: { dataDir: "disk" } });
+    const {
+      sim,
+      olds: [old],
+    } = cluster;
+    old.peer.runtime.features.stores.saveLastCopies();
+    await sim.runForAsync(1_000);
+    await settle(sim, open(old, storeOptions).delete(KEYS[0]));
+    await end(cluster);
+    sim.restart(old, { seeds: [] });
+    const store = open(old, storeOptions);
+    const values = await settle(sim, Promise.all(KEYS.map((key) => store.get(key))));
+    expect(values.map(Boolean)).toEqual(KEYS.map((_, index) => index > 0));
+    expect(onError).not.toHaveBeenCalled();
+  },
+);
 
 test("a holder that becomes the last holder late in its shutdown still waits for a successor", async () => {
   const { sim, olds, next, start, keptCount } = await holders(2);
   const [first, second] = olds.map(({ peer }) => peer);
   second.uncordon();
   await sim.runForAsync(1_000);
-  await settle(sim, first.runtime.awaitSuccessor(new AbortController()));
+  await settle(sim, first.runtime.awaitSuccessor(new AbortController().signal));
   await settle(sim, second.cordon("it shuts down"));
   const left = first.leave();
   await sim.runForAsync(20_000);
@@ -131,6 +164,6 @@ test.each([
   const [{ peer }] = olds;
   await settle(sim, Promise.resolve(prepare(peer)));
   const beganAtMs = sim.nowMs;
-  await peer.runtime.awaitSuccessor(new AbortController());
+  await peer.runtime.awaitSuccessor(new AbortController().signal);
   expect(sim.nowMs).toBe(beganAtMs);
 });

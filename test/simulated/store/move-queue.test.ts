@@ -1,7 +1,6 @@
 // Tests which moves wait in a peer's queue.
 
 import { expect, test, vi } from "vitest";
-import { AdapterHost } from "../../../src/peer/adapter-host.js";
 import { Simulator } from "../../../src/simulator/index.js";
 import { MoveQueue } from "../../../src/store/core/holder/move-queue.js";
 import { ShardReplicas } from "../../../src/store/core/holder/shard-replicas.js";
@@ -31,7 +30,7 @@ async function start({ peers = 2, maxBytes = 64_000_000, idleMs = 2_000, bytes =
 
 const cordon = (peer) => peer.cordon();
 function shutDownAtOnce(peer) {
-  new AdapterHost(peer).beginShutdown(0);
+  peer.runtime.noticeMs = 0;
   return peer.cordon();
 }
 

@@ -306,8 +306,6 @@ const HIDDEN_SERVER = `
     await once(process.stdin, "data");
     response.end(await orders.get("ada"));
   }).listen(0, "127.0.0.1", () => console.log(server.address().port));
-  const { handOver } = peer;
-  peer.handOver = () => handOver.call(peer).then(() => console.log("handed over"));
   shutDownOnSignal(peer, { noticeMs: 1, timeoutMs: 600_000 });
 `;
 
@@ -322,7 +320,6 @@ test("without the servers option, shutDownOnSignal lets a running HTTP request f
   const answer = fetch(url);
   await child.lines.next((line) => line === "asked");
   child.kill("SIGTERM");
-  await child.lines.next((line) => line === "handed over");
   const [{ shards }] = other.storeStats();
   await expect.poll(() => other.storeStats()[0].own.heldShards).toBe(shards);
   const later = await fetch(`${url}/later`);
@@ -331,20 +328,6 @@ test("without the servers option, shutDownOnSignal lets a running HTTP request f
   expect(await (await answer).text()).toBe("tea");
   expect(await child.ended).toMatchObject({ signal: "SIGTERM" });
   await expect(stream.text()).rejects.toThrow();
-});
-
-test("shutDownOnSignal without the servers option transfers a store's only copy to another member, even if an HTTP request never ends", {
-  tags: "slow",
-}, async () => {
-  needsPosix("signals");
-  const heir = await startPeer();
-  const argv = ["--input-type=module", "--eval", HIDDEN_SERVER, heir.address];
-  await using child = startNode(argv, { cwd: PACKAGE });
-  fetch(`http://127.0.0.1:${await child.lines.next()}`).catch(() => {});
-  await child.lines.next((line) => line === "asked");
-  child.kill("SIGTERM");
-  expect(await child.ended).toMatchObject({ signal: "SIGTERM" });
-  expect(await heir.store("orders").get("ada")).toBe("tea");
 });
 
 test("repeated shutDownOnSignal calls share one listener per signal, and the onShutdown of each call runs unless it was removed", async () => {
@@ -449,37 +432,65 @@ test("a crash during a shutdown is not blamed on process.exit", { tags: "slow" }
   expect(stderr).not.toContain("GossipWarning");
 });
 
-const LOST_SIGNAL = /^GossipWarning: check lost-signal: .*SIGINT.*\n$/;
+/** A listener like signal-exit's, which raises the signal again only if no other listener is left. */
+const TIDY = (signal) => `process.on("${signal}", function tidy() {
+  if (process.listenerCount("${signal}") === 1) process.off("${signal}", tidy).kill(process.pid, "${signal}");
+})`;
+
+test("under PM2, SIGINT starts the shutdown although it has another listener", async () => {
+  const code = `shutDownOnSignal(peer, { noticeMs: 0, onShutdown: () => console.log("down") }); ${TIDY("SIGINT")}`;
+  expect(await endOf(code, "SIGINT", { pm_id: "0" })).toMatchObject({ stdout: "down\n" });
+});
+
+/** Starts a store's only holder, which does not call shutDownOnSignal, beside a member that could inherit its keys. */
+async function startPlainHolder(code: string, env = {}) {
+  needsPosix("signals");
+  const other = await startPeer();
+  const program = `
+    import { Peer } from "gossip";
+    const peer = await Peer.start({ address: "127.0.0.1:0", seeds: ["${other.address}"] });
+    const sessions = peer.store("sessions");
+    ${code};
+    await sessions.set("ada", true);
+    console.log(peer.address);
+    while (true) await sessions.get("ada").then(() => new Promise(setImmediate));`;
+  const child = startNode(["--input-type=module", "--eval", program], { cwd: PACKAGE, env });
+  onTestFinished(() => child.stop());
+  return { other, child, address: await child.lines.next() };
+}
 
 testEach({
-  quick: [["warns at the signal under PM2", "", { pm_id: "0" }, LOST_SIGNAL]],
-  slow: [
-    [
-      "warns before the signal under PM2",
-      'await new Promise((resolve) => process.once("warning", resolve))',
-      { pm_id: "0" },
-      /^\(node:\d+\) GossipWarning: check lost-signal(?!.*lost-signal)/s,
-    ],
-    [
-      "is silent if a call names SIGINT",
-      'shutDownOnSignal(peer, { noticeMs: 0, signals: ["SIGINT"] })',
-      { pm_id: "0" },
-      /^$/,
-    ],
-    ["is silent without PM2", "", {}, /^$/],
+  quick: [
+    ["SIGINT", "no listener", ""],
+    ["SIGTERM", "a listener that raises it again", TIDY("SIGTERM")],
   ],
-})(
-  "beside a SIGINT listener like signal-exit's, shutDownOnSignal %s",
-  async (_, more, env, said) => {
-    const code = `
-    shutDownOnSignal(peer);
-    process.on("SIGINT", function tidy() {
-      if (process.listenerCount("SIGINT") === 1) process.off("SIGINT", tidy).kill(process.pid, "SIGINT");
-    });
-    ${more}`;
-    expect((await endOf(code, "SIGINT", env)).stderr).toMatch(said);
-  },
-);
+  slow: [["SIGTERM", "no listener", ""]],
+})("a holder leaves before it ends on %s with %s", async (signal, _, code) => {
+  const { other, child } = await startPlainHolder(code);
+  child.kill(signal);
+  expect(await child.ended).toMatchObject({ signal, stderr: "" });
+  expect(await other.store("sessions").get("ada")).toBe(true);
+});
+
+test("in production, a last holder without shutDownOnSignal waits for a successor", {
+  tags: "slow",
+}, async () => {
+  const { other, child } = await startPlainHolder("", { NODE_ENV: "production" });
+  child.kill("SIGTERM");
+  await expect.poll(() => child.stderr).toContain("waits for a successor");
+  const sessions = other.store("sessions");
+  expect(await child.ended).toMatchObject({ signal: "SIGTERM" });
+  expect(await sessions.get("ada")).toBe(true);
+});
+
+test("a holder stops taking work on SIGTERM, and the program's own listener ends the process", async () => {
+  const code = 'process.once("SIGTERM", () => process.stdin.on("data", () => process.exit(7)))';
+  const { other, child, address } = await startPlainHolder(code);
+  child.kill("SIGTERM");
+  await other.waitFor((members) => members.get(address)?.phase === "cordoned");
+  child.write("exit");
+  expect(await child.ended).toMatchObject({ code: 7 });
+});
 
 const soleHolder = (options: string) => `
   import { optionsFromEnv, Peer } from "gossip";

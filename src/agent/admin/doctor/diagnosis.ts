@@ -39,7 +39,7 @@ const SETUP = v.object({
   ),
   machineId: v.optional(TEXT),
   backedStores: TEXTS,
-  hasGracePeriod: v.optional(v.boolean()),
+  skipsSuccessorWait: v.optional(v.boolean()),
   ignoredChecks: v.optional(TEXTS),
   calledStores: v.optional(TEXTS),
 });

@@ -1,7 +1,7 @@
 // Finds the risks to stores that fail `gossip check`, but not `gossip doctor`. The doctor's exit codes predate these
 // findings, and must stay compatible.
 
-import { NO_GRACE_PERIOD, ONE_MACHINE } from "gossip/internal/peer.js";
+import { NO_SUCCESSOR_WAIT, ONE_MACHINE } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
 import {
   holdersOf,
@@ -36,7 +36,7 @@ export function risksOf(
     for (const holder of staying) heldBy.set(holder, [...(heldBy.get(holder) ?? []), survival]);
   }
   for (const [holder, held] of heldBy)
-    risks.push(...missingGracePeriod(holder, held, ignores(holder, NO_GRACE_PERIOD)));
+    if (!ignores(holder, NO_SUCCESSOR_WAIT)) risks.push(...skippedWait(holder, held));
   return [...risks, ...unheldStores(members, stores)];
 }
 
@@ -69,26 +69,14 @@ function oneMachine({ name }: StoreSummary, holders: readonly ReportingMember[])
   return [noteOf(first, ONE_MACHINE, problem, remedy)];
 }
 
-/** Ignoring this check states that all replicas stop before the new ones start, so the stores must survive that. */
-function missingGracePeriod(
-  holder: ReportingMember,
-  held: readonly Survival[],
-  isIgnored: boolean,
-): Note[] {
-  const { hasSeeds = false, hasGracePeriod = false } = holder.setup ?? {};
-  if (!hasSeeds || hasGracePeriod || isAgent(holder)) return [];
+/** Skipping the wait states that all replicas stop before the new ones start, so the stores must survive that. */
+function skippedWait(holder: ReportingMember, held: readonly Survival[]): Note[] {
   const lost = held.find(({ stopOfReplicas }) => !stopOfReplicas);
-  if (isIgnored && lost === undefined) return [];
-  const problem =
-    isIgnored && lost !== undefined
-      ? `it ignores ${NO_GRACE_PERIOD}, but a stop of all replicas would lose the store "${lost.store}"`
-      : "it has not stated its grace period, so as a store's last holder it would not wait for a successor";
-  const ifAllStop =
-    lost === undefined
-      ? `set GOSSIP_IGNORE_CHECKS=${NO_GRACE_PERIOD}`
-      : "keep the data on a volume (GOSSIP_DATA_DIR), at agents or in a database";
-  const remedy = `set GOSSIP_GRACE_PERIOD; if all replicas stop before the new ones start, ${ifAllStop}`;
-  return [noteOf(holder, NO_GRACE_PERIOD, problem, remedy)];
+  if (!holder.setup?.skipsSuccessorWait || lost === undefined) return [];
+  const problem = `it waits for no successor, so a stop of all replicas would lose the store "${lost.store}"`;
+  const remedy =
+    "unset GOSSIP_SUCCESSOR_WAIT, or keep the data on a volume (GOSSIP_DATA_DIR), at agents or in a database";
+  return [noteOf(holder, NO_SUCCESSOR_WAIT, problem, remedy)];
 }
 
 function machineOf({ info }: ReportingMember): string | undefined {

@@ -50,6 +50,6 @@ export async function showAndCheck(given: GivenSettings, flags: AgentFlags): Pro
   const { settingsJson, settingsTable } = await import("./settings-table.js");
   const shown = await withKeptInfo(given);
   console.log(flags.json === true ? settingsJson(shown) : settingsTable(shown));
-  const { checkAgent } = await import("./agent-run.js");
+  const { checkAgent } = await import("./settings-check.js");
   await checkAgent(given.settings);
 }

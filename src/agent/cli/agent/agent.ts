@@ -10,8 +10,8 @@ const TEXT = `
 Settings are taken from the flags, then from the variables, then from the config file (YAML or JSON,
 with the names that --check prints), then from the defaults.
 
-SIGTERM and SIGINT let it tell the others that it leaves, and end it with 0; a second one ends it at
-once. SIGHUP has it read the config file, the keys file and the certificates again: name, metadata, seeds, the check and
+SIGTERM, SIGINT and SIGQUIT begin its shutdown, and end it with 0. A second signal ends a last holder's wait
+for a successor, and otherwise the agent. SIGHUP has it read the config file, the keys file and the certificates again: name, metadata, seeds, the check and
 the log level change at once, and it says what else needs a restart.
 
 With GOSSIP_DEV=true it joins the processes of the project in the working directory, on loopback, and gives
@@ -46,7 +46,7 @@ export function agentCommand(): Command {
       ["gossip agent --check-http http://127.0.0.1:8080/health", "for the service beside it"],
     ],
     text: TEXT,
-    failure: "it could not start, or could not end in time",
+    failure: "it could not start",
   });
 }
 
@@ -56,5 +56,5 @@ async function agent(flags: AgentFlags, texts: FlagTexts): Promise<void> {
   if (flags.check === true) return await showAndCheck(given, flags);
   // Loaded lazily, so that client commands start without loading the peer.
   const { runAgent } = await import("./agent-run.js");
-  await runAgent(given, config);
+  await runAgent({ ...given, config });
 }

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
-import { NO_GRACE_PERIOD, printable } from "gossip/internal/peer.js";
+import { NO_SUCCESSOR_WAIT, printable } from "gossip/internal/peer.js";
 import type { DiagnoseResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, joiningCommand } from "../client/admin-client.js";
 import { CommandFailed } from "../common/command-failed.js";
@@ -15,7 +15,7 @@ import { showFindings, showSurvival } from "../output/diagnosis-text.js";
 const EXAMINATION_MS = 60_000;
 const PAUSE_MS = 500;
 /** The checks whose result depends only on how a process was started. */
-const FIXED_AT_START = ["no-keys", "no-seeds", "lost-signal", "no-checks", NO_GRACE_PERIOD];
+const FIXED_AT_START = ["no-keys", "no-seeds", "lost-signal", "no-checks", NO_SUCCESSOR_WAIT];
 
 export function checkCommand(): Command {
   const command = joiningCommand("check", 60_000, "how long to wait for a deploy to settle")

@@ -1,58 +1,115 @@
-// The program of `gossip run`: its process, the signals that it gets, and how it ends.
+// One run of `gossip run`'s program: its processes, the signals that they get, and how it ends.
+//
+// The program has a session of its own, as under dumb-init. So a signal from a terminal, or to this command's process
+// group, reaches it only through this command, and only once.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { constants } from "node:os";
-import { isatty } from "node:tty";
 import {
+  isCtrlC,
+  monotonicMs,
+  pause,
   printable,
-  readKernelFile,
   thrownCode,
   thrownText,
   type Variables,
 } from "gossip/internal/peer.js";
-
-/** An exit code, or the signal that has ended a process. */
-export type Ending = number | NodeJS.Signals;
+import type { Ending } from "../agent/stop-signals.js";
+import { ProcessGroup, send, statOf } from "./process-group.js";
 
 /** The exit codes with which shells and `env` report that a program cannot be started. */
 const EXIT_NOT_EXECUTABLE = 126;
 const EXIT_NOT_FOUND = 127;
+/** The index of `exit_code` in the result of `statOf`. Its lowest seven bits are the signal that ended the process. */
+const WAIT_STATUS = 49;
+const POLL_PERIOD_MS = 50;
+/** If the program has ended by itself, the processes that it has left behind are killed after this time. */
+const LEFTOVERS_MS = 5_000;
 
-/** The signals that are passed on at once. SIGINT and SIGTERM wait for their step of the shutdown. */
-const PASSED_SIGNALS = ["SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGALRM", "SIGWINCH"] as const;
-/** A terminal sends these to its whole foreground process group. */
-const TERMINAL_SIGNALS: readonly NodeJS.Signals[] = ["SIGINT", "SIGQUIT", "SIGWINCH"];
+/** Windows has neither signals nor process groups: its console notifies every process. */
+const IS_WINDOWS = process.platform === "win32";
 
 export class ChildProgram {
-  /** Never rejects: a program that cannot start ends with a shell's code for that. */
+  /** Resolves once no process of the program runs. A program that cannot start ends with a shell's code for that. */
   readonly ended: Promise<Ending>;
+  /** Undefined if the program could not start, and on Windows. */
+  group: ProcessGroup | undefined;
+  hasStarted = false;
   #child: ChildProcess | undefined;
+  #stopSignal: NodeJS.Signals | undefined;
+  /** The processes that have been told to stop. */
+  readonly #stopped = new Set<number>();
 
   constructor([file = "", ...args]: readonly string[], env: Variables) {
-    for (const signal of PASSED_SIGNALS) process.on(signal, () => this.pass(signal));
     this.ended = this.#run(file, args, env).catch((error) => reportFailedStart(file, error));
   }
 
-  /** Undefined unless the program is running. */
-  get pid(): number | undefined {
-    return this.#child?.pid;
+  /** Sends a signal to the program's first process. */
+  pass(signal: NodeJS.Signals): void {
+    if (!IS_WINDOWS) this.#child?.kill(signal);
   }
 
-  /** Passes on a signal that this process has received, unless the terminal has sent it to the program too. */
-  pass(signal: NodeJS.Signals): void {
-    // Windows has no signals: its console notifies every process, and `kill` would terminate the program.
-    if (process.platform === "win32" && signal !== "SIGTERM") return;
-    if (TERMINAL_SIGNALS.includes(signal) && isInForeground()) return;
-    this.#child?.kill(signal);
+  stop(signal: NodeJS.Signals): void {
+    const { group } = this;
+    this.#stopSignal = signal;
+    if (group === undefined) {
+      if (signal === "SIGTERM") this.#child?.kill();
+    } else if (isCtrlC(signal)) {
+      // A terminal interrupts every process of a job.
+      for (const pid of group.pids()) this.#stopped.add(pid);
+      group.signal(signal);
+    } else {
+      const { pid } = this.#child ?? {};
+      this.#stopAll(pid === undefined ? group.roots() : [pid], signal);
+    }
+  }
+
+  #stopAll(pids: readonly number[], signal: NodeJS.Signals): void {
+    for (const pid of pids.flatMap((each) => this.group?.stopTargets(each) ?? [])) {
+      this.#stopped.add(pid);
+      send(pid, signal);
+    }
   }
 
   async #run(file: string, args: readonly string[], env: Variables): Promise<Ending> {
-    // The program stays in this process group, so that it keeps the terminal and its job control.
-    this.#child = spawn(file, args, { stdio: "inherit", env });
-    const [code, signal] = await once(this.#child, "exit");
+    const isLinux = process.platform === "linux";
+    const child = spawn(file, args, {
+      env,
+      detached: !IS_WINDOWS,
+      stdio: ["inherit", "inherit", "inherit", isLinux ? "pipe" : "ignore"],
+    });
+    const { pid } = child;
+    this.#child = child;
+    this.hasStarted = pid !== undefined;
+    if (pid !== undefined && !IS_WINDOWS) this.group = new ProcessGroup(pid);
+    const endWatcher = this.group?.killWithThisProcess();
+    // Node reports a death by a real-time signal as exit code 0. The extra pipe closes just before Node reaps the
+    // process, so /proc still has the signal's number then.
+    let signalNumber = 0;
+    child.stdio?.[3]?.on("error", () => {});
+    child.stdio?.[3]
+      ?.on("data", () => {})
+      .on("end", () => {
+        if (this.#child === child) signalNumber = Number(statOf(pid ?? 0)[WAIT_STATUS]) & 0x7f;
+      });
+    const [code, signal] = await once(child, "exit");
     this.#child = undefined;
-    return code ?? signal;
+    await this.#awaitLeftovers();
+    endWatcher?.();
+    return signal ?? (code === 0 && signalNumber > 0 ? 128 + signalNumber : code);
+  }
+
+  /** Stops the processes that outlive the first one, such as a server behind a script, and waits for them. */
+  async #awaitLeftovers(): Promise<void> {
+    const { group } = this;
+    if (group === undefined) return;
+    const killAtMs = this.#stopSignal === undefined ? monotonicMs() + LEFTOVERS_MS : Infinity;
+    for (let roots = group.roots(); roots.length > 0; roots = group.roots()) {
+      const untold = roots.filter((pid) => !this.#stopped.has(pid));
+      this.#stopAll(untold, this.#stopSignal ?? "SIGTERM");
+      if (monotonicMs() >= killAtMs) group.signal("SIGKILL");
+      await pause(POLL_PERIOD_MS);
+    }
   }
 }
 
@@ -63,26 +120,4 @@ function reportFailedStart(file: string, error: unknown): Ending {
     : `cannot be executed (${thrownText(error)}): check its permissions, or name its interpreter, as in node server.js`;
   console.error(printable(`gossip: the program "${file}" ${problem}`));
   return isMissing ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE;
-}
-
-/**
- * Whether this process is a terminal's foreground job. Node does not reveal a signal's sender, so a foreground job
- * assumes that the terminal has sent the signal.
- */
-function isInForeground(): boolean {
-  if (![0, 1, 2].some((descriptor) => isatty(descriptor))) return false;
-  // Without /proc, both process groups are undefined, so any process with a terminal counts as the foreground job.
-  const stat = readKernelFile("/proc/self/stat");
-  const [, , ownGroup, , , foregroundGroup] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return ownGroup === foregroundGroup;
-}
-
-/** Ends this process with the code or the signal. Process 1 cannot kill itself, and exits with 128 plus the signal's number. */
-export function endAs(ending: Ending): never {
-  if (typeof ending === "number") process.exit(ending);
-  process.once("exit", () => {
-    process.removeAllListeners(ending);
-    process.kill(process.pid, ending);
-  });
-  process.exit(128 + constants.signals[ending]);
 }

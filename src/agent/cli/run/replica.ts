@@ -1,34 +1,33 @@
-// Runs one replica for `gossip run`: the peer starts before the program, and leaves after it.
+// The program of `gossip run`, as its agent sees it: it starts once the keys are ready, and again after a failure.
 
-import { enableChecks, GossipError, Peer, shutDown, thrownCode } from "gossip/internal/peer.js";
-import type { RedisOptions } from "gossip/internal/redis.js";
-import type { Logger as PinoLogger } from "pino";
 import {
-  type AgentParts,
-  closeRedis,
-  prepareParts,
-  type Started,
-  startParts,
-  stopParts,
-} from "../agent/agent-parts.js";
-import { FLUSH_MS } from "../agent/agent-run.js";
-import { type FullSettings, peerOptionsOf } from "../agent/agent-settings.js";
-import { EndSignals } from "../agent/end-signals.js";
-import { readKeptInfo } from "../agent/kept-info.js";
-import { createLogger } from "../agent/log.js";
-import { fileWriter, LogOutput } from "../agent/log-output.js";
-import { ChildProgram, type Ending, endAs } from "./child-program.js";
+  enableChecks,
+  monotonicMs,
+  Peer,
+  type PeerOptions,
+  pause,
+  printable,
+  thrownCode,
+  type Variables,
+} from "gossip/internal/peer.js";
+import type { RedisOptions } from "gossip/internal/redis.js";
+import type { AgentParts } from "../agent/agent-parts.js";
+import type { Program } from "../agent/agent-run.js";
+import type { Ending } from "../agent/stop-signals.js";
+import { formatDuration } from "../output/output.js";
+import { ChildProgram } from "./child-program.js";
 import { peerVariables, redisVariables } from "./program-variables.js";
 
-const STANDARD_ERROR = 2;
-/** If the start takes longer than this, a warning says what the replica is waiting for. */
-const USUAL_START_MS = 4_000;
-const NEVER = new Promise<never>(() => {});
+/** The signals that are passed on at once. The stop signals wait for their step of the shutdown. */
+const PASSED_SIGNALS = ["SIGHUP", "SIGUSR1", "SIGUSR2", "SIGALRM", "SIGWINCH"] as const;
+/** If the start takes longer than this, a line says what the replica waits for. */
+const USUAL_START_MS = { seeds: 1_000, keys: 4_000 };
+/** The pause before a restart doubles with each failure, until a run lasts for `maxMs`. */
+const RESTART_BACKOFF = { baseMs: 500, maxMs: 30_000 };
 
 interface ReplicaSetup {
   /** The program and its arguments. */
   readonly words: readonly string[];
-  readonly settings: FullSettings;
   readonly isDev: boolean;
   /**
    * Whether the replica runs without production or deployment settings, as on a laptop or in CI. Warnings about deploys
@@ -37,53 +36,25 @@ interface ReplicaSetup {
   readonly isTrial: boolean;
 }
 
-/** Runs the replica, and then ends the process as the program has ended. Throws if the peer cannot start. */
-export async function runReplica(setup: ReplicaSetup): Promise<never> {
-  // The program shares this descriptor and may make it blocking, so the log is written outside the event loop.
-  const output = new LogOutput(fileWriter(STANDARD_ERROR));
-  const logger = createLogger(setup.settings.logFormat, setup.settings.logLevel, output);
-  const ending = await new Replica(setup, logger).run();
-  await output.flush(FLUSH_MS);
-  return endAs(ending);
-}
-
-class Replica {
+export class Replica implements Program {
+  ending: Ending | undefined;
   readonly #setup: ReplicaSetup;
-  readonly #logger: PinoLogger;
-  readonly #signals = new EndSignals((signal) => this.#onRepeatedSignal(signal));
-  #peer: Peer | undefined;
-  #program: ChildProgram | undefined;
+  readonly #shutdown = new AbortController();
+  #child: ChildProgram | undefined;
 
-  constructor(setup: ReplicaSetup, logger: PinoLogger) {
+  constructor(setup: ReplicaSetup) {
     this.#setup = setup;
-    this.#logger = logger;
+    for (const signal of PASSED_SIGNALS) process.on(signal, () => this.#onSignal(signal));
+    if (process.platform !== "win32") this.#passJobControl();
   }
 
-  async run(): Promise<Ending> {
-    const { settings } = this.#setup;
-    const redis = await prepareParts(settings).catch(withPortAdvice);
-    const peer = await Promise.race([this.#startPeer(), this.#signals.first]);
-    // A signal arrived before the peer had started. No member knows the peer yet, so there is no need to leave.
-    if (typeof peer === "string") return peer;
-    this.#peer = peer;
-    try {
-      return await this.#serve({ peer, settings, logger: this.#logger }, redis);
-    } catch (error) {
-      await peer.leave();
-      throw error;
-    }
+  get isRunning(): boolean {
+    return this.#child !== undefined;
   }
 
-  async #startPeer(): Promise<Peer> {
-    const { settings, isDev, isTrial } = this.#setup;
-    const logger = this.#logger;
-    const saved = await readKeptInfo(settings, (fault) => logger.warn(fault));
-    const options = {
-      ...peerOptionsOf(settings),
-      ...(saved && { info: saved.info }),
-      logger,
-      dev: isDev,
-    };
+  async startPeer(given: PeerOptions): Promise<Peer> {
+    const { isDev, isTrial } = this.#setup;
+    const options = { ...given, dev: isDev };
     if (!isDev) enableChecks(options.address, process.env, { isQuiet: isTrial });
     try {
       return await Peer.start(options);
@@ -95,101 +66,88 @@ class Replica {
     }
   }
 
-  async #serve(started: Started, redis: RedisOptions | undefined): Promise<Ending> {
-    const parts = await startParts(started, redis);
-    const left = parts.admin?.left.then(() => "SIGTERM" as const) ?? NEVER;
-    const stopped = Promise.race([this.#signals.first, left]).then((signal) => ({ signal }));
-    const slowStart = setTimeout(() => warnOfSlowStart(started), USUAL_START_MS);
-    const address = await Promise.race([parts.redis?.listening ?? NEVER, stopped]).finally(() =>
-      clearTimeout(slowStart),
-    );
-    if (typeof address !== "string") {
-      await stopParts(parts, () => shutDown(parts.peer, { noticeMs: 0 }));
-      return address.signal;
-    }
-
-    const program = this.#startProgram(started, address, redis?.password);
-    const first = await Promise.race([stopped, program.ended]);
+  async run(parts: AgentParts, redis: RedisOptions | undefined): Promise<void> {
+    const { peer, settings, logger } = parts;
+    const { signal } = this.#shutdown;
+    const variables = programVariables(parts, await awaitKeys(parts), redis?.password);
     // A run without deployment settings is expected to lose its keys on exit, so suppress the warning about that.
-    if (this.#setup.isTrial && parts.logger.level === "warn") parts.logger.level = "error";
-    await stopParts(parts, () =>
-      typeof first === "object" ? shutDownWith(program, first.signal, parts) : leaveAtOnce(parts),
-    );
-    return await program.ended;
-  }
-
-  #startProgram(
-    { peer, settings, logger }: Started,
-    address: string,
-    password: string | undefined,
-  ): ChildProgram {
-    const forRedis = redisVariables(address, password);
-    const replaced = Object.keys(forRedis).filter(
-      (name) => process.env[name] && process.env[name] !== forRedis[name],
-    );
-    if (replaced.length > 0) {
-      // The old values are not shown, because they may contain a password.
-      const message = `replaced ${replaced.join(", ")}: the program uses the cluster's keys at ${address}, and not your Redis server; unset the old value`;
-      logger.warn({ replaced }, message);
+    if (this.#setup.isTrial && logger.level === "warn")
+      peer.runtime.beforeEnd.add(() => Object.assign(logger, { level: "error" }));
+    // If all replicas ended together, as when their database restarts, they would take the keys along.
+    const restarts = peer.runtime.hasSeeds && !settings.dataDir && !settings.oneOff;
+    for (let failureCount = 0; !signal.aborted; failureCount += 1) {
+      const startedAtMs = monotonicMs();
+      const child = new ChildProgram(this.#setup.words, variables);
+      this.#child = child;
+      const ending = await child.ended;
+      this.ending = ending;
+      this.#child = undefined;
+      if (ending === 0 || !restarts || !child.hasStarted || signal.aborted) return;
+      if (monotonicMs() - startedAtMs >= RESTART_BACKOFF.maxMs) failureCount = 0;
+      const pauseMs = Math.min(RESTART_BACKOFF.baseMs * 2 ** failureCount, RESTART_BACKOFF.maxMs);
+      const message = `the program has failed with ${ending}, and starts again in ${formatDuration(pauseMs)}. The keys stay in memory meanwhile`;
+      logger.error({ address: peer.address, ending }, message);
+      peer.runtime.programRestarts += 1;
+      await pause(pauseMs, signal);
     }
-    const variables = { ...process.env, ...peerVariables(settings, peer.address), ...forRedis };
-    this.#program = new ChildProgram(this.#setup.words, variables);
-    peer.runtime.checks.programPid = this.#program.pid;
-    return this.#program;
   }
 
-  /**
-   * A repeated stop signal aborts a last holder's wait for a successor. Without such a wait, the signal is forwarded to
-   * the program, or ends this process if the program has not started.
-   */
-  #onRepeatedSignal(signal: NodeJS.Signals): void {
-    if (this.#peer?.runtime.features.stores.endSuccessorWait()) return;
-    if (this.#program === undefined) endAs(signal);
-    this.#program.pass(signal);
+  onShutdown(): void {
+    this.#shutdown.abort();
+  }
+
+  async stop(signal: NodeJS.Signals): Promise<void> {
+    this.#child?.stop(signal);
+    await this.#child?.ended;
+  }
+
+  #onSignal(signal: NodeJS.Signals): void {
+    // A terminal tells every process of a job that its size has changed.
+    if (signal === "SIGWINCH" && process.stdout.isTTY) this.#child?.group?.signal(signal);
+    else if (this.#child !== undefined) this.#child.pass(signal);
+    // The terminal has closed, and no program is there to end the command.
+    else if (signal === "SIGHUP" && process.stdout.isTTY) process.kill(process.pid, "SIGTERM");
+  }
+
+  /** The kernel ignores Ctrl-Z's SIGTSTP for a process group whose parent is in another session, so send SIGSTOP. */
+  #passJobControl(): void {
+    process.on("SIGCONT", () => this.#child?.group?.signal("SIGCONT"));
+    process.on("SIGTSTP", () => {
+      this.#child?.group?.signal("SIGSTOP");
+      process.kill(process.pid, "SIGSTOP");
+    });
   }
 }
 
-/**
- * Leaves after the program has exited by itself. The peer does not wait for a successor, because the platform starts a
- * replacement only after `gossip run` has exited.
- */
-async function leaveAtOnce({ peer, redis }: AgentParts): Promise<void> {
-  if (redis !== undefined) await closeRedis(redis);
-  await peer.leave();
+/** Resolves with the address of the Redis port once it listens. Meanwhile, one line says what the start waits for. */
+async function awaitKeys({ peer, settings, redis }: AgentParts): Promise<string> {
+  const over = new AbortController();
+  const explain = async (): Promise<void> => {
+    await pause(USUAL_START_MS.seeds, over.signal);
+    if (peer.health().isJoined) await pause(USUAL_START_MS.keys, over.signal);
+    if (over.signal.aborted) return;
+    const awaited = peer.health().isJoined
+      ? "the cluster's keys are ready"
+      : `another replica answers (GOSSIP_SEEDS: ${settings.seeds.join(", ")}). Start one, or set GOSSIP_ALONE_AFTER`;
+    console.error(printable(`gossip: the program starts once ${awaited}`));
+  };
+  void explain();
+  return (await redis?.listening.finally(() => over.abort())) ?? "";
 }
 
-/** Runs the shutdown, whose drain is the program's own shutdown. */
-async function shutDownWith(
-  program: ChildProgram,
-  signal: NodeJS.Signals,
-  { peer, redis, settings, logger }: AgentParts,
-): Promise<void> {
-  await shutDown(peer, {
-    // The notice lets members that stop together see each other's shutdown. A lone peer has nobody to tell.
-    noticeMs: peer.members().size > 1 ? undefined : 0,
-    timeoutMs: settings.gracePeriod === undefined ? Infinity : undefined,
-    onDrain: async () => {
-      program.pass(signal);
-      await program.ended;
-      if (redis !== undefined) await closeRedis(redis);
-    },
-    onShutdown: () => {
-      if (program.pid === undefined) return;
-      const message = `the program still runs after ${signal}, and its Redis commands will fail, because the peer must leave now: make it end sooner, or raise your platform's grace period and GOSSIP_GRACE_PERIOD`;
-      logger.warn({ address: peer.address }, message);
-    },
-  });
-}
-
-function warnOfSlowStart({ peer, settings, logger }: Started): void {
-  const cause = peer.health().isJoined
-    ? "the keys are not ready yet"
-    : `this peer waits for its seeds (${settings.seeds.join(", ")}): check GOSSIP_SEEDS and the network, or set GOSSIP_ALONE_AFTER`;
-  logger.warn({ address: peer.address }, `the program has not started, because ${cause}`);
-}
-
-function withPortAdvice(error: unknown): never {
-  if (!(error instanceof GossipError) || error.code !== "ADDRESS_IN_USE") throw error;
-  const message = `${error.message}. A Redis server or another gossip run may have the port. To run a script beside a replica, give --one-off`;
-  throw new GossipError(error.code, message, { cause: error });
+function programVariables(
+  { peer, settings, logger }: AgentParts,
+  address: string,
+  password: string | undefined,
+): Variables {
+  const forRedis = redisVariables(address, password);
+  const replaced = Object.keys(forRedis).filter(
+    (name) => process.env[name] && process.env[name] !== forRedis[name],
+  );
+  if (replaced.length > 0) {
+    // The old values are not shown, because they may contain a password.
+    const message = `replaced ${replaced.join(", ")}: the program uses the cluster's keys at ${address}, and not your Redis server; unset the old value`;
+    logger.warn({ replaced }, message);
+  }
+  return { ...process.env, ...peerVariables(settings, peer.address), ...forRedis };
 }

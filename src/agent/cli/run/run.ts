@@ -1,7 +1,7 @@
 // `gossip run`: an agent with a Redis port, which also starts one program.
 
 import { Command } from "commander";
-import { isDev, projectDataDir } from "gossip/internal/peer.js";
+import { GossipError, isDev, projectDataDir } from "gossip/internal/peer.js";
 import {
   type AgentFlags,
   addAgentFlags,
@@ -10,8 +10,10 @@ import {
 } from "../agent/agent-flags.js";
 import type { AgentSettings, SettingKey } from "../agent/agent-settings.js";
 import { flagTextsOf, type GivenSettings, withDefaults } from "../agent/settings-precedence.js";
+import { collect } from "../common/arguments.js";
 import { addHelp } from "../common/help.js";
 import { usage } from "../common/usage.js";
+import { loadEnvFile, refuseUnreadSettings } from "./env-file.js";
 
 const FREE_PORT = "127.0.0.1:0";
 const RUN_DEFAULTS: AgentSettings = {
@@ -25,8 +27,8 @@ const DEPLOYMENT_KEYS: readonly SettingKey[] = ["listen", "seeds", "dataDir", "g
 
 const TEXT = `
 It takes the settings of gossip agent. The program starts once the keys are ready, with REDIS_URL, REDIS_HOST
-and REDIS_PORT. It gets SIGTERM and SIGINT in step 3 of the shutdown, and other signals at once. The log goes to
-standard error.
+and REDIS_PORT. It gets SIGTERM, SIGINT and SIGQUIT in step 3 of the shutdown, and other signals at once. A replica
+with seeds and no data directory starts a failed program again. The log goes to standard error.
 
 With GOSSIP_DEV=true the keys last between runs, in the project's node_modules, unless NODE_ENV is production.`;
 
@@ -35,6 +37,11 @@ export function runCommand(): Command {
     .description("run a program that uses Redis, and serve its keys from the cluster")
     .usage("[options] -- <program> [arguments...]")
     .argument("[program...]", "the program and its arguments; no shell reads them")
+    .option(
+      "--env-file <file>",
+      "variables for the command and the program (can be repeated)",
+      (path: string, paths: string[] = []) => collect(path, paths),
+    )
     .action(run);
   return addHelp(addAgentFlags(command, RUN_DEFAULTS), {
     examples: [
@@ -53,22 +60,44 @@ export function runCommand(): Command {
   });
 }
 
-async function run(words: readonly string[], flags: AgentFlags, self: Command): Promise<void> {
+interface RunFlags extends AgentFlags {
+  readonly envFile?: readonly string[];
+}
+
+async function run(words: readonly string[], flags: RunFlags, self: Command): Promise<void> {
+  // A later file overrides an earlier one.
+  for (const path of flags.envFile?.toReversed() ?? []) await loadEnvFile(path);
+  await refuseUnreadSettings(words);
   const { gathered } = await readSettings(flags, flagTextsOf(self));
   const isProduction = process.env["NODE_ENV"] === "production";
   const dev = !isProduction && isDev(process.env);
   const given = withRunDefaults(gathered, dev);
   if (flags.check === true) return await showAndCheck(given, flags);
   if (!words[0]) throw usage("name the program to run, as in gossip run -- node server.js");
-  // Loaded lazily, so that client commands start without loading the peer.
-  const { runReplica } = await import("./replica.js");
   const isTrial = !isProduction && !DEPLOYMENT_KEYS.some((key) => given.origins.has(key));
   // A replica without settings falls back to a free port, so the peer on the default port may be another project's.
   if (isTrial && given.settings.oneOff)
     throw usage(
       "--one-off cannot find a replica that has no settings: give both GOSSIP_DEV=true, or point the script at the replica's REDIS_URL",
     );
-  await runReplica({ words, settings: given.settings, isDev: dev, isTrial });
+  await leaveInspectorToProgram();
+  // Loaded lazily, so that client commands start without loading the peer.
+  const { runAgent } = await import("../agent/agent-run.js");
+  const { Replica } = await import("./replica.js");
+  const program = new Replica({ words, isDev: dev, isTrial });
+  await runAgent({ settings: given.settings, program }).catch(withPortAdvice);
+}
+
+/** Node has applied `NODE_OPTIONS=--inspect` to this process too, which would keep the port from the program. */
+async function leaveInspectorToProgram(): Promise<void> {
+  if (process.env["NODE_OPTIONS"]?.includes("--inspect")) (await import("node:inspector")).close();
+}
+
+function withPortAdvice(error: unknown): never {
+  if (!(error instanceof GossipError) || !error.message.includes("GOSSIP_REDIS")) throw error;
+  if (error.code !== "ADDRESS_IN_USE") throw error;
+  const message = `${error.message}. A Redis server or another gossip run may have the port. To run a script beside a replica, give --one-off`;
+  throw new GossipError(error.code, message, { cause: error });
 }
 
 function withRunDefaults(gathered: GivenSettings, dev: boolean): GivenSettings {

@@ -1,0 +1,30 @@
+// Checks an agent's settings without starting it, for `--check`.
+
+import { checkStart, Peer } from "gossip/internal/peer.js";
+import { resolveAdminOptions } from "../../admin/common/options.js";
+import { adminOptionsOf } from "./agent-parts.js";
+import { redisOptionsOf } from "./agent-redis.js";
+import { type FullSettings, peerOptionsOf, topicOf } from "./agent-settings.js";
+
+/**
+ * Validates the settings and their files, and throws the error that a real start would throw. It is safe to run next to
+ * a running agent.
+ */
+export async function checkAgent(settings: FullSettings): Promise<void> {
+  if (settings.admin !== "none") resolveAdminOptions(await adminOptionsOf(settings));
+  await redisOptionsOf(settings);
+  const options = peerOptionsOf(settings);
+  await checkStart(options);
+  const [handlers, listeners] = [Object.keys(settings.handlers), Object.keys(settings.listeners)];
+  if (handlers.length + listeners.length === 0) return;
+  // Start a temporary peer to validate the configured handlers and topics, because only a running peer enforces all the
+  // rules on their names and their number.
+  const { limits, failureDetection } = options;
+  const peer = await Peer.start({ address: "127.0.0.1:0", limits, failureDetection });
+  try {
+    for (const name of handlers) peer.handle(name, {}, () => {});
+    for (const key of listeners) peer.topic(topicOf(key) ?? key).subscribe();
+  } finally {
+    await peer.stop();
+  }
+}

@@ -1,0 +1,88 @@
+// The process group of `gossip run`'s program. Where there is no /proc, only the group as a whole is known.
+
+import { spawn } from "node:child_process";
+import { readdirSync } from "node:fs";
+import { launcherAt, readKernelFile } from "gossip/internal/peer.js";
+
+interface GroupMember {
+  readonly pid: number;
+  readonly parent: number;
+}
+
+export class ProcessGroup {
+  readonly #leader: number;
+
+  constructor(leader: number) {
+    this.#leader = leader;
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    send(-this.#leader, signal);
+  }
+
+  pids(): number[] {
+    return process.platform === "linux" ? this.#members().map(({ pid }) => pid) : [-this.#leader];
+  }
+
+  /**
+   * The processes that still run, without those that another of them has started. A server stops its workers itself,
+   * so only these are sent a stop signal.
+   */
+  roots(): number[] {
+    if (!send(-this.#leader, 0)) return [];
+    if (process.platform !== "linux") return [-this.#leader];
+    const members = this.#members();
+    const roots = members.filter(({ parent }) => !members.some(({ pid }) => pid === parent));
+    return roots.map(({ pid }) => pid);
+  }
+
+  /**
+   * The processes to which a stop signal for `pid` goes. A shell passes no signal on, so its children get it too. A
+   * package manager may pass it on, so only its children get it, and it ends when they do.
+   */
+  stopTargets(pid: number): number[] {
+    const launcher = launcherAt(pid);
+    if (launcher === undefined) return [pid];
+    const children = this.#members().filter(({ parent }) => parent === pid);
+    const targets = children.flatMap((child) => this.stopTargets(child.pid));
+    return launcher.endsWith("sh") || targets.length === 0 ? [pid, ...targets] : targets;
+  }
+
+  /**
+   * Starts a shell that kills the group if this process is killed. Returns a function that ends the shell. An image
+   * without a shell needs none, because a container's processes end together.
+   */
+  killWithThisProcess(): () => void {
+    const script = `read line || kill -s KILL -- -${this.#leader}`;
+    const watcher = spawn("/bin/sh", ["-c", script], {
+      detached: true,
+      stdio: ["pipe", "ignore", "ignore"],
+    });
+    watcher.on("error", () => {}).stdin?.on("error", () => {});
+    return () => void watcher.stdin?.end("\n");
+  }
+
+  /** Zombies do not count: if this is process 1, nothing reaps them. */
+  #members(): GroupMember[] {
+    const pids = readdirSync("/proc").map(Number).filter(Number.isInteger);
+    return pids.flatMap((pid) => {
+      const [state, parent, group] = statOf(pid);
+      return Number(group) === this.#leader && state !== "Z" ? { pid, parent: Number(parent) } : [];
+    });
+  }
+}
+
+/** The fields of /proc/PID/stat that follow the process's name. The first is its state. */
+export function statOf(pid: number): string[] {
+  const stat = readKernelFile(`/proc/${pid}/stat`);
+  return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+}
+
+/** Returns false if the process or the group has ended. */
+export function send(pid: number, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(pid, signal);
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,138 @@
+// Ends the process after its shutdowns, and replaces the default action of the stop signals for peers that hold data.
+
+import { constants } from "node:os";
+import { isatty } from "node:tty";
+import { GossipError } from "../base/core/errors.js";
+import { monotonicMs, nextTick, nextTurn, waitAtMost } from "../base/platform-timers.js";
+import { processWide } from "../base/process-wide.js";
+import { isDeployed, type LeavingPeer, Shutdown, stopTakingWork } from "./shutdown.js";
+import { DEFAULT_GRACE_PERIOD_MS } from "./shutdown-deadlines.js";
+
+const STOP_SIGNALS = ["SIGTERM", "SIGINT"] as const;
+/**
+ * After a SIGINT has started the shutdown, any further signal within this many milliseconds is ignored instead of
+ * ending the process. npm and `node --watch` forward Ctrl-C, so the process receives it twice.
+ */
+export const ECHO_MS = 500;
+
+/** Whether PM2 runs this process. It stops a process with SIGINT. */
+export function isUnderPm2(): boolean {
+  return process.env["pm_id"] !== undefined;
+}
+
+/** Whether a person has probably typed the signal. No successor comes then. Some platforms stop with SIGINT too. */
+export function isCtrlC(signal: NodeJS.Signals): boolean {
+  return signal === "SIGINT" && !isUnderPm2() && [0, 1, 2].some((each) => isatty(each));
+}
+
+/**
+ * Where a stop signal would kill the process, lets the peers that hold stores, shards or singletons leave first.
+ *
+ * If a signal has other listeners, they decide when the process ends. This listener then removes itself before they
+ * run, because libraries such as signal-exit raise the signal again only if their listener is the only one. It returns
+ * when the last of them has gone, so it gets that repeat.
+ */
+class Holders {
+  /** The latest stop signal that this listener has seen. */
+  signal: NodeJS.Signals | undefined;
+  readonly #peers = new Set<LeavingPeer>();
+  readonly #shutdowns: Shutdown[] = [];
+  #isLeaving = false;
+  #echoUntilMs = 0;
+
+  add(peer: LeavingPeer): void {
+    if (this.#peers.size === 0) {
+      for (const signal of STOP_SIGNALS) process.prependListener(signal, this.listener);
+      process.on("removeListener", this.#onListenerRemoved);
+    }
+    this.#peers.add(peer);
+  }
+
+  delete(peer: LeavingPeer): void {
+    if (this.#peers.delete(peer) && this.#peers.size === 0 && !this.#isLeaving) this.release();
+  }
+
+  release(): void {
+    process.off("removeListener", this.#onListenerRemoved);
+    for (const signal of STOP_SIGNALS) process.off(signal, this.listener);
+  }
+
+  readonly listener = (signal: NodeJS.Signals): void => {
+    if (monotonicMs() < this.#echoUntilMs) return;
+    this.signal = signal;
+    if (process.listenerCount(signal) > 1) this.#yield(signal);
+    else if (!this.#isLeaving && !this.#areAllLeaving) void this.#leave(signal);
+    else if (!this.#shutdowns.map((each) => each.skipSuccessorWait()).includes(true))
+      exitWithSignal(signal);
+  };
+
+  readonly #onListenerRemoved = (event: string | symbol): void => {
+    const signal = STOP_SIGNALS.find((each) => each === event);
+    if (signal && process.listenerCount(signal) === 0) process.on(signal, this.listener);
+  };
+
+  get #areAllLeaving(): boolean {
+    return [...this.#peers].every(({ runtime }) => runtime.shutdown.aborted);
+  }
+
+  #yield(signal: NodeJS.Signals): void {
+    process.off(signal, this.listener);
+    // A program may go on after SIGINT.
+    if (signal === "SIGINT" && !isUnderPm2()) return;
+    // The shards move to other holders while the program finishes its work.
+    void nextTurn().then(() => {
+      for (const peer of this.#peers) if (!peer.runtime.shutdown.aborted) stopTakingWork(peer);
+    });
+  }
+
+  async #leave(signal: NodeJS.Signals): Promise<void> {
+    this.#isLeaving = true;
+    if (signal === "SIGINT") this.#echoUntilMs = monotonicMs() + ECHO_MS;
+    process.on("uncaughtException", ignoreEndedWait);
+    const leaves = Array.from(this.#peers, (peer) => {
+      // On a laptop, no platform routes requests or starts a successor.
+      if (isCtrlC(signal) || !isDeployed(peer))
+        return waitAtMost(DEFAULT_GRACE_PERIOD_MS, () => peer.leave());
+      const shutdown = new Shutdown({ peer }, { awaitsSuccessor: true });
+      this.#shutdowns.push(shutdown);
+      return shutdown.ended.then(() => peer.stop());
+    });
+    await Promise.allSettled(leaves);
+    exitWithSignal(signal);
+  }
+}
+
+export const holders = processWide("holders", () => new Holders());
+
+/** Listens only once the peer has something to hand over, because a blocked event loop delays a signal that has a listener. */
+export function leaveOnStopSignal(peer: LeavingPeer): void {
+  const { runtime } = peer;
+  runtime.features.shards.onFirstHost = () => holders.add(peer);
+  runtime.onStopped = () => holders.delete(peer);
+}
+
+/**
+ * Ignores the STOPPED and NOT_READY errors with which a shutdown rejects pending waits, such as `await peer.ready()`.
+ * Uncaught, they would crash the process before it has saved its data.
+ */
+export function ignoreEndedWait(error: unknown): void {
+  if (error instanceof GossipError && ["STOPPED", "NOT_READY"].includes(error.code)) return;
+  if (process.listenerCount("uncaughtException") > 1) return;
+  process.removeListener("uncaughtException", ignoreEndedWait);
+  nextTick(() => {
+    throw error;
+  });
+}
+
+/**
+ * Runs the `exit` listeners, and then kills the process with the signal. PID 1 cannot be killed that way, and exits
+ * with 128 plus the signal number.
+ */
+export function exitWithSignal(signal: NodeJS.Signals, exit = process.exit): never {
+  holders.release();
+  process.once("exit", () => {
+    process.removeAllListeners(signal);
+    process.kill(process.pid, signal);
+  });
+  return exit(128 + constants.signals[signal]);
+}
