@@ -2,6 +2,7 @@
 
 import { thrownText } from "./core/thrown.js";
 import { keepContext } from "./empty-context.js";
+import { loggedText } from "./input/refusals.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
 import { printable } from "./printable-text.js";
 
@@ -58,7 +59,7 @@ export class Callbacks {
       return await call();
     } catch (error) {
       this.failed += 1;
-      const reason = thrownText(error);
+      const reason = loggedText(error);
       logger.warn({ reason }, `${what} failed: ${reason}`, what);
       return undefined;
     }

@@ -190,13 +190,13 @@ export class PeerMaps implements Feature {
       },
       onProgress: () => this.#parts.waits.onProgress(),
       onCreated: (id) => this.#checkLifetime(id),
-      onStampAhead: ({ name }, key, aheadMs) => {
-        const message = `the key "${key}" of the map "${name}" was written ${Math.round(aheadMs / 1_000)} s in the future: it is accepted, and wins over concurrent writes. Check the clocks`;
-        logger.warn({ map: name, key, aheadMs }, message, "a stamp from the future");
+      onStampAhead: ({ name }, aheadMs) => {
+        const message = `a key of the map "${name}" was written ${Math.round(aheadMs / 1_000)} s in the future: it is accepted, and wins over concurrent writes. Check the clocks`;
+        logger.warn({ map: name, aheadMs }, message, "a stamp from the future");
       },
-      onStampBehind: ({ name }, key, behindMs) => {
-        const message = `the key "${key}" of the map "${name}" was written by a clock that is ${Math.round(behindMs / 1_000)} s behind this member's: after a restart of all members, it may expire that much too early. Correct the clocks, and write it again`;
-        logger.warn({ map: name, key, behindMs }, message, "a stamp from the past");
+      onStampBehind: ({ name }, behindMs) => {
+        const message = `a key of the map "${name}" was written by a clock that is ${Math.round(behindMs / 1_000)} s behind this member's: after a restart of all members, it may expire that much too early. Correct the clocks, and write the map again`;
+        logger.warn({ map: name, behindMs }, message, "a stamp from the past");
       },
     };
   }

@@ -2,7 +2,7 @@
 // are combined into one report.
 
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
-import { thrownText } from "../base/core/thrown.js";
+import { loggedText } from "../base/input/refusals.js";
 import type { Environment } from "../transport/host/environment.js";
 import type { GroupId } from "./core/shard-entries.js";
 
@@ -51,7 +51,7 @@ export class ShardFaults {
       if (this.#isStopped) void Promise.resolve().then(() => this.#flush());
       else this.#cancel = this.#environment.setTimer(() => this.#flush(), GATHER_MS);
     }
-    const text = cause === undefined ? what : `${what}: ${thrownText(cause)}`;
+    const text = cause === undefined ? what : `${what}: ${loggedText(cause)}`;
     const fault = this.#faults.get(text) ?? { code, cause, shards: [] };
     if (shard !== undefined && !this.isSingleton) fault.shards.push(shard);
     this.#faults.set(text, fault);

@@ -3,8 +3,8 @@
 
 import { kept } from "../../base/callbacks.js";
 import { GossipError, type GossipErrorCode } from "../../base/core/errors.js";
-import { thrownText } from "../../base/core/thrown.js";
 import { keepContext } from "../../base/empty-context.js";
+import { loggedText } from "../../base/input/refusals.js";
 import { warnOnce } from "../../base/logger.js";
 import type { KeyFilter } from "../../base/values/state-values.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
@@ -109,7 +109,7 @@ export function reporter(peer: PeerOrPromise, { onError }: StoreAdapterOptions):
       const nowMs = running.environment.now();
       if (onError === undefined && nowMs < (quietUntilMs.get(what + code) ?? nowMs)) return;
       quietUntilMs.set(what + code, nowMs + REPORT_PERIOD_MS);
-      const error = new GossipError(code, `${what}: ${thrownText(cause)}`, { cause });
+      const error = new GossipError(code, `${what}: ${loggedText(cause)}`, { cause });
       new AdapterHost(running).reportError(error, listener);
     };
     void kept(started(peer).then(report));

@@ -2,6 +2,7 @@
 // marked as handled, so without the warning, a call that nobody awaits would fail silently.
 
 import { GossipError, type GossipErrorCode, type GossipErrorOptions } from "../core/errors.js";
+import { thrownText } from "../core/thrown.js";
 import { type Logger, warnOnce } from "../logger.js";
 
 const REFUSAL_CODES: readonly GossipErrorCode[] = [
@@ -32,6 +33,11 @@ export function quotingError(
   return error;
 }
 
+/** The text of an error for a log line or an error report, without an application's value. */
+export function loggedText(error: unknown): string {
+  return SUMMARIES.get(error as GossipError) ?? thrownText(error);
+}
+
 export function isRefusal(error: unknown): error is GossipError {
   return error instanceof GossipError && REFUSAL_CODES.includes(error.code);
 }
@@ -42,6 +48,6 @@ export function isRefusal(error: unknown): error is GossipError {
  */
 export function warnOfRefusal(logger: Logger, call: string, error: unknown): void {
   if (!isRefusal(error)) return;
-  const reason = SUMMARIES.get(error) ?? error.message;
+  const reason = loggedText(error);
   warnOnce(logger, `${call} was refused: ${reason}`, call + reason.replace(/[-\d.]+/g, ""));
 }

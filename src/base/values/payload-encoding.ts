@@ -133,7 +133,7 @@ export function outputOf(
   result: Awaited<ReturnType<StandardSchema["~standard"]["validate"]>>,
 ): unknown {
   if (result.issues === undefined) return result.value;
-  throw new GossipError("INVALID_VALUE", issuesText(result.issues));
+  throw quotingError("the value does not match the schema", issuesText(result.issues));
 }
 
 function jsonPayloadOf(text: string): BorrowedPayload {

@@ -40,10 +40,11 @@ export class ValuesContext {
     this.logger = logger;
   }
 
-  onInvalid(what: string, key: string, { message }: GossipError): void {
+  /** The line has neither the key nor the schema's issues, because a key can be a login, and an issue quotes the value. */
+  onInvalid(what: string): void {
     this.invalidReads += 1;
-    const text = `the value of "${key}" in ${what} is kept, but this peer cannot read it: ${message}`;
-    this.logger.warn({ key }, text, `invalid in ${what}`);
+    const text = `a value in ${what} is kept, but does not match this peer's schema or codec: the read's error has the details`;
+    this.logger.warn({}, text, `invalid in ${what}`);
   }
 }
 
@@ -107,9 +108,9 @@ export class StateValues<Value> {
   }
 
   /** Decodes a stored value, and counts and logs it if it is invalid. The result never shares memory with `stored`. */
-  decode(key: string, stored: Uint8Array): Decoded<Value> {
+  decode(_key: string, stored: Uint8Array): Decoded<Value> {
     const decoded = this.decodeQuietly(stored);
-    if (decoded.type === "invalid") this.#context.onInvalid(this.#what, key, decoded.error);
+    if (decoded.type === "invalid") this.#context.onInvalid(this.#what);
     return decoded;
   }
 
@@ -123,7 +124,11 @@ export class StateValues<Value> {
       const value = this.#read({ encoding, data: isParsed ? data : new Uint8Array(data) });
       return { type: "set", value: value as Value };
     } catch (cause) {
-      const error = new GossipError("INVALID_VALUE", thrownText(cause), { cause });
+      const error = quotingError(
+        "a stored value does not match the schema or codec",
+        thrownText(cause),
+        { cause },
+      );
       return { type: "invalid", error };
     }
   }

@@ -21,7 +21,7 @@ export const MAX_SKEW_MS = 60_000;
 export interface StoreListener {
   onChanged(table: MapTable, key: string): void;
   onCreated(id: MapId): void;
-  onStampAhead(id: MapId, key: string, aheadMs: number): void;
+  onStampAhead(id: MapId, aheadMs: number): void;
 }
 
 /** The size limit, process id and clock that `MapStore` needs from its peer. */
@@ -102,7 +102,7 @@ export class MapStore {
     target.apply(delta, wallMs, now);
     this.#expiresAtMs = Math.min(this.#expiresAtMs, target.expiresAtMs);
     const ahead = delta.entries.find(({ ms }) => ms > wallMs + MAX_SKEW_MS);
-    if (ahead !== undefined) this.#listener.onStampAhead(delta.id, ahead.key, ahead.ms - wallMs);
+    if (ahead !== undefined) this.#listener.onStampAhead(delta.id, ahead.ms - wallMs);
     return target;
   }
 

@@ -152,10 +152,7 @@ export class MapTable {
     const ms = Math.max(wallMs, seen?.ms ?? 0);
     const counter = seen?.ms === ms ? seen.counter + 1 : 0;
     if (!Number.isSafeInteger(counter)) {
-      throw new GossipError(
-        "INVALID_VALUE",
-        `the key "${key}" has a forged stamp: use another key`,
-      );
+      throw new GossipError("INVALID_VALUE", "this key has a forged stamp: use another key");
     }
     const writer = this.ownWriter;
     const seq = this.seqOf(writer) + 1;

@@ -122,11 +122,11 @@ test("peers with an idle map whose keys never expire send no map traffic and set
 test("a map write with a timestamp 75 years in the future is accepted and reported, and a later write still replaces it", () => {
   const net = new MessagesNet(2);
   const ahead = [];
-  net.nodes[1].core.mapListener.onStampAhead = (_, key) => ahead.push(key);
+  net.nodes[1].core.mapListener.onStampAhead = (id) => ahead.push(id);
   net.nodes[0].skewMs = 75 * 365 * 24 * HOUR_MS;
   write(net, 0, ID, "k", "future");
   net.run(SETTLE_MS);
-  expect(ahead).toEqual(["k"]);
+  expect(ahead).toEqual([ID]);
   write(net, 1, ID, "k", "later");
   net.run(SETTLE_MS);
   expect(contents(net, 0, ID)).toEqual({ k: "later" });

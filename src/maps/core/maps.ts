@@ -42,7 +42,7 @@ export interface MapsListener extends StoreListener {
    * conditions.
    */
   onProgress(): void;
-  onStampBehind(id: MapId, key: string, behindMs: number): void;
+  onStampBehind(id: MapId, behindMs: number): void;
 }
 
 /** Replicates one peer's maps with its neighbours. */
@@ -376,10 +376,10 @@ export class Maps implements Service<MapFrame> {
    * write omits the time for which its holders' machines slept.
    */
   #reportSlowWriter({ id, entries }: MapFrame, now: number): void {
-    for (const { key, value, ms, writtenAtMs } of entries) {
+    for (const { value, ms, writtenAtMs } of entries) {
       if (value === undefined || writtenAtMs === undefined) continue;
       const behindMs = this.#wallMs(now) - (now - writtenAtMs) - ms;
-      if (behindMs > MAX_SKEW_MS) return this.#listener.onStampBehind(id, key, behindMs);
+      if (behindMs > MAX_SKEW_MS) return this.#listener.onStampBehind(id, behindMs);
     }
   }
 

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { inspect } from "node:util";
 import { Peer } from "gossip";
 import { startAdmin } from "gossip/admin";
+import * as v from "valibot";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { shownPath, shownUrl } from "../../../src/peer/security/secrets.js";
 import { TestAuthority } from "../../support/certificates.js";
@@ -59,6 +60,22 @@ describe("the library", () => {
       const starting = startAdmin(peer, { address: "127.0.0.1:0", ...options } as never);
       expectNoSecret(await errorOf(starting));
     }
+  });
+
+  test("no log line or error report has the key or the value of an entry that does not match its schema", async () => {
+    const lines: unknown[] = [];
+    const log = (...line: unknown[]) => void lines.push(line);
+    const logger = { debug: log, info: log, warn: log, error: log };
+    const peer = await Peer.start({ address: "127.0.0.1:0", logger });
+    onTestFinished(() => peer.stop());
+    await peer.store("logins").set(TOKEN, TOKEN);
+    peer.map("logins", { schema: v.string() }).set(TOKEN, TOKEN);
+    const store = peer.store("logins", { schema: v.number() });
+    expect((await errorOf(store.get(TOKEN))).message).toContain(TOKEN);
+    peer.map("logins", { schema: v.number() }).get(TOKEN);
+    await peer.callOut("a listener", () => store.get(TOKEN));
+    expect(inspect(lines)).toMatch(/in the store.*in the map.*a listener failed/s);
+    expectNoSecret(lines);
   });
 
   test("shownPath() hides any value that is not clearly a file path, and shownUrl() masks the credentials in a URL", () => {

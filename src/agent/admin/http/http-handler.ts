@@ -30,7 +30,7 @@ export function httpHandler(
       return sendText(response, 503, "too many calls are under way (limits.maxCalls): try again");
     }
     answer(guard, responders, request, response)
-      .catch((error: unknown) => onFault(logger, request.url, response, error))
+      .catch((error: unknown) => onFault(logger, pathOf(request.url), response, error))
       .finally(onAnswered);
   };
 }
