@@ -113,6 +113,13 @@ export class MapFile {
     this.#planSave();
   }
 
+  /** Saves the changes so far without the usual delay. Never rejects. */
+  async save(): Promise<void> {
+    await this.#writing;
+    if (this.#writing === undefined && this.#changed.size > 0 && !this.#isClosed) this.#beginSave();
+    await this.#writing;
+  }
+
   /** Runs a final save, and waits for it as long as it makes progress. Never rejects. */
   async close(): Promise<void> {
     this.#isClosed = true;

@@ -15,6 +15,7 @@ import type { Requests } from "../requests/requests.js";
 import type { MapId } from "./core/map-frames.js";
 import type { MapTable } from "./core/map-table.js";
 import type { Maps } from "./core/maps.js";
+import type { MapFile } from "./map-file.js";
 
 /**
  * The concurrency limits of the handler for `MAP_REQUEST`, which other members send for their `ready()` and `seenBy`
@@ -48,6 +49,7 @@ export interface MapWaitsContext extends FeatureContext {
   readonly maps: Maps;
   readonly requests: Requests;
   readonly askMembers: AskMembers;
+  readonly file: MapFile | undefined;
 }
 
 /** A background task that runs for as long as some caller waits for it. */
@@ -191,7 +193,8 @@ export class MapWaits {
       await this.#joined(task);
       do {
         const seq = table.seqOf(table.ownWriter);
-        await this.#askAll(task, table.id, [[table.ownWriter, seq]]);
+        const asked = this.#askAll(task, table.id, [[table.ownWriter, seq]]);
+        await Promise.all([asked, this.#context.file?.save()]);
         task.seenSeq = seq;
         this.#callers.checkSoon();
       } while (task.seenSeq < table.seqOf(table.ownWriter));

@@ -1,6 +1,5 @@
 // The internal interface between a peer and the adapters in `src/adapters`, which must not use `peer.runtime`.
 
-import { CAPABILITIES } from "../base/core/capabilities.js";
 import type { GossipError } from "../base/core/errors.js";
 import type { PubSubContext } from "../pubsub/pubsub-context.js";
 import type { Peer } from "./peer.js";
@@ -88,12 +87,6 @@ export class AdapterHost {
   /** Reports a background failure in the same way as stores and shards do: it is counted, logged and passed to `onError`. */
   reportError(error: GossipError, onError: ((error: GossipError) => void) | undefined): void {
     this.#runtime.features.shards.report(error, onError);
-  }
-
-  /** Whether a member runs a release that has topics but no registry. */
-  predatesRegistry(address: string): boolean {
-    const { topics, registry } = CAPABILITIES;
-    return (this.#runtime.engine.capabilitiesOf(address) & (topics | registry)) === topics;
   }
 
   registryTable(name: string): RegistryTable {

@@ -111,5 +111,5 @@ test("a member warns of an expiring write from a clock that is behind, but not o
   sim.jumpClock(sim.peer(0), -HOUR_MS);
   set(sim.peer(0), "new");
   sim.runFor(1_000);
-  expect(warnings).toContainEqual(expect.stringMatching(/"new".* 3600 s behind/));
+  expect(warnings).toContainEqual(expect.stringMatching(/ 3600 s behind/));
 });

@@ -48,6 +48,15 @@ test("saved map keys survive repeated power cuts", async () => {
   }
 });
 
+test("a confirmed write survives a crash of all members", async () => {
+  const { sim, map, restart } = await saved(2);
+  const written = map().set("confirmed", Uint8Array.of(1), { seenBy: "all" });
+  await sim.runForAsync(100);
+  await written;
+  for (const peer of sim.peers) sim.crash(peer);
+  expect(await restart()).toContain("confirmed");
+});
+
 test("`stop` waits for a slow disk, and leaves all map keys in maps.bin with no journal file", async () => {
   const { sim, peer, set, stop, restart } = await saved();
   sim.slowDisk(peer, 1_000);

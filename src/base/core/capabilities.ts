@@ -11,8 +11,6 @@ export const CAPABILITIES = {
    * withholds it if the member accepts too few connections.
    */
   directLinks: 2 ** 15,
-  topics: 2,
-  registry: 4,
 } as const;
 
 /** The bitmask of all features that this release supports. */

@@ -1,7 +1,7 @@
 // The valid values of each peer option, and the error message for an invalid one.
 
 import * as v from "valibot";
-import { MAX_PAYLOAD_BYTES } from "../../base/core/limits.js";
+import { DEFAULT_LIMITS, MAX_PAYLOAD_BYTES } from "../../base/core/limits.js";
 import type { PeerInfo } from "../../base/core/members/record.js";
 import { hasMethods } from "../../base/input/read-once.js";
 import type { Logger } from "../../base/logger.js";
@@ -13,7 +13,6 @@ import type { Lookup } from "../../transport/dns/custom-lookup.js";
 import type { SeedSource } from "../discovery/seed-source.js";
 import type { SharedKeys } from "../security/shared-keys.js";
 import { isSource, type TlsSource } from "../security/tls-files.js";
-import { DEFAULT_LIMITS, RENAMED_LIMITS } from "./deprecated-options.js";
 
 const milliseconds = (minMs: number, maxMs: number) => {
   const message = `must be a whole number of milliseconds from ${minMs} to ${maxMs}`;
@@ -51,9 +50,8 @@ const LIMIT_MAXIMUMS: Readonly<Record<string, number>> = {
 
 const limitEntries = Object.fromEntries(
   Object.keys(DEFAULT_LIMITS).map((name) => {
-    const current = RENAMED_LIMITS[name as keyof typeof RENAMED_LIMITS] ?? name;
-    const least = LIMIT_MINIMUMS[current] ?? 1;
-    const most = LIMIT_MAXIMUMS[current] ?? Number.MAX_SAFE_INTEGER;
+    const least = LIMIT_MINIMUMS[name] ?? 1;
+    const most = LIMIT_MAXIMUMS[name] ?? Number.MAX_SAFE_INTEGER;
     const message = `must be a whole number from ${least} to ${most}`;
     return [
       name,
@@ -119,7 +117,6 @@ export const OPTIONS_SCHEMA = v.strictObject({
   exchangeTimeoutMs: milliseconds(10, 600_000),
   pingTimeoutMs: milliseconds(10, 600_000),
   deadRetentionMs: RETENTION,
-  goneRetentionMs: RETENTION,
   leaveTimeoutMs: milliseconds(0, 600_000),
   dataDir: v.optional(
     v.pipe(

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { inspect } from "node:util";
 import * as v from "valibot";
 import { GossipError } from "../../base/core/errors.js";
-import type { Limits as ResolvedLimits } from "../../base/core/limits.js";
+import { type Limits, resolveLimits } from "../../base/core/limits.js";
 import {
   addressHint,
   bareIp,
@@ -25,13 +25,6 @@ import { OBSERVED_PROJECT_SOURCE, type SeedSource } from "../discovery/seed-sour
 import { shownValue } from "../security/secrets.js";
 import { checkedKeys, type SharedKeys } from "../security/shared-keys.js";
 import type { TlsOptions } from "../security/tls-files.js";
-import {
-  type DeprecatedOptions,
-  type Limits,
-  RENAMED_OPTIONS,
-  resolveLimits,
-  withCurrentNames,
-} from "./deprecated-options.js";
 import { DEV_LOGGER } from "./dev-logger.js";
 import { checkInfo } from "./info-validation.js";
 import { OPTIONS_SCHEMA } from "./options-schema.js";
@@ -44,7 +37,7 @@ export type ReadyMode = "auto" | "manual";
 export type FailureDetection = "immediate" | "suspicion";
 
 /** The options of {@link Peer.start}. Most programs need only `address`, `seeds`, `keys` and `info`. */
-export interface PeerOptions extends DeprecatedOptions {
+export interface PeerOptions {
   /**
    * The `host:port` to listen on. Required. The host is a name, an IPv4 address, or an IPv6 address in brackets.
    * `0.0.0.0` means all IPv4 interfaces, and `[::]` adds IPv6. Port 0 picks a free port. With `cluster`, `keys` or
@@ -285,15 +278,14 @@ export interface ResolvedOptions {
   readonly signal: AbortSignal | undefined;
   readonly lookup: Lookup | undefined;
   readonly memoryLimitBytes: number | undefined;
-  readonly limits: ResolvedLimits;
+  readonly limits: Limits;
   readonly logger: KindLogger;
 }
 
 /** Checks options and fills in the defaults; throws a {@link GossipError} that names the option. */
 export function resolveOptions(given: PeerOptions): ResolvedOptions {
-  const checked: PeerOptions = checkedOptions(OPTIONS_SCHEMA, given, optionError);
-  const options = withCurrentNames(checked, RENAMED_OPTIONS);
-  const limits = resolveLimits(options.limits ?? {});
+  const options: PeerOptions = checkedOptions(OPTIONS_SCHEMA, given, optionError);
+  const limits = resolveLimits(options.limits);
   const { pingPeriodMs, exchangeTimeoutMs, pingTimeoutMs, deadRetentionMs, leaveTimeoutMs } =
     options;
   const times = { pingPeriodMs, exchangeTimeoutMs, pingTimeoutMs, deadRetentionMs, leaveTimeoutMs };
@@ -451,7 +443,7 @@ export function isOnLoopback(address: string): boolean {
   return isLoopback(parseListenAddress(address)?.host ?? "");
 }
 
-function checkLimits(limits: ResolvedLimits, seeds: readonly unknown[]): void {
+function checkLimits(limits: Limits, seeds: readonly unknown[]): void {
   // The connection pool must have capacity for all concurrent exchanges, queued dials and seed dials. Otherwise a call
   // could time out while it waits for a connection, and its target would appear unresponsive.
   const most = limits.maxExchanges + 2 * limits.maxDials;

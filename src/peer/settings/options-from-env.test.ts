@@ -31,7 +31,7 @@ test.each([
   ["ADVERTISE", "10.0.0.5", { advertiseAddress: "10.0.0.5:0" }],
   ["PING_PERIOD", "1.1 s", { pingPeriodMs: 1_100 }],
   ["DEAD_RETENTION", "1h 30 Minutes", { deadRetentionMs: 5_400_000 }],
-  ["GONE_RETENTION", "1 d", { deadRetentionMs: 86_400_000 }],
+  ["DEAD_RETENTION", "1 d", { deadRetentionMs: 86_400_000 }],
   ["PROFILE", "WAN", { profile: "wan" }],
   ["MIN_MEMBERS", " 3", { minMembers: 3 }],
   ["LIMITS", "maxMembers=2_000 maxSeeds=3", { limits: { maxMembers: 2_000, maxSeeds: 3 } }],

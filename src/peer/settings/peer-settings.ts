@@ -9,7 +9,6 @@ import { sourceAt } from "../discovery/source-urls.js";
 import type { PeerOptions } from "../options/options.js";
 import { KEY_RULE, keyBytesOf } from "../security/shared-keys.js";
 import type { TlsOptions } from "../security/tls-files.js";
-import { DEPRECATED_SETTINGS } from "./deprecated-settings.js";
 import {
   choice,
   count,
@@ -231,16 +230,14 @@ export function givenVariable(
   key: string,
   variables: Variables,
 ): { readonly name: string; readonly text: string } | undefined {
-  for (const name of [variableOf(key), DEPRECATED_SETTINGS.get(key)?.variable ?? []].flat()) {
-    const typed = variables[name];
-    if (typed === undefined) continue;
-    if (typed.trim() !== "") return { name, text: typed };
-    // Reject an empty key variable instead of treating it as unset. Otherwise a secret that failed to load would
-    // silently turn encryption off.
-    if (key === "keys" || key === "keysFile") {
-      throw new GossipError("INVALID_OPTION", `${name} is empty: fill it, or unset it`);
-    }
-  }
+  const name = variableOf(key);
+  const text = variables[name];
+  if (text === undefined) return undefined;
+  if (text.trim() !== "") return { name, text };
+  // Reject an empty key variable instead of treating it as unset. Otherwise a secret that failed to load would
+  // silently turn encryption off.
+  if (key === "keys" || key === "keysFile")
+    throw new GossipError("INVALID_OPTION", `${name} is empty: fill it, or unset it`);
   return undefined;
 }
 

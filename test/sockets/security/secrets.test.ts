@@ -74,7 +74,7 @@ describe("the library", () => {
     expect((await errorOf(store.get(TOKEN))).message).toContain(TOKEN);
     peer.map("logins", { schema: v.number() }).get(TOKEN);
     await peer.callOut("a listener", () => store.get(TOKEN));
-    expect(inspect(lines)).toMatch(/in the store.*in the map.*a listener failed/s);
+    expect(inspect(lines)).toMatch(/in store.*in the map.*a listener failed/s);
     expectNoSecret(lines);
   });
 

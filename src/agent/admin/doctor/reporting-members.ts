@@ -3,10 +3,9 @@
 import { type MemberDetail, type SetupReport, SHUTDOWN_REASON } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
 
-/** A member that has given a report. Releases up to 0.8.0 report no set-up. */
-export interface ReportingMember
-  extends Pick<MemberDetail, "address" | "info" | "ownsKeys" | "reason"> {
-  readonly setup: SetupReport | undefined;
+/** A member that has given a report. */
+export interface ReportingMember extends Pick<MemberDetail, "address" | "info" | "reason"> {
+  readonly setup: SetupReport;
 }
 
 export type Members = ReadonlyMap<string, ReportingMember>;
@@ -15,9 +14,8 @@ export function holdersOf({ holders }: StoreSummary, members: Members): Reportin
   return holders.flatMap((address) => members.get(address) ?? []);
 }
 
-export function isAgent({ setup, ownsKeys }: ReportingMember): boolean {
-  // Releases up to 0.8.0 report no set-up. Recognise their agents by `ownsKeys: "auto"`, which only agents default to.
-  return setup?.isAgent ?? ownsKeys === "auto";
+export function isAgent({ setup }: ReportingMember): boolean {
+  return setup.isAgent;
 }
 
 export function isStopping({ reason }: ReportingMember): boolean {

@@ -20,7 +20,7 @@ export function risksOf(
   ignored: readonly string[] = [],
 ): Note[] {
   const ignores = ({ setup }: ReportingMember, check: string): boolean =>
-    ignored.includes(check) || (setup?.ignoredChecks?.includes(check) ?? false);
+    ignored.includes(check) || (setup.ignoredChecks?.includes(check) ?? false);
   const risks: Note[] = [];
   const heldBy = new Map<ReportingMember, Survival[]>();
   for (const store of stores) {
@@ -45,7 +45,7 @@ function* unheldStores(members: Members, stores: readonly StoreSummary[]): Gener
   for (const member of members.values()) {
     // Skip agents. An agent opens any store that an operator names, so the application may not use that store.
     if (isAgent(member)) continue;
-    for (const name of member.setup?.calledStores ?? []) {
+    for (const name of member.setup.calledStores ?? []) {
       if (seen.has(name)) continue;
       seen.add(name);
       const problem = `store "${name}": no member holds it, so its calls fail`;
@@ -72,7 +72,7 @@ function oneMachine({ name }: StoreSummary, holders: readonly ReportingMember[])
 /** Skipping the wait states that all replicas stop before the new ones start, so the stores must survive that. */
 function skippedWait(holder: ReportingMember, held: readonly Survival[]): Note[] {
   const lost = held.find(({ stopOfReplicas }) => !stopOfReplicas);
-  if (!holder.setup?.skipsSuccessorWait || lost === undefined) return [];
+  if (!holder.setup.skipsSuccessorWait || lost === undefined) return [];
   const problem = `it waits for no successor, so a stop of all replicas would lose the store "${lost.store}"`;
   const remedy =
     "unset GOSSIP_SUCCESSOR_WAIT, or keep the data on a volume (GOSSIP_DATA_DIR), at agents or in a database";

@@ -13,9 +13,8 @@ const STORE = { name: "s", holders: ["h0:1", "h1:1", "h2:1"] };
 
 test.each([
   ["an unchecked holder", ["no-checks"], [member({ isChecked: false })]],
-  ["an older holder", ["no-checks"], [{ info: {} }]],
   ["an unchecked caller", [], [member(), member(), member(), member({ isChecked: false })]],
-  ["agents", [], [member({ isChecked: false, isAgent: true }), { info: {}, ownsKeys: "auto" }]],
+  ["agents", [], [member({ isChecked: false, isAgent: true })]],
   ["a member that has gone on alone", ["alone"], [member({ hasGoneAlone: true })]],
   [
     "holders that share a machine",
@@ -26,10 +25,6 @@ test.each([
   ["holders on the only known machine", [], [on("a"), on("a"), on(undefined)]],
 ])("the notes for %s are %j", (_, checks, members) => {
   expect(setupNotes(byAddress(members), [STORE]).map(({ check }) => check)).toEqual(checks);
-});
-
-test("a holder whose release is too old to report its set-up is advised to upgrade", () => {
-  expect(setupNotes(byAddress([{ info: {} }]), [STORE])[0].remedy).toBe("upgrade it");
 });
 
 test("holders that do not know their machines get no note about sharing one", () => {

@@ -20,8 +20,8 @@ export function setupNotes(members: Members, stores: readonly StoreSummary[]): N
     const { address, info, setup } = member;
     const held = stores.filter(({ holders }) => holders.includes(address));
     const mistakes = [
-      ...(setup?.failedChecks ?? []),
-      ...(setup?.hasGoneAlone ? [GONE_ALONE] : []),
+      ...setup.failedChecks,
+      ...(setup.hasGoneAlone ? [GONE_ALONE] : []),
       ...(held.length > 0 ? missingChecks(member) : []),
       ...sharedMachine(member, held, members),
     ];
@@ -31,14 +31,12 @@ export function setupNotes(members: Members, stores: readonly StoreSummary[]): N
 
 function* missingChecks(member: ReportingMember): Generator<Mistake> {
   const { setup } = member;
-  if (isAgent(member) || setup?.isChecked) return;
+  if (isAgent(member) || setup.isChecked) return;
   yield {
     check: "no-checks",
     problem: "it holds a store, and ran no checks of its set-up",
     remedy:
-      setup === undefined
-        ? "upgrade it"
-        : "in production, start it with NODE_ENV=production and optionsFromEnv(), without GOSSIP_DEV or an address set in code",
+      "in production, start it with NODE_ENV=production and optionsFromEnv(), without GOSSIP_DEV or an address set in code",
   };
 }
 
@@ -47,13 +45,13 @@ function* sharedMachine(
   held: readonly StoreSummary[],
   members: Members,
 ): Generator<Mistake> {
-  const ownId = member.setup?.machineId;
+  const ownId = member.setup.machineId;
   if (ownId === undefined) return;
   for (const store of held) {
     const holders = holdersOf(store, members);
-    const hasOtherMachine = holders.some(({ setup }) => (setup?.machineId ?? ownId) !== ownId);
+    const hasOtherMachine = holders.some(({ setup }) => (setup.machineId ?? ownId) !== ownId);
     const neighbour = holders.find(
-      (other) => other.setup?.machineId === ownId && statedMachine(other) !== statedMachine(member),
+      (other) => other.setup.machineId === ownId && statedMachine(other) !== statedMachine(member),
     );
     if (!hasOtherMachine || neighbour === undefined) continue;
     yield {

@@ -29,7 +29,7 @@ export function survivalOf(store: StoreSummary, members: Members): Survival {
   const backed = isBacked(name, members);
   const isDurable = backed || atAll((holder) => journalAt(holder) === "working");
   const isSavedAtStop = atAll(
-    (holder) => members.get(holder)?.setup?.hasDataDir && journalAt(holder) !== "stale",
+    (holder) => members.get(holder)?.setup.hasDataDir && journalAt(holder) !== "stale",
   );
   const stopOfAll = isDurable || isSavedAtStop;
   const sole = holders.length === 1 ? members.get(holders[0] ?? "")?.setup : undefined;
@@ -49,6 +49,6 @@ function isBacked(name: string, members: Members): boolean {
   const all = [...members.values()];
   const staying = all.filter((member) => !isStopping(member) && !isAgent(member));
   return (staying.length > 0 ? staying : all).some(({ setup }) =>
-    setup?.backedStores.includes(name),
+    setup.backedStores.includes(name),
   );
 }

@@ -66,7 +66,10 @@ export function clientCommand(
     .addOption(fileFlag("--tls-cert <file>", "a certificate to show the agent, as PEM"))
     .addOption(fileFlag("--tls-key <file>", "the key of that certificate"))
     .addOption(
-      fileFlag("--admin-token-file <file>", "a file with the token that actions of the agent need"),
+      fileFlag(
+        "--admin-token-file <file>",
+        "a file with the token that guards the agent's actions and data",
+      ),
     );
   addJoinFlag(command, needsAgent);
   return hasFormats ? withOutputFlags(command) : command;
