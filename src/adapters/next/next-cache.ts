@@ -105,6 +105,8 @@ class SharedCache {
   readonly #setLifetime: (key: string, cacheControl: unknown) => void;
   readonly #build: Promise<string>;
   readonly #tags: Promise<SharedTags>;
+  /** The keys that this server has found in the build. */
+  readonly #prerendered = new Set<string>();
 
   constructor(
     peer: PeerOrPromise,
@@ -128,10 +130,11 @@ class SharedCache {
     try {
       await this.#joined();
       const bytes = await this.#store.get(await this.#keyOf(key));
-      if (bytes === undefined) return await this.#disk.get(key, context);
+      if (bytes === undefined) return await this.#fromBuild(key, context);
       const entry = await decodeEntry(bytes as Uint8Array);
       if (entry === null) return null;
       if (entry.cacheControl) this.#setLifetime(key, entry.cacheControl);
+      await this.#noteReplaced(key, entry);
       return this.#hasExpired(entry, context) ? null : entry;
     } catch (error) {
       this.#report("a read of the Next.js cache failed", error);
@@ -147,6 +150,7 @@ class SharedCache {
     const entry = { value, lastModified: this.#nowMs(), cacheControl };
     try {
       await this.#joined();
+      await this.#noteReplaced(key, entry);
       await this.#write(key, entry);
     } catch (error) {
       this.#report("a write to the Next.js cache failed", error);
@@ -165,6 +169,23 @@ class SharedCache {
       if (error.code !== "NOT_READY") throw error;
       this.#report("a revalidation has not reached all members yet", error);
     });
+  }
+
+  /** Returns the page from the build, unless a server has rendered a newer version. */
+  async #fromBuild(key: string, context: ReadContext): Promise<CacheEntry | null> {
+    const entry = await this.#disk.get(key, context);
+    if (!entry) return null;
+    this.#prerendered.add(key);
+    const replacedAtMs = (await this.#tags).replacedPages.get(toStoreKey(key));
+    return replacedAtMs !== undefined && replacedAtMs > entry.lastModified ? null : entry;
+  }
+
+  /** Records that `entry` replaces a page of the build. A page with a lifetime needs no record, because it expires. */
+  async #noteReplaced(key: string, { cacheControl, lastModified }: CacheEntry): Promise<void> {
+    if (!this.#prerendered.has(key) || cacheControl?.revalidate !== false) return;
+    const { replacedPages } = await this.#tags;
+    const page = toStoreKey(key);
+    if ((replacedPages.get(page) ?? 0) < lastModified) replacedPages.set(page, lastModified);
   }
 
   async #joined(): Promise<void> {

@@ -9,7 +9,7 @@ const CACHE_MODULES = "dist/server/lib/incremental-cache";
 export interface CacheEntry {
   readonly value: { readonly headers?: Record<string, unknown> } | null;
   readonly lastModified: number;
-  readonly cacheControl?: unknown;
+  readonly cacheControl?: { readonly revalidate?: number | false } | undefined;
 }
 
 export interface ReadContext {

@@ -11,6 +11,8 @@ import type { TagManifest, TagTimes } from "./next-host.js";
 
 /** A revalidation expires from the map after this time, which bounds the map's size. */
 export const TAG_LIFETIME_MS = 7 * 86_400_000;
+/** Longer than any build stays in use. */
+const REPLACED_LIFETIME_MS = 365 * 86_400_000;
 /** How long requests wait for the map's initial synchronization after startup. */
 const JOIN_TIMEOUT_MS = 10_000;
 
@@ -29,6 +31,11 @@ export class SharedTags {
   isCurrent = false;
   /** Resolves once `isCurrent` is true, or after a timeout. */
   readonly waited: Promise<void>;
+  /**
+   * For each prerendered page without a lifetime, when a server last rendered it again. If the store loses that page,
+   * the build's outdated version must not return.
+   */
+  readonly replacedPages: SharedMap<undefined, number>;
   readonly #map: SharedMap<undefined, Revalidation>;
   readonly #manifest: TagManifest;
 
@@ -36,6 +43,10 @@ export class SharedTags {
     this.#map = peer.map(`${name}-tags`, {
       codec: json<Revalidation>(),
       expireAfterMs: TAG_LIFETIME_MS,
+    });
+    this.replacedPages = peer.map(`${name}-replaced`, {
+      codec: json<number>(),
+      expireAfterMs: REPLACED_LIFETIME_MS,
     });
     this.#manifest = manifest;
     const arrived = new AbortController();
@@ -56,7 +67,7 @@ export class SharedTags {
   }
 
   async #follow(arrived: AbortController): Promise<void> {
-    await this.#map.ready();
+    await Promise.all([this.#map.ready(), this.replacedPages.ready()]);
     for (const [, { tag, times }] of this.#map.entries()) this.#manifest.set(tag, times);
     this.isCurrent = true;
     arrived.abort();

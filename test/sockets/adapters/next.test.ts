@@ -68,6 +68,19 @@ test("the Next.js cache handler tells Next.js the cache lifetime of a page that 
   expect(Object.fromEntries(cacheControls)).toEqual({ "/": cacheControl, "/index": cacheControl });
 });
 
+test("a page from the build does not return after the store has lost its newer version", async () => {
+  const peer = await startPeer();
+  const builtAt = (lastModified) => ({
+    [DISK]: NEXT_16[DISK].replace('"from disk"', JSON.stringify({ lastModified })),
+  });
+  const cache = cacheOf(peer, builtAt(1));
+  expect(await cache.get("/news", {})).toEqual({ lastModified: 1 });
+  await cache.set("/news", { html: "new" }, { cacheControl: { revalidate: false } });
+  await peer.store("next", { whenFull: "evict" }).clear();
+  expect(await cacheOf(peer, builtAt(1)).get("/news", {})).toBeNull();
+  expect(await cacheOf(peer, builtAt(Date.now() + 1_000)).get("/news", {})).not.toBeNull();
+});
+
 test("servers on Next.js 15 and 16 apply each other's tag revalidations, even repeated revalidations of the same tag", async () => {
   const peer = await startPeer();
   const caches = [cacheOf(peer, NEXT_15), cacheOf(peer)];
