@@ -105,7 +105,7 @@ export function copiesWithKeys({ core }: StoreState): Copy[] {
  * comes first, because it is the most likely to survive a bad application release. The rest follow from youngest to
  * oldest, because the youngest is the most likely to survive a deploy. Members that are still starting come last.
  */
-function heirCandidates(context: Pick<Context, "mesh" | "members">): string[] {
+export function heirCandidates(context: Pick<Context, "mesh" | "members">): string[] {
   const workers = youngestHeirsFirst(context, isWorker);
   const oldest = workers.splice(-1);
   const starting = youngestHeirsFirst(context, isStartingWorker);

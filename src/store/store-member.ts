@@ -18,7 +18,7 @@ import { StoreDisk } from "./disk/store-disk.js";
 import { waitForSeeds } from "./lone-start.js";
 import { StoreCaller } from "./store-caller.js";
 import { StoreFaults } from "./store-faults.js";
-import { giveCopiesAway, reportLastCopies } from "./store-leave.js";
+import { giveCopiesAway, heirCandidates, reportLastCopies } from "./store-leave.js";
 import { StoreLoads } from "./store-loads.js";
 import { isEvictionAgreed, optionsConflict, settingsOf, textOfRules } from "./store-options.js";
 import { warnOfExposure, whenReady } from "./store-readiness.js";
@@ -272,6 +272,8 @@ export class StoreMember implements StoreState {
     if (this.role !== "holder" || this.stage !== "running") return;
     if (this.directory.hasTaker || this.rules.whenFull === "evict") return;
     this.#disk?.journalUntilStop();
+    const { holder } = this.core;
+    if (holder?.heir.offer(heirCandidates(this.#context))) this.run(() => holder.onMemberChanged());
   }
 
   /**

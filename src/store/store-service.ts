@@ -34,8 +34,7 @@ export class StoreService implements Service<StoreFrame> {
     store: (link, frame, now) => {
       if (frame.kind === "pong") return this.#context.blockedMembers.onPong(link, now);
       if (frame.kind === "ping") return this.#context.blockedMembers.onPing(link);
-      const member =
-        frame.kind === "keep" ? this.table.heirOf(frame.name) : this.#members.get(frame.name);
+      const member = this.#members.get(frame.name) ?? this.#newHeir(frame);
       this.#load.onFrame(frame, now);
       member?.core.onFrame(link, frame, now);
     },
@@ -147,6 +146,12 @@ export class StoreService implements Service<StoreFrame> {
       if (value === undefined) memberOf(group)?.onUnlisted(owner, now);
       memberOf(group)?.onCopiesChanged(shard);
     });
+  }
+
+  /** Adds a store that this peer has not opened, if the frame is from its last holder, which looks for an heir. */
+  #newHeir({ kind, name }: StoreFrame): StoreMember | undefined {
+    const isWanted = kind === "keep" || (kind === "adopt" && !this.table.viewOf(name).hasTaker);
+    return isWanted ? this.table.heirOf(name) : undefined;
   }
 
   #onLinkChanged(link: ReadyLink): void {

@@ -279,6 +279,7 @@ export class StoreCore {
       case "refusal":
       case "write-refused":
         this.handoff?.onRefusal(channel.address);
+        if (holder?.heir.onRefusal(channel.address)) holder.onMemberChanged();
         return holder?.onReplicaFrame(channel, frame, now);
       case "page":
         holder?.onReplicaFrame(channel, frame, now);
@@ -306,7 +307,8 @@ export class StoreCore {
    */
   #onAdopt(channel: Channel, frame: AdoptFrame, now: number): void {
     const { shard, round } = frame;
-    const isRefused = this.holder?.awaitsReaders(shard) ?? !this.copies.all.has(shard);
+    const isHeir = !this.#context.directory.hasTaker && this.#context.mayInherit();
+    const isRefused = this.holder?.awaitsReaders(shard) ?? !(isHeir || this.copies.all.has(shard));
     if (isRefused) return channel.send({ kind: "refusal", shard, round });
     this.missing.onReported(frame.missing, now);
     this.copies.onAdopt(channel, frame, now);

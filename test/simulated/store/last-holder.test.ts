@@ -139,6 +139,41 @@ test.each([
   },
 );
 
+test.each([
+  ["is killed", ({ sim, olds }) => sim.crash(olds[0])],
+  ["leaves", ({ sim, olds }) => settle(sim, olds[0].peer.leave())],
+  ["hands over", ({ sim, next }) => settle(sim, open(next).ready())],
+])(
+  "an heir has a last holder's latest keys if that holder %s after a long wait",
+  async (_, end) => {
+    const cluster = await holders(1);
+    const { sim, olds, start, keptCount } = cluster;
+    start();
+    await sim.runForAsync(3_000);
+    olds[0].peer.runtime.features.stores.saveLastCopies();
+    await sim.runForAsync(1_000);
+    await settle(sim, open(olds[0]).delete(KEYS[0]));
+    await end(cluster);
+    expect(await keptCount()).toBe(KEYS.length - 1);
+  },
+);
+
+test.each([
+  ["only calls the store", ({ next }) => open(next, { hold: false })],
+  ["crashes", ({ sim, next }) => sim.after(500, () => sim.crash(next))],
+  ["is paused", ({ sim, next }) => sim.after(500, () => sim.pause(next, 60_000))],
+])("a last holder keeps taking writes if its heir %s", async (_, prepare) => {
+  const cluster = await holders(1);
+  const { sim, olds, start } = cluster;
+  start();
+  await sim.runForAsync(3_000);
+  prepare(cluster);
+  olds[0].peer.runtime.features.stores.saveLastCopies();
+  await sim.runForAsync(600);
+  const written = await settle(sim, Promise.all(KEYS.map((key) => open(olds[0]).set(key, 1))));
+  expect(written).not.toContain(false);
+});
+
 test("a holder that becomes the last holder late in its shutdown still waits for a successor", async () => {
   const { sim, olds, next, start, keptCount } = await holders(2);
   const [first, second] = olds.map(({ peer }) => peer);

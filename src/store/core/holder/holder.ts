@@ -31,6 +31,7 @@ import type { JobsParts } from "./shard-jobs.js";
 import { ShardJobs } from "./shard-jobs.js";
 import type { ReplicaFrame, ReplicasParts } from "./shard-replicas.js";
 import { ShardReplicas } from "./shard-replicas.js";
+import { StandbyHeir } from "./standby-heir.js";
 
 /** The state of a held shard, from when it first opens until its claim ends. */
 interface HeldShard {
@@ -54,6 +55,7 @@ export class Holder implements Waiter {
   readonly targets: ShardTargets;
   readonly mover: Mover;
   readonly succession: Succession;
+  readonly heir: StandbyHeir;
   readonly #jobsParts: JobsParts;
   readonly #context: StoreContext;
   readonly #copies: LocalCopies;
@@ -77,6 +79,7 @@ export class Holder implements Waiter {
     this.#moveQueue = moveQueue;
     this.readers = new Readers(context, (shard) => this.#resumed.add(shard));
     this.succession = new Succession(context, (shard) => this.#resumed.add(shard));
+    this.heir = new StandbyHeir(context);
     const { readers, succession } = this;
     this.renewals = new Renewals({ context, leases, readers, succession });
     this.eviction = new Eviction(context, this.readers);
@@ -327,6 +330,7 @@ export class Holder implements Waiter {
         this.takeovers += 1;
       },
       losses: this.losses,
+      heir: this.heir,
     };
     held.replicas = new ShardReplicas(parts, now);
     copy.setHeld(true);

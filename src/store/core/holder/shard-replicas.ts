@@ -21,6 +21,7 @@ import type { Losses } from "./losses.js";
 import { Replica } from "./replica.js";
 import { ShardBackups } from "./shard-backups.js";
 import type { ShardJobs } from "./shard-jobs.js";
+import type { StandbyHeir } from "./standby-heir.js";
 
 /** Tolerance for rounding errors in a process's start time and in a call's age. */
 const START_SLACK_MS = 100;
@@ -44,6 +45,7 @@ export interface ReplicasParts {
   readonly local: LocalCopy;
   readonly jobs: ShardJobs;
   readonly losses: Losses;
+  readonly heir: StandbyHeir;
   isSilent(address: string): boolean;
   /** Requests a call of {@link ShardReplicas.update} soon. */
   onDue(): void;
@@ -192,9 +194,10 @@ export class ShardReplicas {
   update(now: number): void {
     const { context, local, losses } = this.#parts;
     if (this.#chosen === undefined) return;
-    this.#track(now);
+    const wanted = [...this.#chosen, ...this.#parts.heir.choose()];
+    this.#track(wanted, now);
     const all = [...this.#replicas.values()];
-    const chosen = all.filter(({ address }) => this.chosenBackups.includes(address));
+    const chosen = all.filter(({ address }) => wanted.includes(address));
     this.#dropOtherBackups(chosen);
     // Check the former holder first, because its copy may make the other copies unnecessary.
     for (const replica of [...all.filter(isFormerHolder), ...all]) this.#mergeIfEqual(replica, now);
@@ -284,14 +287,14 @@ export class ShardReplicas {
    * chosen backup. An unresponsive holder keeps its `Replica` too, so that this holder notices when that member answers
    * again.
    */
-  #track(now: number): void {
+  #track(backups: readonly string[], now: number): void {
     const { directory, mesh, silence, channelTo } = this.#parts.context;
     const silent = [...this.#replicas.keys()].filter(
       (address) => silence.isSilent(address) && directory.holders.has(address),
     );
     const listings = directory.copiesOf(this.#shard);
     listings.delete(mesh.membership.address);
-    const needed = new Set([...listings.keys(), ...this.chosenBackups, ...silent]);
+    const needed = new Set([...listings.keys(), ...backups, ...silent]);
     for (const address of needed) this.#add(address, now);
     for (const replica of this.#replicas.values()) {
       const { address, stage, channel } = replica;
