@@ -7,10 +7,11 @@ import type { ServerHttp2Stream } from "node:http2";
 import { join } from "node:path";
 import { afterEach, expect, vi } from "vitest";
 import { resolveAdminOptions } from "../../../src/agent/admin/common/options.js";
-import { ActionGuard } from "../../../src/agent/admin/protocols/action-guard.js";
+import { AccessGuard } from "../../../src/agent/admin/protocols/access-guard.js";
 import { commandCheck } from "../../../src/agent/cli/agent/command-check.js";
 import { readConfigFile } from "../../../src/agent/cli/agent/config-file.js";
 import { readToken } from "../../../src/agent/cli/common/admin-token.js";
+import { AdminService } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { mayBeLegacy } from "../../../src/base/core/members/legacy-versions.js";
 import { CallerShares } from "../../../src/base/core/throttling/caller-shares.js";
 import * as platformTimers from "../../../src/base/platform-timers.js";
@@ -393,9 +394,10 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   "Lines in the log about refused actions of the admin service": [
     fixed(10, (count) => {
       const lines = linesOf(count, (logger) => {
-        const options = { token: "t".repeat(16), takesCertificates: false, logger };
-        const guard = new ActionGuard(options);
-        return () => expect(() => guard.check("SetInfo", null, false)).toThrow();
+        const options = { token: "t".repeat(16), address: "127.0.0.1:0" };
+        const guard = new AccessGuard(options, { isCertified: () => false }, logger);
+        return () =>
+          expect(guard.refusal(AdminService.method.setInfo, { headers: {} })).toBeDefined();
       });
       return lines === count;
     }),
