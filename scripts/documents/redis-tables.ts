@@ -1,11 +1,11 @@
 // The list of Redis commands, from the server's own table.
 
-import { COMMAND_GROUPS } from "../../src/redis/command-table.js";
+import { COMMAND_GROUPS } from "../../src/redis/commands/command-table.js";
 import { type Sections, table } from "./sections.js";
 
 export function redisSections(): Sections {
   const rows = Object.entries(COMMAND_GROUPS).map(([group, commands]) => {
-    const names = Object.keys(commands).map((name) => name.replace("|", " ").toUpperCase());
+    const names = commands.map((name) => name.replace("|", " ").toUpperCase());
     return [group, names.sort().join(", ")];
   });
   return { commands: table(["group", "commands"], rows) };

@@ -67,6 +67,11 @@ export class ChannelDirectory {
     return this.#index.countOf("channels", key);
   }
 
+  /** The channels or patterns that other members subscribe to. */
+  keysOf(kind: Kind): string[] {
+    return this.#index.keysOf(kind);
+  }
+
   hasClient(address: string): boolean {
     return this.#registry.core.ownersOf(SUBSCRIPTION_TABLES.topics, inboxOf(address)).has(address);
   }

@@ -91,12 +91,75 @@ export class ChannelHub {
     return Promise.all([sent, this.#endOfIteration()]).then(([count]) => count + localCount);
   }
 
+  /** From now on {@link relay} sends nothing to these members, because they get the messages in another way. */
+  leaveOut(addresses: readonly string[]): void {
+    this.#sender.leftOut = new Set(addresses.map(inboxOf));
+  }
+
+  /** Sends a message to the other members that subscribe to it. It is encoded only if there are any. */
+  relay(channel: string, encode: () => ChannelMessage): void {
+    const { leftOut } = this.#sender;
+    const isWanted = this.#directory
+      .match(channel)
+      .some(({ counts }) => [...counts.keys()].some((inbox) => !leftOut.has(inbox)));
+    if (isWanted)
+      void this.#context.callOut(
+        "relaying a message",
+        async () => await this.#sender.send(encode()),
+      );
+  }
+
+  /** Whether a member that is not left out has a pub/sub client, and so may publish. */
+  get hasOtherClients(): boolean {
+    const members = this.#context.mesh.context.membership.liveMembers();
+    const isOther = (address: string): boolean => !this.#sender.leftOut.has(inboxOf(address));
+    return [...members.keys()].some(
+      (address) => isOther(address) && this.#directory.hasClient(address),
+    );
+  }
+
+  /** The number of subscriptions that a message would reach, as far as this peer knows. */
+  audienceOf(channel: string): number {
+    const others = this.#directory.match(channel).reduce((sum, { total }) => sum + total, 0);
+    return this.#index.totalOf(channel) + others;
+  }
+
+  /** Like {@link count}, as far as this peer knows. */
+  countNow(key: string): number {
+    return this.#index.countOf("channels", key) + this.#directory.countOf(key);
+  }
+
+  /** The channels or patterns that other members subscribe to. */
+  announcedKeys(kind: Kind): string[] {
+    return this.#directory.keysOf(kind);
+  }
+
+  /**
+   * Sets the number of subscriptions of a subscriber that stands for many clients. Resolves after the responsive members
+   * have acknowledged the change.
+   */
+  async setCounts(
+    subscriber: Subscriber,
+    kind: Kind,
+    counts: ReadonlyMap<string, number>,
+  ): Promise<void> {
+    for (const [key, count] of counts) {
+      this.#index.set(kind, key, subscriber, count);
+      if (count > 0) subscriber.keys[kind].add(key);
+      else subscriber.keys[kind].delete(key);
+      this.#directory.announce(kind, key, this.#index.countOf(kind, key));
+    }
+    const skipped = await this.#directory.confirmed();
+    if (this.#subscribers.has(subscriber)) this.#skipped.onSubscribed(subscriber, skipped);
+    for (const key of counts.keys()) this.#index.prune(kind, key, subscriber);
+  }
+
   /**
    * Resolves with the number of a channel's subscriptions across all members. Pattern subscriptions are not counted.
    */
   async count(key: string): Promise<number> {
     await this.#sender.subscribersKnown();
-    return this.#index.countOf("channels", key) + this.#directory.countOf(key);
+    return this.countNow(key);
   }
 
   /**

@@ -16,6 +16,7 @@ export interface Audience<Subscriber> {
    * `prune` removes it, but adds nothing to the reported number of receivers.
    */
   readonly counts: Map<Subscriber, number>;
+  readonly total: number;
 }
 
 interface Entry<Subscriber> extends Audience<Subscriber> {
@@ -35,6 +36,15 @@ export class ChannelIndex<Subscriber> {
 
   countOf(kind: Kind, key: string): number {
     return this.#entries[kind].get(key)?.total ?? 0;
+  }
+
+  /** The number of subscriptions that a message to the channel reaches. */
+  totalOf(channel: string): number {
+    return this.match(channel).reduce((sum, { total }) => sum + total, 0);
+  }
+
+  keysOf(kind: Kind): string[] {
+    return [...this.#entries[kind]].filter(([, { total }]) => total > 0).map(([key]) => key);
   }
 
   has(kind: Kind, key: string, subscriber: Subscriber): boolean {

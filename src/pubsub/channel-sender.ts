@@ -29,6 +29,8 @@ const MAX_UNREAD_MS = 100;
 const MAX_HELD_FOR_INPUT = 256;
 
 export class ChannelSender {
+  /** The inboxes of the members that get this peer's messages in another way. */
+  leftOut: ReadonlySet<string> = new Set();
   readonly #context: PubSubContext;
   readonly #directory: ChannelDirectory;
   readonly #writer: InboxWriter;
@@ -112,7 +114,7 @@ export class ChannelSender {
     let total = 0;
     for (const { counts } of audiences) {
       for (const [inbox, count] of counts) {
-        inboxes.push(inbox);
+        if (!this.leftOut.has(inbox)) inboxes.push(inbox);
         total += count;
       }
     }

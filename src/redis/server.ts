@@ -1,39 +1,38 @@
 // The agent's Redis server: its port, its connections and their shared limits.
 
 import { createServer, type Server, type Socket } from "node:net";
-import { hubOf } from "../adapters/pubsub/shared-hub.js";
 import { GossipError } from "../base/core/errors.js";
 import { formatAddress, isLoopback, parseListenAddress } from "../base/core/members/address.js";
 import { thrownText } from "../base/core/thrown.js";
+import { pause } from "../base/platform-timers.js";
+import type { WaitOptions } from "../base/time/waits.js";
 import type { Peer } from "../peer/peer.js";
-import { Store } from "../store/store.js";
-import type { StoreOptions } from "../store/store-types.js";
 import { listenAt } from "../transport/connections/listening.js";
 import { NameResolver } from "../transport/dns/name-resolver.js";
-import type { Services } from "./client.js";
-import { Connection, type ConnectionHost } from "./connection.js";
+import { AgentServices, type ServiceOptions } from "./agent-services.js";
+import { Connection, type ConnectionHost } from "./clients/connection.js";
+import { REDIS_STORE } from "./core/batch-format.js";
 import { LIMITS } from "./core/limits.js";
-import { Figures } from "./figures.js";
-import { KeyListing } from "./key-listing.js";
-import { Keyspace } from "./keyspace.js";
-import { runParts } from "./parts.js";
-import { Scripts } from "./scripts.js";
-import { bytesOf } from "./stored-format.js";
+import { expandedFlags } from "./core/notification-flags.js";
 
-export const REDIS_STORE = "redis";
+/** At a close, connections and input that the kernel has already received are read within this time. */
+const ARRIVED_MS = 20;
+/** After that, a client that keeps sending is served for at most this long. */
+const DRAIN_MS = 2_000;
 /** Redis's default for `tcp-keepalive`. */
 const KEEP_ALIVE_MS = 300_000;
 
-export interface RedisOptions {
+export interface RedisOptions extends ServiceOptions {
   readonly address: string;
-  readonly password?: string | undefined;
-  readonly store?: StoreOptions | undefined;
-  /** The file of the Lua engine, which is read at the first script. */
-  readonly enginePath: URL | string;
 }
 
 /** @throws GossipError INVALID_OPTION */
-export function checkRedisOptions({ address, password, store }: RedisOptions): void {
+export function checkRedisOptions({
+  address,
+  password,
+  store,
+  notifications = "",
+}: RedisOptions): void {
   const refuse = (message: string): never => {
     throw new GossipError("INVALID_OPTION", message);
   };
@@ -43,53 +42,36 @@ export function checkRedisOptions({ address, password, store }: RedisOptions): v
     refuse(
       `--redis ${address} is not on loopback, so anyone could read and change the keys: give --redis-password-file`,
     );
+  if (expandedFlags(notifications)?.includes("m") !== false)
+    refuse(
+      `redisNotifications is "${notifications}": give flags of Redis's notify-keyspace-events other than m, such as Ex`,
+    );
   if (store?.ttlMs !== undefined)
     refuse(
       `the store "${REDIS_STORE}" takes no ttlMs, because Redis's commands set each key's lifetime: remove it`,
     );
 }
 
-export function servicesOf(
-  peer: Peer,
-  store: Store,
-  options: Omit<RedisOptions, "address">,
-): Services {
-  const { environment, logger } = peer;
-  const figures = new Figures(logger, environment);
-  const encoded = Store.encodedOf(store);
-  const keyspace = new Keyspace(encoded, environment, figures);
-  return {
-    environment,
-    figures,
-    keyspace,
-    listing: new KeyListing(encoded, (parts) => runParts(keyspace, parts)),
-    scripts: new Scripts(options.enginePath, environment),
-    isEvicting: options.store?.whenFull === "evict",
-    startedAtMs: environment.now(),
-    password: options.password && bytesOf(options.password),
-    hub: () => hubOf(peer),
-  };
-}
-
 export class RedisServer implements ConnectionHost {
-  /** The store that holds the keys. Await its `ready()` before {@link listen}. */
-  readonly store: Store;
   readonly #address: string;
-  readonly #services: Services;
+  readonly #services: AgentServices;
   readonly #connections = new Set<Connection>();
   readonly #listener: Server;
   #bufferedBytes = 0;
 
   /** Opens the store. The options must have passed {@link checkRedisOptions}. */
   constructor(peer: Peer, options: RedisOptions) {
-    this.store = peer.store(REDIS_STORE, options.store ?? {});
     this.#address = options.address;
-    this.#services = servicesOf(peer, this.store, options);
-    peer.runtime.redis = this.#services.figures;
+    this.#services = new AgentServices(peer, options, (change) => this.onBuffered(change));
     const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
     this.#listener = createServer({ ...socketOptions, allowHalfOpen: true }, (socket) =>
       this.#accept(socket),
     );
+  }
+
+  /** Resolves when the keys can be served. Await it before {@link listen}. */
+  ready(options?: WaitOptions): Promise<void> {
+    return this.#services.ready(options);
   }
 
   /**
@@ -105,18 +87,22 @@ export class RedisServer implements ConnectionHost {
     return formatAddress(hostOf(this.#address), port);
   }
 
-  /** Stops listening. Resolves when each connection has answered its running commands, and has closed. */
-  close(): Promise<void> {
-    for (const connection of this.#connections) connection.close();
-    return new Promise((resolve) => this.#listener.close(() => resolve()));
+  /** Stops listening. Resolves when each connection has answered the commands that it had received, and has closed. */
+  async close(): Promise<void> {
+    if (this.#listener.listening) await pause(ARRIVED_MS);
+    const closed = new Promise((resolve) => this.#listener.close(resolve));
+    for (const connection of this.#connections) connection.drain();
+    const cancel = this.#services.environment.setTimer(() => {
+      for (const connection of this.#connections) connection.stopReading();
+    }, DRAIN_MS);
+    await closed;
+    cancel();
   }
 
   onBuffered(change: number): void {
     this.#bufferedBytes += change;
     if (change < 0 || this.#bufferedBytes <= LIMITS.bufferedBytes) return;
-    const largest = [...this.#connections].reduce((a, b) =>
-      b.bufferedBytes > a.bufferedBytes ? b : a,
-    );
+    const largest = [...this.#connections].reduce((a, b) => (b.heldBytes > a.heldBytes ? b : a));
     this.#services.figures.warnOnce(
       "closed the connection with the largest buffers, because all together passed 128 MiB: look for a client that does not read its replies or messages",
     );
@@ -138,9 +124,7 @@ export class RedisServer implements ConnectionHost {
       return;
     }
     figures.acceptedConnections += 1;
-    this.#connections.add(
-      new Connection(socket, this.#services, figures.acceptedConnections, this),
-    );
+    this.#connections.add(new Connection(socket, this.#services, this));
     figures.openConnections = this.#connections.size;
   }
 }

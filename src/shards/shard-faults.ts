@@ -2,6 +2,7 @@
 // are combined into one report.
 
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
+import { shownStoreName } from "../base/core/store-names.js";
 import { loggedText } from "../base/input/refusals.js";
 import type { Environment } from "../transport/host/environment.js";
 import type { GroupId } from "./core/shard-entries.js";
@@ -18,7 +19,7 @@ interface Fault {
 /** Formats a group for use in messages, such as `shards "carts"`. */
 export function groupText(group: GroupId): string {
   const slash = group.indexOf("/");
-  return `${group.slice(0, slash)} ${JSON.stringify(group.slice(slash + 1))}`;
+  return `${group.slice(0, slash)} ${JSON.stringify(shownStoreName(group.slice(slash + 1)))}`;
 }
 
 /** Collects a group's errors for a short time, and then reports them. */

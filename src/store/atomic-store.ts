@@ -14,19 +14,36 @@ export type AtomicOptions = { readonly [Name in keyof StoreRules]?: StoreRules[N
 export class AtomicStore {
   readonly #member: StoreMember;
 
+  private constructor(member: StoreMember) {
+    this.#member = member;
+  }
+
   /**
    * Opens the store. A one-off member only calls it.
    *
    * @throws GossipError INVALID_OPTION
    */
-  constructor(table: StoreTable, name: string, options: AtomicOptions, user: AtomicUser) {
+  static open(
+    table: StoreTable,
+    name: string,
+    options: AtomicOptions,
+    user: AtomicUser,
+  ): AtomicStore {
     const { whenFull } = options;
     // Such a store keeps the keys without a lifetime, so its other defaults are those of a store that refuses.
     const common = { ...options, whenFull: whenFull === "evict-expiring" ? "refuse" : whenFull };
     const rules = settingsOf(common, undefined);
-    this.#member = table.members.get(atomicName(name)) ?? table.add(atomicName(name));
-    this.#member.core.atomicUser = user;
-    this.#member.open({ ...rules, whenFull: whenFull ?? rules.whenFull }, !table.context.isOneOff);
+    const member = table.members.get(atomicName(name)) ?? table.add(atomicName(name));
+    member.core.atomicUser = user;
+    member.open({ ...rules, whenFull: whenFull ?? rules.whenFull }, !table.context.isOneOff);
+    return new AtomicStore(member);
+  }
+
+  /** Returns the store without opening it, or undefined if no member holds it. */
+  static visit(table: StoreTable, name: string): AtomicStore | undefined {
+    const isHeld = table.viewOf(atomicName(name)).holders.size > 0;
+    const member = isHeld ? table.heirOf(atomicName(name)) : undefined;
+    return member && new AtomicStore(member);
   }
 
   /** Like `Store.ready`. */

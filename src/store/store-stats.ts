@@ -1,6 +1,7 @@
 // The statistics of a peer's stores.
 
 import type { HistogramFigures } from "../base/core/histogram.js";
+import { shownStoreName } from "../base/core/store-names.js";
 import { HOLDERS_TABLE } from "./core/directory/store-directory.js";
 import { type StoreShare, shareOf } from "./store-share.js";
 import { hasShare, type StoreTable } from "./store-table.js";
@@ -42,7 +43,7 @@ export function storeStatsOf(table: StoreTable): StoreStats[] {
     const count = table.shardCountOf(directory);
     const states = Array.from({ length: count }, (_, shard) => directory.stateOf(shard));
     return {
-      name,
+      name: shownStoreName(name),
       holders: [...directory.holders.keys()].sort(),
       shards: count,
       closedShards: states.filter((state) => state === "closed").length,
@@ -56,7 +57,7 @@ export function storeStatsOf(table: StoreTable): StoreStats[] {
 /** Returns this member's answer to `STORES_QUESTION`. */
 export function sharesOf({ members, context }: StoreTable): object[] {
   return Array.from(members.values(), (member) => ({
-    name: member.name,
+    name: shownStoreName(member.name),
     ...shareOf(member),
     memoryLimit: context.guard.describeLimit(member.core.shortage),
   }));

@@ -12,7 +12,7 @@ import type { ValueOptions } from "../base/values/value-options.js";
 import { JSON_MARK } from "./core/copy/operations.js";
 import { MAX_VALUE_BYTES } from "./core/model/store-frames.js";
 
-export const BYTES_MARK = String.fromCharCode(ENCODINGS.indexOf("bytes"));
+const BYTES_MARK = String.fromCharCode(ENCODINGS.indexOf("bytes"));
 const NOT_ASCII = /[\u0080-\uffff]/;
 
 /**

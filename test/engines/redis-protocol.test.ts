@@ -3,7 +3,7 @@
 
 import { expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../bench/messages/brokers.js";
-import { COMMANDS } from "../../src/redis/command-table.js";
+import { COMMANDS } from "../../src/redis/commands/command-table.js";
 import { connectTo, startRedisServers } from "../support/redis/servers.js";
 import { seededRandom } from "../support/seeded-random.js";
 import { CommandMaker } from "./support/redis-commands.js";
@@ -11,7 +11,8 @@ import { CommandMaker } from "./support/redis-commands.js";
 const COUNT = Number(process.env["REDIS_COMMANDS"] ?? 15_000);
 const SEED = Number(process.env["REDIS_SEED"] ?? 1);
 /** The commands that the random test need not cover. Later tests compare them, or their replies describe the server. */
-const NOT_RANDOM = /subscribe|info|^(auth|command.*|client.id|quit|reset)$/;
+const NOT_RANDOM =
+  /subscribe|^(info|auth|command.*|client.(id|info|list|kill|unblock)|config.*|role|wait|quit|reset)$/;
 
 async function startBoth(protocol) {
   const { server, address } = await startBroker("redis");
@@ -37,12 +38,28 @@ function sorted(reply, width = 1) {
   return [reply[0], ...groups.sort()];
 }
 
-/** Removes from a reply what may differ: an error's wording, an unspecified order, and a random choice. */
+/** Hides the times and the sizes of Redis's own structures in a reply to XINFO or XPENDING. */
+function withoutTimes(reply) {
+  if (!Array.isArray(reply)) return /^:\d{13}$/.test(reply) ? ":time" : reply;
+  const isPending = reply.length === 5 && /^\$\d+-\d+$/.test(reply[1]) && reply[3][0] === ":";
+  return reply.map((item, at) => {
+    const isHidden = /^\$(idle|radix-tree-\w+)$/.test(reply[at - 1]) || (isPending && at === 3);
+    return isHidden ? ":hidden" : withoutTimes(item);
+  });
+}
+
+/** Removes from a reply what may differ: an unspecified order, a random choice, and a time. */
 function comparable([given], reply) {
   const name = given.toLowerCase();
-  const plain = mapLeaves(reply, (leaf) => (leaf[0] === "-" ? leaf.split(" ")[0] : leaf));
-  if (/rand|^spop|^time$/.test(name)) return mapLeaves(plain, (leaf) => leaf[0]);
-  if (/^(keys|smembers|hkeys|hvals)$/.test(name)) return sorted(plain);
+  // An error repeats the command's name as it was sent.
+  const plain = mapLeaves(reply, (leaf) => (leaf[0] === "-" ? leaf.toLowerCase() : leaf));
+  if (/rand|^spop|^time$/.test(name))
+    return mapLeaves(plain, (leaf) => (leaf[0] === "-" ? leaf : leaf[0]));
+  // Only Redis's large sorted sets keep the sign of a score of -0.
+  if (/^(b?z|eval)/.test(name) && name !== "zscan")
+    return mapLeaves(plain, (leaf) => leaf.replace(/^([$,])-0$/, (_, mark) => `${mark}0`));
+  if (/^x(info|pending)$/.test(name)) return withoutTimes(plain);
+  if (/^(keys|smembers|s(inter|union|diff)|hkeys|hvals)$/.test(name)) return sorted(plain);
   if (name === "hgetall") return sorted(plain, 2);
   if (!name.endsWith("scan") || !Array.isArray(plain)) return plain;
   return [plain[1], sorted(plain[2], /^[hz]/.test(name) ? 2 : 1)];
@@ -89,7 +106,7 @@ test.each([2, 3])(
       await expectSame(pair, commands, `seed ${SEED}, after ${count} commands`);
       count += commands.length;
     }
-    expect([...figures.refusals.keys()]).toEqual([]);
+    expect([...figures.refusals.keys()]).toEqual(["NOSUCH"]);
     const unused = [...COMMANDS.keys()].filter((name) => !figures.commands.has(name));
     expect(unused.filter((name) => !NOT_RANDOM.test(name))).toEqual([]);
   },
@@ -101,6 +118,17 @@ const LUA = String.raw`
   return {true, false, 1.9, -1.9, 2^53, 1e30, 'a', {{}}}
   return {{double = 1.5}, {map = {a = 1}}, {set = {a = true}}, {ok = 'FINE'}, {err = 'MY error'}}
   return false
+  return {redis.error_reply('Not found'), redis.error_reply('-LOCKED by another'), redis.error_reply('word'), redis.error_reply()}
+  return {struct.unpack('>I4i2', struct.pack('>I4i2', 1700000000123, -70000))}
+  return string.format('%s', true)
+  return {select(2, pcall(function() return missing end)), nil, 1}
+  redis.setresp(3) redis.call('HSET', 'h', 'a', 1) redis.call('ZADD', 'z', 1.5, 'a') return {redis.call('HGETALL', 'h'), redis.call('ZRANGE', 'z', 0, -1, 'WITHSCORES'), true, false}
+  redis.setresp(3) redis.call('SADD', 's', 'a') return {redis.call('SMEMBERS', 's').set.a, redis.call('GET', 'absent') == nil}
+  redis.setresp(4)
+  return {{big_number = '123456789012345678901234567890'}, {verbatim_string = {format = 'txt', string = 'a'}}}
+  return {redis.call('ECHO', -5), redis.call('ECHO', 0), redis.call('ECHO', 2^31), redis.call('ECHO', 3e9 + 7), redis.call('ECHO', -2^40)}
+  return redis.call('MULTI')
+  return redis.pcall('NOSUCH')
   return {{err = 5}, {0/0}, cjson.decode('[1, null, 2]'), type}
   local wide = {} for _ = 1, 40 do wide = {a = wide, b = wide} end return wide
   return {tonumber('ffffffffff', 16), tonumber(' 0xFFFFFFFF1', 16), tonumber('zzzzzzzz', 36), tonumber('12', 2), 1}

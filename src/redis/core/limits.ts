@@ -4,29 +4,28 @@ const MIB = 1_048_576;
 
 export const LIMITS = {
   connections: 10_000,
-  /** A larger command, or a transaction with as many bytes, is refused. */
-  commandBytes: 32 * MIB,
+  keyBytes: MIB / 2,
+  valueBytes: 32 * MIB,
+  /** A larger command or transaction is refused. The extra MiB is for the words around a value of the maximum size. */
+  commandBytes: 33 * MIB,
   /** The maximum size of one reply, including the nested replies of MGET or EXEC. */
-  replyBytes: 32 * MIB,
+  replyBytes: 64 * MIB,
   /** Beyond this total of all connections' buffers, the connection with the most bytes is closed. */
   bufferedBytes: 128 * MIB,
-  /** How many keys the running commands of one connection may name. A longer command takes its keys in turns. */
-  runningKeys: 64,
+  /** What one command, transaction or script may read and write in all. It bounds the memory that they take. */
+  handledBytes: 512 * MIB,
+  /** The messages and notifications of one transaction or script. */
+  eventBytes: 48 * MIB,
+  /** As in Redis, a subscriber with this many bytes of unsent messages is closed. */
+  subscriberBytes: 32 * MIB,
+  patternBytes: 4_096,
   /** The most random items that one command returns. */
-  randomItems: 100_000,
-  /** A script blocks the agent, so its time must stay well below the time after which a member is suspected. */
+  randomItems: 1_000_000,
+  /** A script blocks the primary, so its time must stay well below the time after which a member is suspected. */
   scriptMs: 250,
-  /** The total length of the remembered scripts. The oldest are forgotten first. */
+  /** The total length of the remembered scripts. */
   scriptBytes: 16 * MIB,
-  /** A collection beyond this size causes one warning, because each write carries all of it. */
-  largeCollectionBytes: 100 * 1_024,
 } as const;
 
 /** The memory that one argument takes in addition to its bytes. */
-export const WORD_BYTES = 64;
-
-export function sizeOf(words: readonly string[]): number {
-  let bytes = 0;
-  for (const word of words) bytes += WORD_BYTES + word.length;
-  return bytes;
-}
+export const WORD_BYTES = 16;

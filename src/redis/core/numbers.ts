@@ -4,6 +4,11 @@ import { fail, type Reply } from "./replies.js";
 
 export const MAX_INTEGER = 2n ** 63n - 1n;
 const DATABASE_COUNT = 16;
+const NOT_INTEGER = "value is not an integer or out of range";
+const NOT_FLOAT = "value is not a valid float";
+/** A number holds every integer of this many digits exactly. */
+const SMALL_DIGITS = 15;
+const ZERO_CODE = 48;
 const INTEGER = /^(0|-?[1-9]\d{0,18})$/;
 const EVEN_TIE = /^-?\d\.\d{15}[02468]50*e/;
 const INFINITY = /^[+-]?inf(inity)?$/i;
@@ -12,15 +17,45 @@ const HEXADECIMAL = /^([+-]?)0x(?=\.?[\da-f])([\da-f]*)(?:\.([\da-f]*))?(?:p([+-
 /** INCRBYFLOAT computes with C's `long double`, which has this precision and range on x86. */
 const EXTENDED = { bits: 64, maxExponent: 16_384, minExponent: -16_445, maxLength: 5_119 };
 
+/** An integer that is a bigint only if a number cannot hold it exactly. The two kinds compare correctly. */
+export type Integer = number | bigint;
+
 /** The number `mantissa` × 2 ^ `exponent`. */
 type Extended = readonly [mantissa: bigint, exponent: number];
 
-export function integerOf(
-  text: string,
-  problem = "value is not an integer or out of range",
-): bigint {
+export function integerOf(text: string, problem = NOT_INTEGER): bigint {
   const value = INTEGER.test(text) ? BigInt(text) : fail(problem);
   return isInteger(value) ? value : fail(problem);
+}
+
+/** Like {@link integerOf}, but returns a number where that is exact. A short text needs no bigint at all. */
+export function exactOf(text: string, problem = NOT_INTEGER): Integer {
+  return smallIntegerOf(text) ?? narrowed(integerOf(text, problem));
+}
+
+/** Like {@link exactOf}, but returns undefined for a text that is no integer. */
+export function integerIn(text: string): Integer | undefined {
+  const small = smallIntegerOf(text);
+  if (small !== undefined || !INTEGER.test(text)) return small;
+  const value = BigInt(text);
+  return isInteger(value) ? narrowed(value) : undefined;
+}
+
+function smallIntegerOf(text: string): number | undefined {
+  const start = text[0] === "-" ? 1 : 0;
+  if (text.length === start || text.length - start > SMALL_DIGITS) return undefined;
+  if (text[start] === "0" && text.length > 1) return undefined;
+  let size = 0;
+  for (let at = start; at < text.length; at += 1) {
+    const digit = text.charCodeAt(at) - ZERO_CODE;
+    if (digit < 0 || digit > 9) return undefined;
+    size = 10 * size + digit;
+  }
+  return start === 0 ? size : -size;
+}
+
+export function narrowed(value: bigint): Integer {
+  return Number.isSafeInteger(Number(value)) ? Number(value) : value;
 }
 
 export function isInteger(value: bigint): boolean {
@@ -28,26 +63,33 @@ export function isInteger(value: bigint): boolean {
 }
 
 /** Reads an index or a count. Rounding is harmless beyond 2^53, because no collection is that long. */
-export function indexOf(text: string): number {
-  return Number(integerOf(text));
+export function indexOf(text: string, problem = NOT_INTEGER): number {
+  return smallIntegerOf(text) ?? Number(integerOf(text, problem));
 }
 
-export function countOf(text: string): number {
-  const count = indexOf(text);
-  return count >= 0 ? count : fail("value is out of range, must be positive");
+/** Reads an integer from 0 on. As in Redis, a text that is no integer fails with the same `problem`. */
+export function countOf(text: string, problem = "value is out of range, must be positive"): number {
+  const count = indexOf(text, problem);
+  return count >= 0 ? count : fail(problem);
 }
 
 export function databaseOf(text: string): number {
   const index = indexOf(text);
+  if (index !== (index | 0))
+    fail("value is out of range, value must between -2147483648 and 2147483647");
   return index >= 0 && index < DATABASE_COUNT ? index : fail("DB index is out of range");
 }
 
-export function integerSum(a: bigint, b: bigint): bigint {
-  return isInteger(a + b) ? a + b : fail("increment or decrement would overflow");
+export function integerSum(a: Integer, b: Integer): Integer {
+  if (typeof a === "number" && typeof b === "number" && Number.isSafeInteger(a + b)) return a + b;
+  const sum = BigInt(a) + BigInt(b);
+  return isInteger(sum) ? narrowed(sum) : fail("increment or decrement would overflow");
 }
 
 /** Reads a number as C's `strtod` does. Returns NaN for anything else. */
 export function doubleOf(text: string): number {
+  const small = smallIntegerOf(text);
+  if (small !== undefined) return small;
   if (DECIMAL.test(text)) return Number(text);
   if (INFINITY.test(text)) return text[0] === "-" ? -Infinity : Infinity;
   const [, sign, whole, fraction = "", power = "0"] = HEXADECIMAL.exec(text) ?? [];
@@ -59,7 +101,7 @@ export function scoreOf(text: string): number {
   const score = doubleOf(text);
   const hasOverflowed = !Number.isFinite(score) && !INFINITY.test(text);
   const hasUnderflowed = score === 0 && /^[^ep]*[1-9]/i.test(text);
-  return hasOverflowed || hasUnderflowed ? fail("value is not a valid float") : score;
+  return hasOverflowed || hasUnderflowed ? fail(NOT_FLOAT) : score;
 }
 
 export function doubleReply(value: number): Reply {
@@ -85,11 +127,20 @@ function withoutZeros(digits: string): string {
   return digits.includes(".") ? digits.replace(/\.?0*$/, "") : digits;
 }
 
-/** Adds two numbers with Redis's precision, and prints up to 17 decimals. So 0.1 + 0.2 is 0.3. */
-export function floatSum(a: string, b: string): string {
+/** Checks the increment of HINCRBYFLOAT, which Redis does before it looks at the key. */
+export function checkFiniteFloat(text: string): void {
+  if (extendedOf(text, NOT_FLOAT) === undefined) fail("value is NaN or Infinity");
+}
+
+/**
+ * Adds two numbers with Redis's precision, and prints up to 17 decimals. So 0.1 + 0.2 is 0.3. If `a` is no number, it
+ * fails with `problem`.
+ */
+export function floatSum(a: string, b: string, problem = NOT_FLOAT): string {
   const overflow = "increment would produce NaN or Infinity";
-  if (INFINITY.test(a) || INFINITY.test(b)) fail(overflow);
-  const [[aMantissa, aExponent], [bMantissa, bExponent]] = [extendedOf(a), extendedOf(b)];
+  const first = extendedOf(a, problem);
+  const [bMantissa, bExponent] = extendedOf(b, NOT_FLOAT) ?? fail(overflow);
+  const [aMantissa, aExponent] = first ?? fail(overflow);
   const low = Math.min(aExponent, bExponent);
   const sum = (aMantissa << BigInt(aExponent - low)) + (bMantissa << BigInt(bExponent - low));
   const [mantissa, exponent] = rounded(sum, 1n, low) ?? fail(overflow);
@@ -99,8 +150,9 @@ export function floatSum(a: string, b: string): string {
   return `${sign}${digits.slice(0, -17)}${withoutZeros(`.${digits.slice(-17)}`)}`;
 }
 
-function extendedOf(text: string): Extended {
-  const problem = "value is not a valid float";
+/** Returns undefined for an infinity. */
+function extendedOf(text: string, problem: string): Extended | undefined {
+  if (INFINITY.test(text)) return undefined;
   if (text.length > EXTENDED.maxLength) fail(problem);
   const decimal = DECIMAL.exec(text);
   const [, sign, whole, fraction = "", power = "0"] =

@@ -30,18 +30,27 @@ export type Reply =
   | ErrorReply
   | readonly Reply[]
   | { readonly type: "status"; readonly text: string }
-  | { readonly type: "double" | "verbatim"; readonly text: string }
+  | Resp3Reply
+  /** Text that is sent as it is. */
+  | { readonly type: "encoded"; readonly text: string };
+
+type Resp3Reply =
+  | { readonly type: "double" | "verbatim" | "big-number"; readonly text: string }
   | { readonly type: "map" | "set" | "pairs" | "push"; readonly items: readonly Reply[] }
   | { readonly type: "null-array" }
-  | { readonly type: "nothing" };
+  | { readonly type: "boolean"; readonly isTrue: boolean };
 
 export const OK: Reply = { type: "status", text: "OK" };
 export const NULL_ARRAY: Reply = { type: "null-array" };
 /** The result of a command that has sent its own replies. */
-export const NOTHING: Reply = { type: "nothing" };
+export const NOTHING: Reply = { type: "encoded", text: "" };
 
 export function fail(message: string): never {
   throw new ErrorReply(`ERR ${message}`);
+}
+
+export function outOfMemory(): Failure {
+  return new Failure("OOM command not allowed when used memory > 'maxmemory'.");
 }
 
 export function failSyntax(): never {
@@ -52,13 +61,18 @@ export function failArity(name: string): never {
   fail(`wrong number of arguments for '${name}' command`);
 }
 
-export function pongOf(words: readonly string[]): Reply {
-  if (words.length > 2) failArity("ping");
-  return words[1] ?? { type: "status", text: "PONG" };
+export function checkArity(name: string, arity: number, wordCount: number): void {
+  if (!hasArity(arity, wordCount)) failArity(name);
 }
 
-export function timeReply(nowMs: number): Reply {
-  return [String(Math.floor(nowMs / 1_000)), String(Math.floor((nowMs % 1_000) * 1_000))];
+/** As in Redis, the arity counts the command's name, and -n means at least n. */
+export function hasArity(arity: number, wordCount: number): boolean {
+  return arity < 0 ? wordCount >= -arity : wordCount === arity;
+}
+
+export function pongOf(args: readonly string[]): Reply {
+  if (args.length > 1) failArity("ping");
+  return args[0] ?? { type: "status", text: "PONG" };
 }
 
 /** Returns the result of `run`, or the error reply that it throws. */
@@ -78,17 +92,24 @@ export function isList(reply: Reply): reply is readonly Reply[] {
 export function encodeReply(reply: Reply, protocol: Protocol): string {
   if (typeof reply === "string") return `$${reply.length}\r\n${reply}\r\n`;
   if (typeof reply !== "object") return `:${reply}\r\n`;
+  if (reply === OK) return "+OK\r\n";
   if (reply === null) return protocol === 2 ? "$-1\r\n" : "_\r\n";
   if (isList(reply)) return encodeItems("*", reply, protocol);
   if (reply instanceof ErrorReply) return encodeLine("-", reply.message);
-  if (protocol === 2 && "items" in reply) return encodeItems("*", reply.items, 2);
+  if (reply.type === "status") return encodeLine("+", reply.text);
+  if (reply.type === "encoded") return reply.text;
+  if (protocol === 3) return encodeResp3(reply);
+  if ("items" in reply) return encodeItems("*", reply.items, 2);
+  if ("text" in reply) return encodeReply(reply.text, 2);
+  return reply.type === "boolean" ? `:${Number(reply.isTrue)}\r\n` : "*-1\r\n";
+}
+
+/** Encodes the replies that have a type of their own only in RESP3. */
+function encodeResp3(reply: Resp3Reply): string {
   switch (reply.type) {
-    case "status":
-      return encodeLine("+", reply.text);
     case "double":
-      return protocol === 2 ? encodeReply(reply.text, 2) : encodeLine(",", reply.text);
+      return encodeLine(",", reply.text);
     case "verbatim":
-      if (protocol === 2) return encodeReply(reply.text, 2);
       return `=${reply.text.length + 4}\r\ntxt:${reply.text}\r\n`;
     case "map":
       return encodeItems("%", reply.items, 3, reply.items.length / 2);
@@ -99,9 +120,11 @@ export function encodeReply(reply: Reply, protocol: Protocol): string {
     case "push":
       return encodeItems(">", reply.items, 3);
     case "null-array":
-      return protocol === 2 ? "*-1\r\n" : "_\r\n";
-    case "nothing":
-      return "";
+      return "_\r\n";
+    case "big-number":
+      return encodeLine("(", reply.text);
+    case "boolean":
+      return reply.isTrue ? "#t\r\n" : "#f\r\n";
   }
 }
 

@@ -1,5 +1,6 @@
 // Splits a connection's input into commands, which are arrays of bulk strings or inline lines.
 
+import { LinkedQueue } from "../../base/core/collections/linked-queue.js";
 import { LIMITS, WORD_BYTES } from "./limits.js";
 import { ErrorReply, Refusal } from "./replies.js";
 
@@ -21,11 +22,20 @@ export class ProtocolError extends ErrorReply {
   }
 }
 
+/** Bytes of input, such as a `Buffer`. */
+interface Chunk {
+  readonly length: number;
+  toString(encoding: "latin1"): string;
+}
+
 export class RequestParser {
   #text = "";
   #at = 0;
-  /** Input that has not been appended to `#text`. It is joined only when needed, so a long value is copied once. */
-  #chunks: string[] = [];
+  /**
+   * Input that has not been appended to `#text`. It is converted only when needed, so a long value is copied once, and
+   * a long pipeline waits outside the heap.
+   */
+  readonly #chunks = new LinkedQueue<Chunk>();
   #chunkBytes = 0;
   #words: string[] = [];
   #wordsLeft = 0;
@@ -39,7 +49,7 @@ export class RequestParser {
     return this.#unreadBytes + commandBytes;
   }
 
-  push(chunk: string): void {
+  push(chunk: Chunk): void {
     this.#chunks.push(chunk);
     this.#chunkBytes += chunk.length;
   }
@@ -80,7 +90,7 @@ export class RequestParser {
     if (this.#bulkBytes === 0) {
       const line = this.#line();
       if (line === undefined) return false;
-      if (line[0] !== "$") throw new ProtocolError("expected '$'");
+      if (line[0] !== "$") throw new ProtocolError(`expected '$', got '${shown(line[0])}'`);
       const length = lengthIn(line, maxBytes, "bulk");
       if (length < 0) throw new ProtocolError("invalid bulk length");
       this.#bulkBytes = length + 2;
@@ -88,7 +98,7 @@ export class RequestParser {
     }
     if (this.#isTooLarge) return this.#skipWord();
     if (this.#unreadBytes < this.#bulkBytes) return false;
-    if (this.#text.length - this.#at < this.#bulkBytes) this.#join();
+    if (this.#text.length - this.#at < this.#bulkBytes) this.#join(this.#bulkBytes);
     const end = this.#at + this.#bulkBytes - 2;
     // Redis does not look at these two bytes. Checking them keeps a wrong length from storing a cut value.
     if (!this.#text.startsWith("\r\n", end)) throw new ProtocolError("invalid bulk length");
@@ -100,10 +110,12 @@ export class RequestParser {
 
   #skipWord(): boolean {
     this.#words.length = 0;
-    if (this.#chunkBytes > 0) this.#join();
-    const skipped = Math.min(this.#bulkBytes, this.#unreadBytes);
-    this.#at += skipped;
-    this.#bulkBytes -= skipped;
+    while (this.#bulkBytes > 0 && this.#unreadBytes > 0) {
+      this.#join(1);
+      const skipped = Math.min(this.#bulkBytes, this.#text.length - this.#at);
+      this.#at += skipped;
+      this.#bulkBytes -= skipped;
+    }
     return this.#bulkBytes === 0;
   }
 
@@ -111,7 +123,7 @@ export class RequestParser {
   #line(): string | undefined {
     let end = this.#text.indexOf("\n", this.#at);
     if (end < 0 && this.#chunkBytes > 0) {
-      this.#join();
+      this.#join(MAX_LINE_BYTES + 1);
       end = this.#text.indexOf("\n");
     }
     const text = this.#text;
@@ -124,12 +136,22 @@ export class RequestParser {
     return text.slice(start, text[end - 1] === "\r" ? end - 1 : end);
   }
 
-  #join(): void {
-    this.#text = this.#text.slice(this.#at) + this.#chunks.join("");
+  /** Appends chunks until the unread text has at least `bytes`, or no chunk is left. */
+  #join(bytes: number): void {
+    let text = this.#text.slice(this.#at);
+    while (text.length < bytes && this.#chunkBytes > 0) {
+      const chunk = this.#chunks.shift() as Chunk;
+      text += chunk.toString("latin1");
+      this.#chunkBytes -= chunk.length;
+    }
+    this.#text = text;
     this.#at = 0;
-    this.#chunks = [];
-    this.#chunkBytes = 0;
   }
+}
+
+/** The log repeats a protocol error, so it shows only a printable character. */
+function shown(character = ""): string {
+  return /[ -~]/.test(character) ? character : " ";
 }
 
 function lengthIn(line: string, max: number, kind: string): number {

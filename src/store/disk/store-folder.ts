@@ -66,6 +66,13 @@ export class StoreFolder {
     };
   }
 
+  /** Removes all files of a store that is not open, and ignores errors. */
+  async removeAllOf(store: string): Promise<void> {
+    const names = (await this.disk.list().catch(() => undefined)) ?? [];
+    for (const name of names.filter((each) => each.includes(this.stemOf(store))))
+      await this.disk.remove(name).catch(() => {});
+  }
+
   /** Returns the directory's id, or a new id if it has none. Rejects if the id file exists but cannot be read. */
   id(): Promise<number> {
     this.#id ??= this.#readId();

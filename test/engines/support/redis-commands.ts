@@ -3,6 +3,10 @@
 // A template is a command whose lower-case words are placeholders. `[…]` is optional, `{…}` repeats up to three times,
 // and `a|b` is a choice.
 
+import * as basic from "./templates/basic.js";
+import * as sortedSets from "./templates/sorted-sets.js";
+import * as streams from "./templates/streams.js";
+
 const utf8 = (text) => Buffer.from(text).toString("latin1");
 const INTEGERS = ["0", "1", "-1", "2", "-2", "3", "5", "-7", "100", "1000", "1001"];
 const WIDE_INTEGERS = [
@@ -29,46 +33,45 @@ const ODD_KEYS = [
   utf8("ключ"),
   "x".repeat(1_500),
 ];
-const TYPES = { string: "s", hash: "h", set: "t", list: "l", zset: "z" };
+const TYPES = { string: "s", hash: "h", set: "t", list: "l", zset: "z", stream: "x" };
 
-const KEY_TEMPLATES = {
-  string: `GET key; GETDEL key; GETSET key value; STRLEN key; APPEND key value; SETNX key value
-    SET key value; SET key value {NX|XX|GET|KEEPTTL}; SET key value [NX|XX] EX|PX duration [GET|KEEPTTL]
-    SET key value EXAT seconds [NX|XX|GET]; SET key value PXAT milliseconds [EX duration]
-    SETEX key duration value; PSETEX key duration value; GETEX key [PERSIST]; GETEX key EX|PX duration [PERSIST]
-    GETEX key EXAT seconds; GETEX key PXAT milliseconds; GETRANGE|SUBSTR key integer integer; SETRANGE key small value
-    INCR|DECR key; INCR key; INCRBY|DECRBY key integer; INCRBYFLOAT key float`,
-  hash: `HSET|HMSET key text value {text value}; HSETNX key text value; HGET|HEXISTS|HSTRLEN key text
-    HMGET|HDEL key text {text}; HLEN|HGETALL|HKEYS|HVALS key; HINCRBY key text integer; HINCRBYFLOAT key text float
-    HSCAN key cursor [MATCH pattern] COUNT count; HRANDFIELD key [small [WITHVALUES]]`,
-  set: `SADD key text {text}; SADD key value {value}; SREM|SMISMEMBER key text {text}; SISMEMBER key text
-    SCARD|SMEMBERS key; SSCAN key cursor [MATCH pattern] COUNT count; SRANDMEMBER|SPOP key [small]`,
-  list: `LPUSH|RPUSH key text {text}; LPUSHX|RPUSHX key text {text}; LPOP|RPOP key [integer]; LLEN key
-    LINDEX key integer; LRANGE|LTRIM key integer integer; LRANGE key 0 -1; LSET key integer text
-    LINSERT key BEFORE|AFTER text text; LREM key small text; LPOS key text [RANK small] [COUNT integer] [MAXLEN integer]`,
-  zset: `ZADD key float text {float text}; ZADD key {NX|XX|GT|LT|CH|INCR} float text [float text]
-    ZINCRBY key float text; ZSCORE|ZRANK|ZREVRANK key text; ZMSCORE|ZREM key text {text}; ZCARD key
-    ZCOUNT|ZREMRANGEBYSCORE key bound bound; ZREMRANGEBYRANK key integer integer; ZPOPMIN|ZPOPMAX key [integer]
-    ZRANGE|ZREVRANGE key integer integer [REV] [LIMIT small small] [WITHSCORES]; ZRANGE key 0 -1 WITHSCORES
-    ZRANGE key bound bound BYSCORE [REV] [LIMIT integer integer] [WITHSCORES]
-    ZRANGEBYSCORE|ZREVRANGEBYSCORE key bound bound [WITHSCORES] [LIMIT integer integer]
-    ZSCAN key cursor [MATCH pattern] COUNT count; ZRANDMEMBER key [small [WITHSCORES]]`,
-};
-const ANY_TYPE = `TYPE|TTL|PTTL|EXPIRETIME|PEXPIRETIME|PERSIST key; DEL|UNLINK|EXISTS|TOUCH|MGET key [key]
-  EXPIRE|PEXPIRE key duration {NX|XX|GT|LT}; EXPIREAT key seconds [NX|XX|GT|LT]; PEXPIREAT key milliseconds [NX|XX|GT|LT]`;
-const WITHOUT_KEY = `PING [text]; ECHO text; TIME; PUBLISH text value; PUBSUB NUMSUB {text}; UNWATCH
-  CLIENT SETNAME text; CLIENT GETNAME; CLIENT SETINFO lib-name a; SCRIPT EXISTS text {text}; SCRIPT LOAD text`;
+const SOURCES = [basic, sortedSets, streams];
+const KEY_TEMPLATES = Object.fromEntries(
+  Object.keys(TYPES).map((type) => [
+    type,
+    SOURCES.flatMap(({ TEMPLATES }) => TEMPLATES[type] ?? []),
+  ]),
+);
+const ANY_TYPE = `${basic.LIFETIME_TEMPLATES}; TYPE key; DEL|UNLINK|EXISTS|TOUCH|MGET key [key]
+  RENAME|RENAMENX key other|other|anykey; COPY key other|anykey [DB database] [REPLACE|x]; MOVE key database
+  OBJECT REFCOUNT nokey; OBJECT ENCODING nokey; MEMORY USAGE nokey [SAMPLES small]`;
+const WITHOUT_KEY = `PING [text]; ECHO text; TIME; PUBLISH|SPUBLISH text value; PUBSUB NUMSUB|SHARDNUMSUB {text}; UNWATCH
+  PUBSUB CHANNELS|SHARDCHANNELS [pattern]; PUBSUB NUMPAT; CLIENT SETNAME text; CLIENT GETNAME; CLIENT SETINFO lib-name a
+  SCRIPT EXISTS text {text}; SCRIPT LOAD text; SCRIPT KILL; EVAL_RO text 0; EVALSHA_RO text 0; NOSUCH {text}`;
 const SEVERAL_KEYS = `DEL|UNLINK|EXISTS|TOUCH|MGET anykey {anykey}; MSET anykey value {anykey value}
-  KEYS pattern; DBSIZE; SCAN 0 COUNT 1000000 [MATCH pattern] [TYPE type]; SCAN abc; SCAN 0 COUNT 0|x
+  KEYS pattern; DBSIZE; SCAN 0 COUNT 1000000 [MATCH pattern] [TYPE type]; SCAN abc; SCAN 0 COUNT 0|x; RANDOMKEY
   SELECT 0|0|0|0|0|1|15|16|-1|x`;
-const RARE = "FLUSHDB|FLUSHALL [SYNC|ASYNC|x]; SCRIPT FLUSH [ASYNC|x]; EXEC|DISCARD; HELLO 4|x";
+const RARE = `FLUSHDB|FLUSHALL [SYNC|ASYNC|x]; SCRIPT FLUSH [ASYNC|x]; EXEC|DISCARD; HELLO 4|x
+  SWAPDB database database`;
+/** The commands that fill a collection past the sizes at which its encoding changes, here or in Redis. */
+const FILLS = {
+  string: (key, items) => ["APPEND", key, items.join("").repeat(10)],
+  hash: (key, items) => ["HSET", key, ...items.flatMap((item) => [item, item])],
+  set: (key, items) => ["SADD", key, ...items],
+  list: (key, items) => ["RPUSH", key, ...items],
+  zset: (key, items) => ["ZADD", key, ...items.flatMap((item, at) => [String((at % 7) - 2), item])],
+};
 
 /** These commands are not run in scripts, because their replies are random or unordered, or depend on the time. */
-const UNSTABLE = /^([hsz]rand|spop|[hsz]scan|smembers|hkeys|hvals|hgetall|p?ttl|p?expiretime)/i;
+const UNSTABLE =
+  /^([hsz]rand|spop|[hsz]scan|smembers|s(inter|union|diff)$|hkeys|hvals|hgetall|p?ttl|p?expiretime|xinfo|xpending)/i;
 /** A wrong argument in these commands could make a short lifetime, an endless reply or a refused value. */
-const NEVER_DAMAGED = /^(p?set(ex|range)?$|getex|p?expire|[hsz]rand|[hsz]scan)/i;
+const NEVER_DAMAGED =
+  /^(p?set(ex|range|bit)?$|getex|p?expire|[hsz]rand|[hsz]scan|bitfield|object|memory)/i;
+/** These commands run in a transaction, where they do not wait. */
+const BLOCKING = /^(b[lrz]|xread)/i;
 
-const CALL = "redis.call(ARGV[1], KEYS[1], unpack(ARGV, 2))";
+const CALL = "redis.call(unpack(ARGV))";
 const SCRIPTS = [
   `return ${CALL}`,
   `return ${CALL.replace("call", "pcall")}`,
@@ -78,6 +81,12 @@ const SCRIPTS = [
   `${CALL} return cjson.decode(cjson.encode({redis.call('EXISTS', KEYS[1]), ARGV[1]}))`,
   `for index = 2, #ARGV do ARGV[index] = tonumber(ARGV[index]) or ARGV[index] end return ${CALL}`,
 ];
+
+function withoutWaits(commands) {
+  return commands.flatMap((words) =>
+    BLOCKING.test(words[0]) ? [["MULTI"], words, ["EXEC"]] : [words],
+  );
+}
 
 export class CommandMaker {
   readonly #random;
@@ -90,13 +99,25 @@ export class CommandMaker {
   step() {
     const { key, type } = this.#place();
     const one = () => this.#forKey(key, type);
+    // Here, a change of a stream's groups counts for WATCH, and in Redis it does not.
+    const beforeExec = () => (type === "stream" ? [] : withoutWaits(one()));
     const dice = this.#random();
-    if (dice < 0.55) return this.#repeat(8, one);
+    if (dice < 0.01 && type in FILLS) return [FILLS[type](key, this.#items())];
+    if (dice < 0.55) return this.#repeat(8, () => withoutWaits(one()));
     if (dice < 0.7) return this.#script(key, type);
     if (dice < 0.82) return this.#transaction(() => this.#pick([one, () => this.#any()])());
-    if (dice < 0.9) return [["WATCH", key], ...this.#repeat(2, one), ...this.#transaction(one)];
-    if (dice < 0.995) return this.#any();
+    if (dice < 0.9)
+      return [["WATCH", key], ...this.#repeat(2, beforeExec), ...this.#transaction(one)];
+    if (dice < 0.995) return withoutWaits(this.#any());
     return [this.#fill(RARE)];
+  }
+
+  #items() {
+    const prefix = this.#pick(["", "", "item ", "long ".repeat(30)]);
+    return Array.from(
+      { length: this.#pick([20, 40, 140, 600]) },
+      () => prefix + Math.floor(this.#random() * 2_000),
+    );
   }
 
   #place() {
@@ -118,11 +139,16 @@ export class CommandMaker {
   }
 
   #forKey(key, type) {
-    const words = this.#fill(this.#random() < 0.2 ? ANY_TYPE : KEY_TEMPLATES[type], key);
+    const words = this.#fill(
+      this.#random() < 0.2 ? ANY_TYPE : this.#pick(KEY_TEMPLATES[type]),
+      key,
+    );
     const isMultiKey = /^(del|unlink|exists|touch|mget)$/i.test(words[0]);
     if (!NEVER_DAMAGED.test(words[0]) && !isMultiKey && this.#random() < 0.05) this.#damage(words);
     // Redis expires keys lazily, so DBSIZE would count a key that SET gave a past expiry. EXISTS makes Redis delete it.
-    if (/^set$/i.test(words[0])) return [words, ["EXISTS", key]];
+    if (/^(set|getex)$/i.test(words[0])) return [words, ["EXISTS", key]];
+    // Redis's SORT fails if an earlier command has left C's `errno` set. Reading a score clears it.
+    if (/^sort/i.test(words[0])) return [["ZADD", "absent", "XX", "1.5", "a"], words];
     // The servers pop different members, so what remains cannot be compared.
     return /^spop$/i.test(words[0]) ? [words, ["SCARD", key], ["DEL", key]] : [words];
   }
@@ -134,12 +160,14 @@ export class CommandMaker {
   }
 
   #script(key, type) {
-    const [[name, , ...args], ...later] = this.#forKey(key, type);
+    const commands = this.#forKey(key, type);
+    const earlier = commands[0][1] === "absent" ? commands.splice(0, commands.length - 1) : [];
+    const [[name, ...args], ...later] = commands;
     if (UNSTABLE.test(name)) return [["EVALSHA", "f".repeat(40), this.#pick(["0", "1", "-1"])]];
     const source = this.#pick(SCRIPTS);
     // `tonumber` can change an argument's text, which could then name another key, or give a short lifetime.
-    const isRisky = source.includes("tonumber") && (args.includes(key) || NEVER_DAMAGED.test(name));
-    return [["EVAL", isRisky ? SCRIPTS[0] : source, "1", key, name, ...args], ...later];
+    const isRisky = source.includes("tonumber") && (args.includes("") || NEVER_DAMAGED.test(name));
+    return [...earlier, ["EVAL", isRisky ? SCRIPTS[0] : source, "1", key, name, ...args], ...later];
   }
 
   #transaction(make) {
@@ -169,6 +197,9 @@ export class CommandMaker {
     const badTimes = ["0", "-1", "abc", "9223372036854775807", "-9223372036854775808"];
     const makers = {
       key: () => key,
+      other: () => (/^.[12]$/.test(key) ? key[0] + this.#pick(["1", "2"]) : this.#place().key),
+      nokey: () => "absent",
+      database: () => choose(["0", "1"], ["15", "16", "-1", "x", "4294967296"]),
       anykey: () => this.#place().key,
       type: () => this.#pick([...Object.keys(TYPES), "other"]),
       text: () => choose(TEXTS.slice(0, 4), TEXTS, TEXTS),
@@ -179,7 +210,7 @@ export class CommandMaker {
       bound: () =>
         this.#pick(["", "", "("]) + choose(["-inf", "+inf", ...INTEGERS], FLOATS, NOT_NUMBERS),
       cursor: () => choose(["0"], ["abc", " 1"]),
-      count: () => choose(["1000"], ["0", "x"]),
+      count: () => choose(["1000000"], ["0", "x"]),
       pattern: () =>
         this.#pick(["*", "a*", "?", "[a-h]?", "[^s]*", "x*x", "a\\*", "", "*\xff*", "s1"]),
       // Lifetimes are long and differ widely, so that the time between two servers' commands changes no comparison.
@@ -188,6 +219,10 @@ export class CommandMaker {
       milliseconds: () => choose([between(4e12, 9e15)], ["1", "4000000000000"], badTimes),
     };
     if (Object.hasOwn(makers, word)) return makers[word]();
+    for (const { placeholders } of /^[a-z]{2}/.test(word) ? SOURCES : []) {
+      const others = placeholders({ pick: (items) => this.#pick(items), choose, between });
+      if (Object.hasOwn(others, word)) return others[word]();
+    }
     return this.#random() < 0.2 ? word.toLowerCase() : word;
   }
 

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
+import { pubSubClient } from "../../../src/adapters/pubsub.js";
 import { checkRedisOptions } from "../../../src/redis/server.js";
 import { eventually } from "../../support/eventually.js";
+import { startPeer } from "../../support/peers.js";
 import { frameOf } from "../../support/redis/resp-client.js";
 import { startRedisServers } from "../../support/redis/servers.js";
 
@@ -50,9 +52,9 @@ test("the server pauses the commands of a client that is not reading its replies
   const slow = await connect();
   slow.socket.pause();
   slow.write("GET large\r\n".repeat(600));
-  const started = () => peers[0].runtime.redis.commands.get("get");
+  const started = () => peers[0].runtime.redis.primary.hits;
   await eventually(() => expect(started()).toBeGreaterThan(0));
-  for (const _ of range(30)) await client.call("PING");
+  for (const _ of range(100)) await client.call("DBSIZE");
   expect(started()).toBeLessThan(400);
   slow.socket.resume();
   for (const _ of range(600)) expect((await slow.next()).length).toBe(100_001);
@@ -67,9 +69,9 @@ test("a subscriber that never reads is disconnected at the buffer limit, and the
   deaf.socket.pause();
   let count = 0;
   while (count < 200 && (await client.call("PUBLISH", "news", MEGABYTE)) === ":1") count += 1;
-  expect(count).toBeGreaterThan(100);
-  expect(count).toBeLessThan(200);
-  expect(logger.messages).toContainEqual(expect.stringContaining("does not read"));
+  expect(count).toBeGreaterThan(30);
+  expect(count).toBeLessThan(100);
+  expect(logger.messages).toContainEqual(expect.stringContaining("unread messages"));
 });
 
 test("a pipeline of large replies is served in full, without passing the limit on buffers", {
@@ -86,14 +88,14 @@ test("a pipeline of large replies is served in full, without passing the limit o
   await eventually(() => expect(bytes).toBeGreaterThan(600 * MEGABYTE.length), 60_000);
 });
 
-test("a closing server answers the commands that it has started, and runs no others", async () => {
+test("a closing server runs and answers the commands that it has received", async () => {
   const { client, connect, servers } = await startRedisServers(2);
   client.write(frameOf(["INCR", "a"]).repeat(5_000));
   let last = await client.next();
   const closed = servers[0].close();
   for (let reply = last; reply !== undefined; reply = await client.next()) last = reply;
   await closed;
-  expect(await (await connect(1)).call("GET", "a")).toBe(last.replace(":", "$"));
+  expect([last, await (await connect(1)).call("GET", "a")]).toEqual([":5000", "$5000"]);
 });
 
 test("a pipelined PUBLISH is delivered only after the earlier writes of its connection are visible", async () => {
@@ -130,4 +132,71 @@ test("SCAN lists each key once, even if successive calls go to different agents"
     found.push(...reply[2].slice(1).map((key) => key.slice(1)));
   } while (cursor !== "$0");
   expect(found.sort()).toEqual(keys.sort());
+});
+
+test("WATCH notices an absent key that another agent creates and deletes", async () => {
+  const { client, connect } = await startRedisServers(2);
+  await client.call("WATCH", "a");
+  await (await connect(1)).pipeline(["SET a 1", "DEL a"]);
+  expect((await client.pipeline(["MULTI", "INCR a", "EXEC"]))[2]).toBe("_*");
+});
+
+test("a client that disconnects while it is blocked takes no item", async () => {
+  const { client, connect, peers } = await startRedisServers(2);
+  const worker = await connect(1);
+  worker.write("BLPOP jobs 0\r\n");
+  await eventually(async () =>
+    expect(await client.call("INFO", "clients")).toContain("blocked_clients:1"),
+  );
+  worker.socket.destroy();
+  await eventually(() => expect(peers[1].runtime.redis.openConnections).toBe(0));
+  expect(await client.pipeline(["RPUSH jobs a", "BLPOP jobs 0"])).toEqual([
+    ":1",
+    ["*", "$jobs", "$a"],
+  ]);
+});
+
+test("CLIENT LIST, CLIENT KILL and INFO cover all agents", async () => {
+  const { client, connect } = await startRedisServers(2);
+  const worker = await connect(1);
+  const [, id] = await worker.pipeline([
+    "CLIENT SETNAME worker",
+    "CLIENT ID",
+    "SET a 1 EX 100",
+    "SET b 1",
+  ]);
+  expect(await client.call("CLIENT", "LIST")).toContain(" name=worker ");
+  expect(await client.call("INFO")).toMatch(/connected_clients:2.*db0:keys=2,expires=1/s);
+  expect(await client.call("CLIENT", "KILL", "ID", id.slice(1))).toBe(":1");
+  await worker.closed;
+});
+
+test("CONFIG SET turns on notifications for the whole cluster, and a subscription before that is logged", async () => {
+  const { client, connect, logger } = await startRedisServers(2);
+  const listener = await connect(1);
+  await listener.pipeline(["SUBSCRIBE __keyspace@0__:a", "PING"]);
+  expect(logger.messages).toContainEqual(
+    expect.stringContaining("notifications that are turned off"),
+  );
+  await client.pipeline(["CONFIG SET notify-keyspace-events KA", "SET a 1"]);
+  expect((await listener.next()).at(-1)).toBe("$set");
+});
+
+test("a program that uses the library shares the channels, and each side counts the other", async () => {
+  const { client, connect, peers } = await startRedisServers(2);
+  const library = pubSubClient(await startPeer({ seeds: [peers[0].address] }));
+  const received = [];
+  library.on("message", (_, text) => received.push(text));
+  await library.subscribe("news");
+  const listener = await connect(1);
+  await listener.call("SUBSCRIBE", "news");
+  expect([await client.call("PUBLISH", "news", "a"), await library.publish("news", "b")]).toEqual([
+    ":2",
+    2,
+  ]);
+  expect([(await listener.next()).at(-1), (await listener.next()).at(-1)].sort()).toEqual([
+    "$a",
+    "$b",
+  ]);
+  await eventually(() => expect(received.toSorted()).toEqual(["a", "b"]));
 });

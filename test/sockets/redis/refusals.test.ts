@@ -4,30 +4,25 @@ import { expect, test } from "vitest";
 import { startRedisServers } from "../../support/redis/servers.js";
 
 const REFUSED = expect.stringMatching(/^-.*gossip refuses/);
-const LARGE = "x".repeat(2 ** 20 + 1);
 const HALF = "x".repeat(600_000);
 
 test("an unsupported command gets an error that suggests an alternative, and is logged once", async () => {
   const { client, logger } = await startRedisServers(1);
   expect(
-    await client.pipeline(["BLPOP jobs 0", "blpop jobs 0", "CLIENT SETINFO a b", "PING"]),
+    await client.pipeline(["PFADD seen a", "pfadd seen b", "CLIENT SETINFO a b", "PING"]),
   ).toEqual([
-    expect.stringMatching(/^-ERR unknown command 'BLPOP'.*job queue in a database/),
+    expect.stringMatching(/^-ERR unknown command 'PFADD'.*use a set/),
     REFUSED,
     expect.stringMatching(/^-ERR unknown subcommand/),
     "+PONG",
   ]);
   expect(logger.messages.filter((text) => text.startsWith("redis:"))).toEqual([
-    expect.stringContaining("refused BLPOP"),
+    expect.stringContaining("refused PFADD"),
   ]);
 });
 
 test.each([
-  ["touches a second key", "redis.call('INCR', 'b')"],
-  ["catches the refusal of a second key", "pcall(redis.call, 'INCR', 'b') return 1"],
-  ["touches its key in another database", "redis.call('SELECT', 1) redis.call('GET', 'a')"],
-  ["publishes", "redis.pcall('PUBLISH', 'news', 'a')"],
-  ["asks for RESP3", "redis.setresp(3)"],
+  ["catches the refusal of a command", "pcall(redis.call, 'PFADD', 'b', 'c') return 1"],
   ["prints 64 bits in hexadecimal", "return string.format('%x', 2^40)"],
   ["packs 64 bits", "return struct.pack('>i8', 2^40)"],
   ["repeats a string without end", "return string.rep('', 2e9)"],
@@ -36,7 +31,7 @@ test.each([
   ["searches a pattern without end", "return string.find(string.rep('a', 5000), '.-.-.-.-b')"],
   ["runs out of memory", "return pcall(string.rep, string.rep('x', 2^20), 100)"],
   ["overflows the engine's stack", "return string.find(('a'):rep(3e5), ('a?'):rep(3e5))"],
-  ["writes a value of over 1 MiB", "redis.call('SET', 'a', string.rep('x', 2^21))"],
+  ["writes a value of over 32 MiB", "redis.call('SETRANGE', 'b', 2^25, 'x')"],
 ])("a script that %s is refused whole, and the next script runs", async (_, source) => {
   const { client } = await startRedisServers(1);
   const count = "redis.call('INCR', KEYS[1])";
@@ -46,122 +41,89 @@ test.each([
 
 test("a script that timed out is refused for a while, so repeating it blocks the agent only once", async () => {
   const { client } = await startRedisServers(1);
-  const flood = Array.from({ length: 1_000 }, () => ["EVAL", "while true do end", 1, "a"]);
+  const flood = Array.from({ length: 50 }, () => ["EVAL", "while true do end", 1, "a"]);
   expect(await client.pipeline(flood)).toEqual(flood.map(() => REFUSED));
 });
 
-test("a script may access a single key even if it declares other keys, or none", async () => {
-  const { client } = await startRedisServers(1);
-  const replies = await client.pipeline([
-    ["EVAL", "return redis.call('INCR', KEYS[2])", 2, "a", "b"],
-    ["EVAL", "return redis.call('INCR', ARGV[1])", 0, "b"],
-    ["EVAL", "return redis.call('INCR', KEYS[1] .. 'b')", 1, ""],
+test("a stopped script harms neither the commands around it nor those of other clients", async () => {
+  const { client, connect } = await startRedisServers(2);
+  const other = await connect();
+  const endless = ["EVAL", "redis.call('INCR', 'a') while true do end", 0];
+  const [own, others] = await Promise.all([
+    client.pipeline(["INCR a", endless, "INCR a"]),
+    other.pipeline([["EVAL", "return redis.call('INCR', 'b')", 0], "INCR b"]),
   ]);
-  expect(replies).toEqual([":1", ":2", ":3"]);
+  expect([own, others]).toEqual([
+    [":1", REFUSED, ":2"],
+    [":1", ":2"],
+  ]);
 });
 
-test.each([
-  ["writes a second key", ["WATCH a", "MULTI", "INCR a", "INCR b"]],
-  ["watches a second key", ["WATCH a b", "MULTI", "INCR a"]],
-  ["lists all keys", ["WATCH a", "MULTI", "INCR a", "DBSIZE"]],
-  [
-    "has a refused script",
-    ["WATCH a", "MULTI", "INCR a", ["EVAL", "redis.call('INCR', 'b')", 1, "a"]],
-  ],
-])("a transaction under WATCH that %s is refused whole", async (_, commands) => {
-  const { client } = await startRedisServers(1);
-  const replies = await client.pipeline([...commands, "EXEC", "EXISTS a b"]);
+test("a transaction with a refused command changes nothing, and publishes nothing", async () => {
+  const { client, connect } = await startRedisServers(1);
+  const listener = await connect();
+  await listener.call("SUBSCRIBE", "news");
+  const commands = ["MULTI", "SET a 1", "PUBLISH news a", `SETRANGE b ${2 ** 25} x`, "EXEC"];
+  const replies = await client.pipeline(["SET a 0", ...commands, "GET a"]);
+  expect(replies.slice(-2)).toEqual([REFUSED, "$0"]);
+  expect(await listener.call("PING")).toEqual(["*", "$pong", "$"]);
+});
+
+test("a value of 32 MiB fits, and a transaction that would fill the memory is refused", {
+  tags: "slow",
+}, async () => {
+  const { client, connect } = await startRedisServers(2);
+  const value = "0123456789abcdef".repeat(2 ** 21);
+  expect(await client.call("SET", "fits", value)).toBe("+OK");
+  expect((await (await connect(1)).call("GETDEL", "fits")) === `$${value}`).toBe(true);
+  const fills = Array.from({ length: 1_000 }, (_, key) => ["SETRANGE", key, 2 ** 25 - 1, "x"]);
+  const replies = await client.pipeline(["MULTI", ...fills, "EXEC", "DBSIZE"]);
   expect(replies.slice(-2)).toEqual([REFUSED, ":0"]);
 });
 
-test.each([
-  ["a second key", ["SET a 1", ["EVAL", "redis.call('DEL', 'b', 'c')", 1, "b"]]],
-  ["SELECT", ["SELECT 1", "SET b 1", "ZRANGE b - + BYLEX"]],
-])("a transaction with %s and a refused command changes nothing", async (_, commands) => {
-  const { client } = await startRedisServers(1);
-  const replies = await client.pipeline(["SET a 0", "MULTI", ...commands, "EXEC", "GET a"]);
-  expect(replies.slice(-2)).toEqual([REFUSED, "$0"]);
-});
-
-test("after a refusal, a transaction does not flush the database that it had left", async () => {
-  const { client } = await startRedisServers(1);
-  const refused = ["EVAL", "redis.call('DEL', 'b', 'c')", 1, "b"];
-  const commands = ["MULTI", "SELECT 1", refused, "FLUSHDB", "SET a 1", "EXEC"];
-  const replies = await client.pipeline(["SET a 0", ...commands, "GET a"]);
-  expect(replies.slice(-2)).toEqual([["*", REFUSED, REFUSED, REFUSED, REFUSED], "$0"]);
-});
-
-test("a transaction with a refused script changes nothing, although its other script has run before", async () => {
-  const { client } = await startRedisServers(1);
-  const count = ["EVAL", "return redis.call('INCR', KEYS[1])", 1, "a"];
-  const refused = ["EVAL", "redis.call('DEL', 'b', 'c')", 2, "b", "c"];
-  await client.call(...count);
-  const replies = await client.pipeline(["MULTI", count, refused, "INCR d", "EXEC", "MGET a d"]);
-  expect(replies.slice(-2)).toEqual([REFUSED, ["*", "$1", "_$"]]);
-});
-
-test("a transaction publishes nothing if one of its writes has failed", async () => {
-  const { client } = await startRedisServers(1, { store: { maxBytes: 1_000 } });
-  const commands = ["MULTI", "SET a 1", ["SET", "b", HALF], "PUBLISH changed b", "EXEC"];
-  const full = expect.stringMatching(/^-OOM/);
-  expect((await client.pipeline(commands))[4]).toEqual(["*", "+OK", full, full]);
-});
-
-test("a value of 1 MiB fits, and a larger one refuses its whole command or transaction", async () => {
-  const { client } = await startRedisServers(1);
-  const replies = await client.pipeline([
-    ["SET", "fits", '"'.repeat(2 ** 20)],
-    ["MSET", "a", 1, "b", LARGE],
-    ...["MULTI", "SET a 1", ["SET", "b", LARGE], "EXEC", "EXISTS a b fits"],
-  ]);
-  const aborted = expect.stringMatching(/^-EXECABORT/);
-  expect(replies).toEqual(["+OK", REFUSED, "+OK", "+QUEUED", REFUSED, aborted, ":1"]);
-});
-
-test("a refused write does not change the agent's cached copy of a large collection", async () => {
-  const { client } = await startRedisServers(1);
-  await client.call("SADD", "set", HALF);
-  expect(await client.call("SADD", "set", `${HALF}y`)).toEqual(REFUSED);
-  expect(await client.call("SCARD", "set")).toBe(":1");
-});
-
-test("only the write that takes a collection past 1 MiB is refused, and a large collection is logged once", async () => {
-  const { client, logger } = await startRedisServers(1);
-  const pushes = [HALF, HALF, "small"].map((item) => ["RPUSH", "log", item]);
-  expect(await client.pipeline(pushes)).toEqual([":1", REFUSED, ":2"]);
-  expect(logger.messages.filter((text) => text.includes("100 KiB"))).toEqual([
-    expect.stringContaining('the list "log"'),
-  ]);
-});
-
 test("a full store answers OOM, and still reads and deletes", async () => {
-  const { client } = await startRedisServers(1, { store: { maxBytes: 1_000_000 } });
+  const { client } = await startRedisServers(1, { store: { maxBytes: 500_000 } });
   const full = expect.stringMatching(/^-OOM/);
   expect(await client.call("SET", "a", HALF)).toBe("+OK");
-  expect(
-    await client.pipeline([
-      ["SET", "b", HALF],
-      ["HSET", "c", "f", HALF],
-    ]),
-  ).toEqual([full, full]);
+  expect(await client.pipeline(["SET b 1", "HSET c f 1"])).toEqual([full, full]);
   expect(await client.pipeline(["STRLEN a", "DEL a"])).toEqual([":600000", ":1"]);
+  expect(await client.call("SET", "b", 1)).toBe("+OK");
 });
+
+test.each([
+  ["evict", ":0"],
+  ["evict-expiring", ":1"],
+])(
+  "with whenFull %s, the least recently used keys go, and a key without a lifetime exists %s",
+  async (whenFull, exists) => {
+    const { client } = await startRedisServers(2, { store: { maxBytes: 200_000, whenFull } });
+    await client.pipeline([
+      ["RPUSH", "jobs", ...Array.from({ length: 500 }, String)],
+      "SET used 1 EX 100",
+    ]);
+    for (let page = 0; page < 60; page += 1) {
+      const replies = await client.pipeline([
+        ["SET", page, "x".repeat(10_000), "EX", 100],
+        "GET used",
+      ]);
+      expect(replies).toEqual(["+OK", "$1"]);
+    }
+    expect(await client.pipeline(["EXISTS 0", "EXISTS 59", "EXISTS jobs"])).toEqual([
+      ":0",
+      ":1",
+      exists,
+    ]);
+  },
+);
 
 test.each([
   ["repeats one member", ["SRANDMEMBER", "set", -1_000]],
-  ["reads one key many times", ["MGET", ...Array.from({ length: 100 }, () => "text")]],
-])("a reply of over 32 MiB to a command that %s is refused", async (_, words) => {
+  ["reads one key many times", ["MGET", ...Array.from({ length: 200 }, () => "text")]],
+])("a reply of over 64 MiB to a command that %s is refused", async (_, words) => {
   const { client } = await startRedisServers(1);
   await client.pipeline([
     ["SADD", "set", HALF],
     ["SET", "text", HALF],
   ]);
   expect(await client.pipeline([words, "PING"])).toEqual([REFUSED, "+PONG"]);
-});
-
-test("a transaction over several keys runs its other commands if its script is unknown", async () => {
-  const { client } = await startRedisServers(1);
-  const commands = ["MULTI", "SET a 1", `EVALSHA ${"f".repeat(40)} 1 b`, "SET c 1", "EXEC"];
-  const unknown = expect.stringMatching(/^-NOSCRIPT/);
-  expect((await client.pipeline(commands))[4]).toEqual(["*", "+OK", unknown, "+OK"]);
 });

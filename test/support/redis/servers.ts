@@ -21,7 +21,7 @@ export async function startRedisServers(count, options = {}) {
     (peer) =>
       new RedisServer(peer, { address: "127.0.0.1:0", enginePath: ENGINE_PATH, ...options }),
   );
-  await Promise.all(servers.map(({ store }) => store.ready()));
+  await Promise.all(servers.map((server) => server.ready()));
   const addresses = await Promise.all(servers.map((server) => server.listen()));
   onTestFinished(() => void Promise.all(servers.map((server) => server.close())));
   const connect = async (index = 0) => await connectTo(addresses[index]);

@@ -1,32 +1,41 @@
 // The methods of the admin service that read and write the keys of stores.
 
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { Store } from "gossip";
 import { mostLike, ONCE_SUPPLIED, type Peer } from "gossip/internal/peer.js";
+import { RedisKeys } from "gossip/internal/redis-keys.js";
 import type { AdminMethods } from "../common/admin-methods.js";
 import { timestampOf } from "../common/messages.js";
 import type { ResolvedAdminOptions } from "../common/options.js";
 import { sentValue, timeoutMsOf, valueMessage } from "../common/values.js";
 import type { WatcherSlots } from "../common/watcher-slots.js";
+import { type BrowsedStore, browsed } from "./browsed-store.js";
 import { keyPage, measureUsage } from "./store-contents.js";
+import { LinePieces } from "./store-lines.js";
 import { exportStore, importLines, keyPages } from "./store-transfer.js";
 
 const JOIN_TIMEOUT_MS = 10_000;
 
 export function storeMethods(peer: Peer, slots: WatcherSlots, options: ResolvedAdminOptions) {
   let hasRegistry = false;
+  const pieces = new LinePieces();
 
-  async function storeOf(name: string): Promise<Store> {
+  function visit(name: string): BrowsedStore | undefined {
+    const redis = RedisKeys.visit(peer, name);
+    const store = redis ? undefined : peer.runtime.usable.stores.visit(name);
+    return redis ?? (store && browsed(store));
+  }
+
+  async function storeOf(name: string): Promise<BrowsedStore> {
     checkAccess(options);
-    const { stores, registry } = peer.runtime.usable;
+    const { registry } = peer.runtime.usable;
     // If the store is unknown, the agent may just have started and not yet know its holders. Wait until the agent has
     // received the registry. After one successful wait, later calls do not wait again.
-    if (!hasRegistry && stores.visit(name) === undefined) {
+    if (!hasRegistry && visit(name) === undefined) {
       const isJoined = (): boolean => peer.health().waitsFor === undefined;
       await registry.confirmed({ timeoutMs: JOIN_TIMEOUT_MS }, { isJoined, spares: ONCE_SUPPLIED });
       hasRegistry = true;
     }
-    const store = stores.visit(name);
+    const store = visit(name);
     if (store === undefined) throw unknownStore(peer, name);
     return store;
   }
@@ -47,8 +56,8 @@ export function storeMethods(peer: Peer, slots: WatcherSlots, options: ResolvedA
 
     async setStoreEntry({ store, key, value, ttl, ifVersion }) {
       const ttlMs = timeoutMsOf(ttl);
-      const written = await (await storeOf(store)).set(key, sentValue(value), {
-        ttlMs: ttlMs === 0 ? Infinity : ttlMs,
+      const written = await (await storeOf(store)).put(key, sentValue(value), {
+        expiresAt: ttlMs === undefined ? undefined : Date.now() + (ttlMs || Infinity),
         ifVersion: ifVersion === undefined ? undefined : Number(ifVersion),
       });
       return { written };
@@ -78,7 +87,7 @@ export function storeMethods(peer: Peer, slots: WatcherSlots, options: ResolvedA
     },
 
     importStore: async ({ store, lines, overwrite }) =>
-      importLines(await storeOf(store), lines, overwrite),
+      importLines(await storeOf(store), lines, overwrite, pieces),
   } satisfies Partial<AdminMethods>;
 }
 

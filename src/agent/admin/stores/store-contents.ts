@@ -1,12 +1,12 @@
 // Scans a store to show what is in it: its usage by prefix, and sorted pages of its keys.
 
 import { isUint8Array } from "node:util/types";
-import type { Store } from "gossip";
 import { ITEM_BYTES, kept, monotonicMs, type Peer } from "gossip/internal/peer.js";
 import type {
   GetStoreKeyPageRequest,
   MeasureStoreUsageRequest,
 } from "../../gen/gossip/admin/v1/admin_pb.js";
+import type { BrowsedStore } from "./browsed-store.js";
 import { compareTexts, FirstItems } from "./first-items.js";
 import { keyPages, nextReadsAtOnce } from "./store-transfer.js";
 import { DEFAULT_USAGE_ROWS, MAX_USAGE_ROWS, type Usage, UsageTally } from "./usage-tally.js";
@@ -32,7 +32,7 @@ const ENCODING_BYTES = 1;
  */
 export async function* measureUsage(
   peer: Peer,
-  store: Store,
+  store: BrowsedStore,
   { prefix, limit }: MeasureStoreUsageRequest,
   signal: AbortSignal,
 ): AsyncGenerator<{ keys: number; usage?: Usage }> {
@@ -80,7 +80,7 @@ function entryBytes(key: string, value: unknown): number {
  */
 export async function keyPage(
   peer: Peer,
-  store: Store,
+  store: BrowsedStore,
   { prefix, after, limit }: GetStoreKeyPageRequest,
   signal: AbortSignal,
 ): Promise<{ keys: string[]; remaining: number }> {

@@ -1,12 +1,19 @@
 // The format of a store export: a header line, one line per key, and a final line with the number of keys.
+//
+// An export of the Redis keys has version 2. A key or a value there can exceed the limits of a store. Its line is then
+// cut into pieces, each in a line with the fields `piece` (the same id for all), `text`, and finally `isLast`.
 
+import { randomUUID } from "node:crypto";
 import { isUint8Array } from "node:util/types";
 import type { StoreEntry } from "gossip";
 import { checkKey, GossipError, MAX_VALUE_BYTES } from "gossip/internal/peer.js";
+import { MAX_KEY_BYTES, setLatest } from "gossip/internal/redis-keys.js";
 import { changedNumberIn } from "../http/json-numbers.js";
 
 const FORMAT = "gossip-store";
-const VERSION = 1;
+const VERSIONS = { store: 1, redis: 2 };
+/** An agent keeps the pieces of this many lines at once. */
+const MAX_CUT_LINES = 8;
 const ENTRY_FIELDS = ["key", "value", "base64", "expiresAt"];
 /**
  * The earliest `expiresAt` that an import accepts, a date in 1973. A smaller number is probably a duration, or a time
@@ -34,18 +41,50 @@ export interface EntryLine {
   readonly expiresAt: number | undefined;
 }
 
+interface PieceLine {
+  readonly type: "piece";
+  readonly id: string;
+  readonly text: string;
+  readonly isLast: boolean;
+}
+
 export type StoreLine =
   | EntryLine
+  | PieceLine
   | { readonly type: "header" }
   | { readonly type: "end"; readonly keys: number };
 
-export function headerLine(store: string): string {
-  return lineOf({ format: FORMAT, version: VERSION, store });
+export function headerLine(store: string, isRedis: boolean): string {
+  return lineOf({ format: FORMAT, version: isRedis ? VERSIONS.redis : VERSIONS.store, store });
 }
 
 export function entryLine(key: string, { value, expiresAt }: StoreEntry<unknown>): string {
-  if (!isUint8Array(value)) return lineOf({ key, value, expiresAt });
-  return lineOf({ key, base64: Buffer.from(value).toString("base64"), expiresAt });
+  const content = isUint8Array(value)
+    ? { base64: Buffer.from(value).toString("base64") }
+    : { value };
+  const line = lineOf({ key, ...content, expiresAt });
+  const fits = line.length <= MAX_VALUE_BYTES || sizeOf(value) <= MAX_VALUE_BYTES;
+  if (fits && Buffer.byteLength(key) <= MAX_KEY_BYTES) return line;
+  const piece = randomUUID();
+  let lines = "";
+  for (let at = 0; at < line.length; at += MAX_VALUE_BYTES) {
+    const isLast = at + MAX_VALUE_BYTES >= line.length || undefined;
+    lines += lineOf({ piece, text: line.slice(at, at + MAX_VALUE_BYTES), isLast });
+  }
+  return lines;
+}
+
+/** Joins the pieces of lines, which may come in several calls. */
+export class LinePieces {
+  readonly #texts = new Map<string, string>();
+
+  /** Returns the whole line after its last piece. */
+  add({ id, text, isLast }: PieceLine): EntryLine | undefined {
+    const whole = (this.#texts.get(id) ?? "") + text;
+    if (!isLast) return void setLatest(this.#texts, id, whole, MAX_CUT_LINES);
+    this.#texts.delete(id);
+    return entryOf(fieldsOf(whole));
+  }
 }
 
 export function endLine(keys: number): string {
@@ -69,12 +108,14 @@ function lineOf(fields: object): string {
  */
 export function parseLine(text: string): StoreLine {
   const fields = fieldsOf(text);
-  const { format, version, end, keys } = fields;
-  if ("key" in fields) return entryOf(fields, text);
+  const { format, version, end, keys, piece } = fields;
+  if ("key" in fields) return withinLimits(entryOf(fields), text);
+  if (typeof piece === "string" && typeof fields["text"] === "string")
+    return { type: "piece", id: piece, text: fields["text"], isLast: fields["isLast"] === true };
   if (end === true && typeof keys === "number") return { type: "end", keys };
   if (format !== FORMAT) throw invalid('it has no "key": write lines like {"key":"a","value":1}');
-  if (version === VERSION) return { type: "header" };
-  throw invalid(`the format's version is not ${VERSION}: import it with the release that wrote it`);
+  if (version === VERSIONS.store || version === VERSIONS.redis) return { type: "header" };
+  throw invalid("the format's version is unknown: import it with the release that wrote it");
 }
 
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {
@@ -95,27 +136,31 @@ function fieldsOf(text: string): Readonly<Record<string, unknown>> {
   throw invalid("it is not a JSON object: give one object on each line");
 }
 
-function entryOf(fields: Readonly<Record<string, unknown>>, text: string): EntryLine {
+function entryOf(fields: Readonly<Record<string, unknown>>): EntryLine {
   const { key, value, base64, expiresAt } = fields;
   const other = Object.keys(fields).find((name) => !ENTRY_FIELDS.includes(name));
   if (other !== undefined)
     throw invalid(`the field "${other.slice(0, 40)}" is unknown: use ${ENTRY_FIELDS.join(", ")}`);
   if (typeof key !== "string") throw invalid("the key is not text: put it in quotes");
-  checkKey(key);
   if ((value === undefined) === (base64 === undefined))
     throw invalid('it needs either "value" or "base64"');
-  const mayHaveLargeNumber = /[:,[]\s*-?\d(?:\d{15}|[\d.]*[eE])/.test(text);
-  if (mayHaveLargeNumber && changedNumberIn(text) !== undefined)
-    throw invalid("it has a number that is too large for JSON: put it in quotes");
   const stored = base64 === undefined ? value : bytesOf(base64);
-  if (Buffer.byteLength(text) > MAX_VALUE_BYTES) checkSize(stored);
   return { type: "entry", key, value: stored, expiresAt: expiryOf(expiresAt) };
 }
 
-function checkSize(value: unknown): void {
-  const bytes = isUint8Array(value) ? value.length : Buffer.byteLength(JSON.stringify(value));
+function withinLimits(line: EntryLine, text: string): EntryLine {
+  checkKey(line.key);
+  const mayHaveLargeNumber = /[:,[]\s*-?\d(?:\d{15}|[\d.]*[eE])/.test(text);
+  if (mayHaveLargeNumber && changedNumberIn(text) !== undefined)
+    throw invalid("it has a number that is too large for JSON: put it in quotes");
+  const bytes = Buffer.byteLength(text) > MAX_VALUE_BYTES ? sizeOf(line.value) : 0;
   if (bytes > MAX_VALUE_BYTES)
     throw invalid(`the value has ${bytes} bytes, and a store takes ${MAX_VALUE_BYTES}: split it`);
+  return line;
+}
+
+function sizeOf(value: unknown): number {
+  return isUint8Array(value) ? value.length : Buffer.byteLength(JSON.stringify(value));
 }
 
 function bytesOf(base64: unknown): Uint8Array {

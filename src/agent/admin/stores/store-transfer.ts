@@ -1,19 +1,21 @@
 // Exports a store as JSON lines, and imports such lines into a store.
 
 import { create } from "@bufbuild/protobuf";
-import type { Store } from "gossip";
 import { nextTurn, type Peer, thrownText } from "gossip/internal/peer.js";
+import { RedisKeys } from "gossip/internal/redis-keys.js";
 import {
   ImportFailureSchema,
   type ImportStoreResponse,
   ImportStoreResponseSchema,
 } from "../../gen/gossip/admin/v1/admin_pb.js";
+import type { BrowsedStore } from "./browsed-store.js";
 import {
   type EntryLine,
   endLine,
   entryLine,
   headerLine,
   invalid,
+  type LinePieces,
   MAX_IMPORT_LINES,
   parseLine,
   type StoreLine,
@@ -29,7 +31,7 @@ const PIECE_BYTES = 1_048_576;
  */
 export async function* keyPages(
   peer: Peer,
-  store: Store,
+  store: BrowsedStore,
   prefix: string,
   signal: AbortSignal,
   pageKeys = PAGE_KEYS,
@@ -51,7 +53,7 @@ export async function* keyPages(
 /** Yields an export in chunks of text. It reads further entries only after the previous chunk has been consumed. */
 export async function* exportStore(
   peer: Peer,
-  store: Store,
+  store: BrowsedStore,
   prefix: string,
   signal: AbortSignal,
 ): AsyncGenerator<{ text: string; keys: number }> {
@@ -62,7 +64,7 @@ export async function* exportStore(
     keys += 1;
     return entryLine(key, entry);
   };
-  yield { text: headerLine(store.name), keys };
+  yield { text: headerLine(store.name, store instanceof RedisKeys), keys };
   let readsAtOnce = 1;
   for await (const page of keyPages(peer, store, prefix, signal)) {
     while (page.length > 0) {
@@ -85,9 +87,10 @@ export function nextReadsAtOnce(readsAtOnce: number, meanBytes: number, most: nu
 }
 
 export async function importLines(
-  store: Store,
+  store: BrowsedStore,
   lines: readonly string[],
   isOverwriting: boolean,
+  pieces: LinePieces,
 ): Promise<ImportStoreResponse> {
   if (lines.length > MAX_IMPORT_LINES) {
     const message = `there are ${lines.length} lines: send at most ${MAX_IMPORT_LINES} in one call`;
@@ -96,12 +99,14 @@ export async function importLines(
   const response = create(ImportStoreResponseSchema);
   const ifVersion = isOverwriting ? undefined : 0;
   const write = async ({ key, value, expiresAt = Infinity }: EntryLine): Promise<void> => {
-    const ttlMs = expiresAt - Date.now();
-    if (ttlMs <= 0) response.expired += 1;
-    else if (await store.set(key, value, { ttlMs, ifVersion })) response.imported += 1;
+    if (expiresAt <= Date.now()) response.expired += 1;
+    else if (await store.put(key, value, { expiresAt, ifVersion })) response.imported += 1;
     else response.existing += 1;
   };
-  const writes = lines.map(parseAt).map((line) => line.type === "entry" && write(line));
+  const writes = lines.map(parseAt).map(async (line) => {
+    const whole = line.type === "piece" ? pieces.add(line) : line;
+    if (whole?.type === "entry") await write(whole);
+  });
   for (const [index, result] of (await Promise.allSettled(writes)).entries()) {
     if (result.status === "rejected")
       response.failure ??= create(ImportFailureSchema, {

@@ -2,6 +2,7 @@
 // the health check of the accompanying service.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import type { StoreOptions } from "gossip";
 import {
   collapsed,
   GossipError,
@@ -16,7 +17,13 @@ import { Admin } from "../../admin/admin.js";
 import { type AdminOptions, resolveAdminOptions } from "../../admin/common/options.js";
 import { readToken } from "../common/admin-token.js";
 import { AgentCheck } from "./agent-check.js";
-import { type AgentRedis, probeRedisPort, redisOptionsOf, startRedis } from "./agent-redis.js";
+import {
+  type AgentRedis,
+  holdRedisKeys,
+  probeRedisPort,
+  redisOptionsOf,
+  startRedis,
+} from "./agent-redis.js";
 import { AgentReload, type ConfigSource } from "./agent-reload.js";
 import { type FullSettings, topicOf } from "./agent-settings.js";
 import { keepInfo } from "./kept-info.js";
@@ -69,7 +76,9 @@ export async function startParts(
   config?: ConfigSource,
 ): Promise<AgentParts> {
   const { peer, settings, logger } = started;
-  for (const [name, options] of Object.entries(settings.stores)) peer.store(name, options);
+  const { redis: redisStore, ...stores } = settings.stores;
+  for (const [name, options] of Object.entries(stores)) peer.store(name, options as StoreOptions);
+  if (redisStore !== undefined && redisOptions === undefined) await holdRedisKeys(peer, settings);
   const redis = redisOptions && (await startRedis(peer, redisOptions, logger));
   // The caller awaits this promise later, and handles its failure then.
   if (redis !== undefined) void kept(redis.listening);

@@ -1,6 +1,6 @@
 // The agent's Redis port. Its code is loaded only with the setting `redis`.
 
-import { GossipError, type Peer } from "gossip/internal/peer.js";
+import { GossipError, kept, type Peer } from "gossip/internal/peer.js";
 import type { RedisOptions } from "gossip/internal/redis.js";
 import type { Logger as PinoLogger } from "pino";
 import { readText } from "../common/file-text.js";
@@ -23,7 +23,8 @@ export async function redisOptionsOf(settings: FullSettings): Promise<RedisOptio
   const { checkRedisOptions, REDIS_STORE } = await import("gossip/internal/redis.js");
   const text = path && (await readText(path, "name a file with the password in it"));
   const store = settings.stores[REDIS_STORE];
-  const options = { address, password: text?.trim(), store, enginePath: LUA_ENGINE };
+  const notifications = settings.redisNotifications;
+  const options = { address, password: text?.trim(), store, notifications, enginePath: LUA_ENGINE };
   checkRedisOptions(options);
   return options;
 }
@@ -32,6 +33,17 @@ export async function redisOptionsOf(settings: FullSettings): Promise<RedisOptio
 export async function probeRedisPort({ address }: RedisOptions): Promise<void> {
   const { checkRedisPort } = await import("gossip/internal/redis.js");
   await checkRedisPort(address).catch(namingTheFlag);
+}
+
+/** Makes an agent without a Redis port a holder of the store `redis`, so that it can be the primary or its backup. */
+export async function holdRedisKeys(
+  peer: Peer,
+  { stores, redisNotifications: notifications }: FullSettings,
+): Promise<void> {
+  const { AgentServices, REDIS_STORE } = await import("gossip/internal/redis.js");
+  const options = { store: stores[REDIS_STORE], notifications, enginePath: LUA_ENGINE };
+  // It fails only when the peer stops.
+  void kept(new AgentServices(peer, options, () => {}).ready({ signal: peer.runtime.shutdown }));
 }
 
 /** Opens the store `redis`, and listens only once the store is ready. So the port can serve as a readiness probe. */
@@ -44,7 +56,7 @@ export async function startRedis(
   const server = new RedisServer(peer, options);
   const closing = new AbortController();
   const listen = async (): Promise<string> => {
-    await server.store.ready({ signal: closing.signal });
+    await server.ready({ signal: closing.signal });
     const redis = await server.listen().catch(namingTheFlag);
     logger.info({ address: peer.address, redis }, `Redis protocol on redis://${redis}`);
     return redis;

@@ -72,6 +72,13 @@ const SETTINGS = {
     },
     NOT_EMPTY,
   ),
+  redisNotifications: text(
+    {
+      flag: "--redis-notifications <flags>",
+      description: "the keyspace notifications to send, as in Redis's notify-keyspace-events",
+    },
+    NOT_EMPTY,
+  ),
   forgetInfo: toggle({
     flag: "--forget-info",
     description: "discard the changes that gossip info set saved",

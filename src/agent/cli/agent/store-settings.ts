@@ -14,7 +14,12 @@ import {
 } from "gossip/internal/peer.js";
 import * as v from "valibot";
 
-type HeldStores = Readonly<Record<string, StoreOptions>>;
+type HeldOptions = Omit<StoreOptions, "whenFull"> & {
+  readonly whenFull?: (typeof WHEN_FULL)[number] | undefined;
+};
+type HeldStores = Readonly<Record<string, HeldOptions>>;
+
+const WHEN_FULL = ["refuse", "evict", "evict-expiring"] as const;
 
 const UNIT_BYTES: Readonly<Record<string, number>> = {
   kb: 1e3,
@@ -29,8 +34,8 @@ const OPTIONS = {
   ttlMs: milliseconds(1, Infinity),
   maxBytes: size(1),
   whenFull: readBy(
-    (typed) => (["refuse", "evict"] as const).find((word) => word === typed.toLowerCase()),
-    "must be refuse or evict",
+    (typed) => WHEN_FULL.find((word) => word === typed.toLowerCase()),
+    "must be refuse or evict, or for the store redis evict-expiring",
   ),
   journal: SWITCH_SCHEMA,
   recoveryMs: milliseconds(0, Infinity),
@@ -62,6 +67,13 @@ export const STORES_SETTING: Setting<HeldStores> = {
       (stores) => Object.keys(stores).every((name) => /^[^\ufffd]{1,128}$/.test(name)),
       "must have names of 1 to 128 characters, in UTF-8",
     ),
+    v.check(
+      (stores) =>
+        Object.entries(stores).every(
+          ([name, { whenFull }]) => name === "redis" || whenFull !== "evict-expiring",
+        ),
+      "must have whenFull: evict-expiring only for the store redis",
+    ),
     v.transform(withDefaults),
   ),
   ofFlags: (texts) => texts.flatMap((each) => (each.trim() === "" ? "" : itemsOf(each))),
@@ -81,7 +93,7 @@ function withDefaults(given: HeldStores): HeldStores {
   return stores;
 }
 
-function storeText([name, options]: readonly [string, StoreOptions]): string {
+function storeText([name, options]: readonly [string, HeldOptions]): string {
   const pairs = Object.entries(options).map((pair) => pair.join("="));
   return pairs.length === 0 ? name : `${name}(${pairs.join(", ")})`;
 }

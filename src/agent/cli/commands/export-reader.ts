@@ -73,6 +73,10 @@ class FileCheck {
       this.#keys += 1;
       return line.key;
     }
+    if (line.type === "piece") {
+      this.#keys += Number(line.isLast);
+      return line.id;
+    }
     if (line.type === "header") this.checkEnd();
     else if (line.keys !== this.#keys) {
       throw new CommandFailed(

@@ -115,7 +115,7 @@ const actions = {
   },
   /** Opens this process's Redis port once its store is ready, and returns the port's address. */
   serveRedis(): Promise<string> {
-    redisAddress ??= redis.store.ready(PATIENCE).then(() => redis.listen());
+    redisAddress ??= redis.ready(PATIENCE).then(() => redis.listen());
     return redisAddress;
   },
   runsSingleton: () => billing?.isRunning === true,

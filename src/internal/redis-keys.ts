@@ -1,0 +1,5 @@
+// The Redis keys as the admin service (src/agent) shows them. This is not a public API, and may change in any release.
+
+export { setLatest } from "../base/core/collections/latest-entries.js";
+export { MAX_KEY_BYTES } from "../base/core/payload.js";
+export { RedisKeys } from "../redis/whole-keys/redis-keys.js";

@@ -1,0 +1,147 @@
+// Opens the Redis store at an agent, and connects what its clients share: the link to the primary, the subscribers, and
+// the primary itself, which runs here while this agent holds the store.
+
+import { createHash } from "node:crypto";
+import { hubOf } from "../adapters/pubsub/shared-hub.js";
+import type { WaitOptions } from "../base/time/waits.js";
+import type { Peer } from "../peer/peer.js";
+import { type AtomicOptions, AtomicStore } from "../store/atomic-store.js";
+import { AgentRoster } from "./cluster/agent-roster.js";
+import { Channels } from "./cluster/channels.js";
+import { ClusterFigures } from "./cluster/cluster-figures.js";
+import { EventFollower } from "./cluster/event-follower.js";
+import { Figures } from "./cluster/figures.js";
+import { microsecondClock, WakeTimer } from "./cluster/primary-clocks.js";
+import { PrimaryLink } from "./cluster/primary-link.js";
+import { bytesOf } from "./cluster/text-bytes.js";
+import type { Services } from "./commands/agent-command.js";
+import { answerClientQuestions } from "./commands/clients.js";
+import { COMMANDS, CONTAINERS } from "./commands/command-table.js";
+import { answerMessageQuestions } from "./commands/messages.js";
+import { answerServerQuestions } from "./commands/server.js";
+import { REDIS_STORE, SIGNAL, UNIT } from "./core/batch-format.js";
+import { expandedFlags } from "./core/notification-flags.js";
+import { unpack } from "./core/packing.js";
+import { Primary } from "./core/primary/primary.js";
+import type { PrimaryHost } from "./core/primary/primary-host.js";
+import { LuaRunner } from "./lua/lua-runner.js";
+import { RedisKeys } from "./whole-keys/redis-keys.js";
+import { Upgrade } from "./whole-keys/upgrade.js";
+
+/** A client's id is a random number for its agent times this, plus a count. */
+const IDS_OF_AGENT = 2 ** 30;
+
+export interface ServiceOptions {
+  readonly password?: string | undefined;
+  readonly store?: AtomicOptions | undefined;
+  /** Redis's setting `notify-keyspace-events`. */
+  readonly notifications?: string | undefined;
+  /** The file of the Lua engine, which is read at the first script. */
+  readonly enginePath: URL | string;
+}
+
+export class AgentServices implements Services {
+  readonly environment: Services["environment"];
+  readonly figures: Figures;
+  readonly link: PrimaryLink;
+  readonly roster: AgentRoster;
+  readonly clusterFigures: ClusterFigures;
+  readonly channels: Channels;
+  readonly follower: EventFollower;
+  readonly clients: Services["clients"] = new Map();
+  readonly blocked: Services["blocked"] = new Set();
+  readonly commands = COMMANDS;
+  readonly containers = CONTAINERS;
+  readonly password: string | undefined;
+  readonly #store: AtomicStore;
+  readonly #upgrade: Upgrade;
+  readonly #wakeTimer: WakeTimer;
+  #lastId: number;
+
+  /** `onBuffered` counts the memory of messages that several connections share. */
+  constructor(peer: Peer, options: ServiceOptions, onBuffered: (change: number) => void) {
+    const { environment } = peer;
+    const hub = hubOf(peer);
+    this.environment = environment;
+    this.password = options.password && bytesOf(options.password);
+    this.#lastId = IDS_OF_AGENT * (environment.uniqueId() % 2 ** 22);
+    this.figures = new Figures(peer.logger, environment);
+    this.roster = new AgentRoster(peer, (addresses) => hub.leaveOut(addresses));
+    this.channels = new Channels(hub, onBuffered, () => {
+      this.#wakeTimer.stop();
+      this.follower.stop();
+    });
+    this.#wakeTimer = new WakeTimer(environment, () => this.link.ask(UNIT.unblock, [], true));
+    const host: PrimaryHost = {
+      random: environment.random,
+      scripts: new LuaRunner(options.enginePath, environment),
+      counts: this.figures.primary,
+      notificationFlags: expandedFlags(options.notifications ?? "") ?? "",
+      nowMicros: microsecondClock(environment),
+      sha256: (key) => createHash("sha256").update(key, "latin1").digest("base64url"),
+      audienceOf: (channel, isSharded) =>
+        this.channels.countOf(channel, isSharded ? "sharded" : "channels", true),
+      relay: (channel, text) => this.channels.relay(channel, text),
+      wakeAt: (atMs) => this.#wakeTimer.set(atMs),
+      onRefusal: (refusal) => this.figures.onRefusal(refusal),
+      onFault: (error) =>
+        peer.logger.error({ err: error }, "redis: a command met an internal error"),
+    };
+    this.#store = AtomicStore.open(
+      peer.runtime.usable.stores.table,
+      REDIS_STORE,
+      options.store ?? {},
+      {
+        program: (view) => {
+          const primary = new Primary(view, host);
+          return (request, from) => primary.run(request, from);
+        },
+        onSignal: (text) => this.#onSignal(text),
+        onRouteChanged: () => this.follower.catchUpSoon(),
+      },
+    );
+    this.link = new PrimaryLink(this.#store, environment, () => {
+      for (const queue of this.blocked) queue.wake();
+      if (this.channels.hasSubscribers) this.follower.catchUpSoon();
+    });
+    this.clusterFigures = new ClusterFigures(this.link, this.roster, environment);
+    this.follower = new EventFollower({
+      link: this.link,
+      environment,
+      hasSubscribers: () => this.channels.hasSubscribers,
+      hasWaiters: () => this.blocked.size > 0,
+      onEntry: (entry) => this.channels.deliver(entry),
+      onLost: () => this.channels.onLost(),
+    });
+    for (const answer of [answerClientQuestions, answerMessageQuestions, answerServerQuestions])
+      answer(this);
+    this.#upgrade = new Upgrade(peer, this.roster, new RedisKeys(this.link), options.store ?? {});
+    peer.runtime.redis = this.figures;
+  }
+
+  /** Resolves when the keys can be served. */
+  async ready(options: WaitOptions = {}): Promise<void> {
+    await this.#store.ready(options);
+    await this.#upgrade.run(options.signal);
+  }
+
+  newClientId(): number {
+    this.#lastId += 1;
+    return this.#lastId;
+  }
+
+  #onSignal(text: string): void {
+    const fields = unpack(text, 1);
+    if (text[0] === SIGNAL.follow) return this.follower.catchUpSoon();
+    if (text[0] === SIGNAL.entry) {
+      const [id = "", number, entry = ""] = fields;
+      // Delivering can close a subscriber, which calls the peer, and the store is still handling the signal's frame.
+      return void Promise.resolve().then(() => this.follower.onEntry(id, Number(number), entry));
+    }
+    for (const ticket of fields) {
+      const queue = this.clients.get(Number.parseInt(ticket, 10))?.queue;
+      if (queue?.ticket === ticket) queue.wake();
+      else this.link.ask(UNIT.unblock, [ticket]).catch(() => {});
+    }
+  }
+}

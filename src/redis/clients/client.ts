@@ -1,0 +1,233 @@
+// The state of one client, apart from its socket. It decides whether a request goes to the primary, is queued for a
+// transaction, or is answered by the agent.
+
+import { isPromise } from "node:util/types";
+import { failureOf } from "../cluster/primary-link.js";
+import { encodeUnit, UNIT, type UnitKind } from "../core/batch-format.js";
+import { nameOf, type PrimaryCommand } from "../core/commands/command-table.js";
+import { refusalOf, unknownCommand } from "../core/refused-commands.js";
+import {
+  checkArity,
+  ErrorReply,
+  encodeReply,
+  fail,
+  failArity,
+  NOTHING,
+  type Protocol,
+  Refusal,
+  type Reply,
+} from "../core/replies.js";
+import { CommandQueue } from "./command-queue.js";
+import type { ClientOutput, CommandOf, SharedServices, Words } from "./services.js";
+import { Subscriptions } from "./subscriptions.js";
+import type { Transaction } from "./transaction.js";
+
+const BEFORE_PASSWORD = new Set(["auth", "hello", "quit", "reset"]);
+const SUBSCRIBING = /^[ps]?(un)?subscribe$/;
+const WHILE_LISTENING = new Set(["ping", "quit", "reset"]);
+const NEVER_QUEUED = new Set(["multi", "exec", "discard", "watch", "quit", "reset"]);
+/** Clients probe for these newer commands, and expect Redis 7.0's error. That error does not count as a refusal. */
+const PROBES = new Set(["client|setinfo", "client|maint_notifications"]);
+
+export class Client {
+  readonly services: SharedServices<Client>;
+  /** Unique in the cluster. */
+  readonly id: number;
+  readonly output: ClientOutput;
+  readonly queue: CommandQueue;
+  readonly createdAtMs: number;
+  activeAtMs: number;
+  name: string | undefined;
+  lastCommand = "NULL";
+  protocol: Protocol = 2;
+  database = 0;
+  isAuthenticated: boolean;
+  transaction: Transaction<Client> | undefined;
+  /** What WATCH has seen of each key, as the primary has packed it. */
+  watches = "";
+  #subscriptions: Subscriptions | undefined;
+  /** Whether later commands must wait for a command that changes the client's state. */
+  #isHeld = false;
+  /** A command that runs once the earlier ones have been answered. */
+  #next: (() => Reply | Promise<Reply>) | undefined;
+
+  constructor(services: SharedServices<Client>, output: ClientOutput) {
+    this.services = services;
+    this.output = output;
+    this.id = services.newClientId();
+    this.createdAtMs = services.environment.now();
+    this.activeAtMs = this.createdAtMs;
+    this.isAuthenticated = services.password === undefined;
+    this.queue = new CommandQueue(services, this.id, {
+      onReply: (text) => output.write(text),
+      onProgress: () => this.#onProgress(),
+      isCongested: () => output.isCongested,
+      onBlocked: () => services.follower.keepAlive(),
+    });
+    services.clients.set(this.id, this);
+  }
+
+  /** Whether {@link accept} may be called. */
+  get isReady(): boolean {
+    return !this.#isHeld && !this.queue.isFull;
+  }
+
+  /** Whether every accepted command has been answered. */
+  get isIdle(): boolean {
+    return !this.#isHeld && this.queue.isEmpty;
+  }
+
+  /** The memory that the unanswered commands and a transaction hold. */
+  get bytes(): number {
+    return this.queue.bytes + this.watches.length + (this.transaction?.bytes ?? 0);
+  }
+
+  get subscriptions(): Subscriptions {
+    this.#subscriptions ??= new Subscriptions(this.services.channels, this);
+    return this.#subscriptions;
+  }
+
+  get isSubscribed(): boolean {
+    return this.#subscriptions?.isEmpty === false;
+  }
+
+  /** RESP2 cannot tell messages from replies, so it allows few commands while there are subscriptions. */
+  get isOnlyListening(): boolean {
+    return this.protocol === 2 && this.isSubscribed;
+  }
+
+  accept(request: Words | Refusal): void {
+    this.lastCommand = "NULL";
+    try {
+      if (request instanceof Refusal) throw request;
+      this.#dispatch(request, this.#commandOf(request));
+    } catch (error) {
+      this.#reject(failureOf(error));
+    }
+  }
+
+  /** Sends a reply after those of the earlier commands. */
+  reply(reply: Reply): void {
+    if (reply instanceof Refusal) this.services.figures.onRefusal(reply);
+    if (reply !== NOTHING) this.queue.addReply(encodeReply(reply, this.protocol));
+  }
+
+  /** Sends a unit to the primary. With `finish`, which converts the reply, later commands wait for that reply. */
+  send(kind: UnitKind, words: Words, isWrite: boolean, finish?: (reply: string) => string): void {
+    const unit = encodeUnit(kind, this, words);
+    if (finish === undefined) return this.queue.add(unit, isWrite);
+    this.#isHeld = true;
+    this.queue.add(unit, isWrite, (reply) => {
+      this.#isHeld = false;
+      return finish(reply);
+    });
+  }
+
+  /** Runs a command after the earlier ones have been answered. Later ones wait for it. */
+  runAlone(run: () => Reply | Promise<Reply>): void {
+    this.#isHeld = true;
+    this.#next = run;
+    if (this.queue.isEmpty) void this.#runNext(run);
+  }
+
+  /** Returns to the state of a new connection. */
+  async reset(): Promise<void> {
+    this.watches = "";
+    this.transaction = undefined;
+    await this.#subscriptions?.close();
+    this.name = undefined;
+    this.protocol = 2;
+    this.database = 0;
+    this.isAuthenticated = this.services.password === undefined;
+  }
+
+  /** Drops the commands that have not been sent, and ends a wait without a reply. */
+  abandon(): void {
+    if (this.#next !== undefined || !this.queue.isEmpty) this.#isHeld = false;
+    this.#next = undefined;
+    this.transaction = undefined;
+    this.queue.clear();
+    this.queue.unblock(NOTHING);
+  }
+
+  end(): void {
+    this.services.clients.delete(this.id);
+    this.reset().catch(() => {});
+  }
+
+  #onProgress(): void {
+    if (this.#next !== undefined && this.queue.isEmpty) void this.#runNext(this.#next);
+    this.output.onProgress();
+  }
+
+  async #runNext(run: () => Reply | Promise<Reply>): Promise<void> {
+    this.#next = undefined;
+    let reply: Reply;
+    try {
+      const result = run();
+      reply = isPromise(result) ? await result : result;
+    } catch (error) {
+      reply = failureOf(error);
+    }
+    // The command may have gone on to the primary, and then holds the later ones itself.
+    if (this.queue.isEmpty) this.#isHeld = false;
+    this.reply(reply);
+    this.output.onProgress();
+  }
+
+  #commandOf(words: Words): CommandOf<Client> | PrimaryCommand {
+    const { commands, containers } = this.services;
+    const name = nameOf(words, containers);
+    const command = commands.get(name) ?? failUnknown(words, name, containers);
+    this.lastCommand = command.name;
+    checkArity(name, command.arity, words.length);
+    if (!this.isAuthenticated && !BEFORE_PASSWORD.has(name))
+      throw new ErrorReply("NOAUTH Authentication required.");
+    if (this.isOnlyListening && !WHILE_LISTENING.has(name) && !SUBSCRIBING.test(name))
+      fail(
+        `Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
+      );
+    this.services.figures.onCommand(command.name);
+    return command;
+  }
+
+  #dispatch(words: Words, command: CommandOf<Client> | PrimaryCommand): void {
+    const { transaction } = this;
+    if (transaction !== undefined && !NEVER_QUEUED.has(command.name)) {
+      // They would change the format of the replies within EXEC's reply.
+      if (command.name === "hello" || (!("access" in command) && SUBSCRIBING.test(command.name)))
+        throw new Refusal(`${command.name.toUpperCase()} in a transaction`, "send it before MULTI");
+      transaction.add(command, words);
+      return this.queue.addReply("+QUEUED\r\n");
+    }
+    if ("access" in command) return this.send(UNIT.command, words, command.access !== "read");
+    const args = words.slice(command.name.includes("|") ? 2 : 1);
+    if (command.waits?.(this)) return this.runAlone(() => command.run(this, args));
+    try {
+      this.reply(command.run(this, args) as Reply);
+    } catch (error) {
+      this.reply(failureOf(error));
+    }
+  }
+
+  /** Answers a request that could not even be queued. As in Redis, that makes a transaction fail. */
+  #reject(error: ErrorReply): void {
+    if (this.transaction !== undefined) this.transaction.isAborted = true;
+    if (this.lastCommand !== "exec") return this.reply(error);
+    this.transaction = undefined;
+    this.watches = "";
+    const reason = error.message.replace(/^ERR /, "");
+    this.reply(new ErrorReply(`EXECABORT Transaction discarded because of: ${reason}`));
+  }
+}
+
+function failUnknown(words: Words, name: string, containers: ReadonlySet<string>): never {
+  if (containers.has(name)) failArity(name);
+  const refusal = refusalOf(name, false);
+  if (refusal !== undefined) throw refusal;
+  if (!name.includes("|")) throw unknownCommand(words);
+  const [container = "", subcommand = ""] = words;
+  const message = `ERR unknown subcommand '${subcommand.slice(0, 128)}'. Try ${container.toUpperCase()} HELP.`;
+  if (PROBES.has(name)) throw new ErrorReply(message);
+  throw Object.assign(unknownCommand([name]), { message });
+}

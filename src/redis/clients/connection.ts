@@ -1,0 +1,220 @@
+// Serves one socket: parses its input into requests for its client, and sends the replies and messages.
+
+import type { Socket } from "node:net";
+import { formatAddress } from "../../base/core/members/address.js";
+import { nextTick } from "../../base/platform-timers.js";
+import type { SharedFrame } from "../cluster/channels.js";
+import { failureOf } from "../cluster/primary-link.js";
+import { LIMITS } from "../core/limits.js";
+import { ErrorReply } from "../core/replies.js";
+import { RequestParser } from "../core/request-parser.js";
+import { Client } from "./client.js";
+import type { ClientOutput, SharedServices } from "./services.js";
+
+/** No command starts while this many bytes of replies are unsent. */
+const MAX_UNSENT_BYTES = 1_048_576;
+/** How far the input is read ahead of the commands. */
+const READ_AHEAD_BYTES = 256 * 1_024;
+
+export interface ConnectionHost {
+  /** Reports a change of the memory that a connection holds. The host may then close any connection. */
+  onBuffered(change: number): void;
+  onEnded(connection: Connection): void;
+}
+
+export class Connection implements ClientOutput {
+  readonly address: string;
+  readonly localAddress: string;
+  readonly #socket: Socket;
+  readonly #host: ConnectionHost;
+  readonly #client: Client;
+  #parser = new RequestParser();
+  #output = "";
+  /** The memory that this connection alone holds, as its host knows it. */
+  #countedBytes = 0;
+  /** The part of the socket's unsent bytes that other connections may hold too. */
+  #sharedBytes = 0;
+  /**
+   * - `draining`: the commands that have arrived still run, and then the connection ends.
+   * - `closing`: no further command is read.
+   */
+  #stage: "open" | "draining" | "closing" | "ended" = "open";
+  #takesInput = true;
+  #isScheduled = false;
+
+  constructor(socket: Socket, services: SharedServices<Client>, host: ConnectionHost) {
+    this.#socket = socket;
+    this.#host = host;
+    this.address = formatAddress(socket.remoteAddress ?? "", socket.remotePort ?? 0);
+    this.localAddress = formatAddress(socket.localAddress ?? "", socket.localPort ?? 0);
+    this.#client = new Client(services, this);
+    socket.on("data", (chunk: Buffer) => {
+      if (!this.#takesInput || this.#stage === "closing" || this.#stage === "ended") return;
+      this.#parser.push(chunk);
+      this.#client.activeAtMs = services.environment.now();
+      this.#advance();
+    });
+    const drain = (): void => this.drain();
+    socket.on("drain", () => this.onProgress());
+    socket.on("end", drain).on("error", drain).on("close", drain);
+  }
+
+  get unsentBytes(): number {
+    return this.#output.length + (this.#socket.destroyed ? 0 : this.#socket.writableLength);
+  }
+
+  /** The memory that would be freed if no other connection held this one's messages. */
+  get heldBytes(): number {
+    return this.#countedBytes + this.#sharedBytes;
+  }
+
+  get isEnding(): boolean {
+    return this.#stage !== "open";
+  }
+
+  /** Runs the commands that have arrived, and then closes. */
+  drain(): void {
+    if (this.#stage === "open") this.#stage = "draining";
+    this.onProgress();
+  }
+
+  /** Ignores further input. The client sees the connection close, and may send those commands again. */
+  stopReading(): void {
+    this.#takesInput = false;
+  }
+
+  quit(): void {
+    if (this.#stage === "ended") return;
+    this.#stage = "closing";
+    this.#parser = new RequestParser();
+    this.onProgress();
+  }
+
+  /** Closes at once, and frees the buffers. */
+  destroy(): void {
+    this.quit();
+    this.#socket.destroy();
+    this.#output = "";
+    this.#client.abandon();
+    this.#countBytes();
+  }
+
+  write(text: string): void {
+    if (this.#socket.destroyed) return;
+    this.#output += text;
+    this.onProgress();
+  }
+
+  push(frame: string | SharedFrame): void {
+    if (this.#socket.destroyed) return;
+    if (this.unsentBytes > LIMITS.subscriberBytes) {
+      this.#client.services.figures.warnOnce(
+        "closed a subscriber that had 32 MiB of unread messages",
+      );
+      return this.destroy();
+    }
+    if (typeof frame === "string") {
+      this.write(frame);
+      // Many messages can arrive in one turn, so their memory must count before it ends.
+      if (this.#output.length > MAX_UNSENT_BYTES / 16) this.#flush();
+      return;
+    }
+    this.#flush();
+    if (!this.#socket.writable) return;
+    const { length } = frame.bytes;
+    const release = frame.hold();
+    this.#sharedBytes += length;
+    this.#socket.write(frame.bytes, () => {
+      this.#sharedBytes -= length;
+      release();
+    });
+  }
+
+  onProgress(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    nextTick(() => {
+      this.#isScheduled = false;
+      this.#advance();
+    });
+  }
+
+  #flush(): void {
+    if (this.#output === "") return;
+    if (this.#socket.writable) this.#socket.write(this.#output, "latin1");
+    this.#output = "";
+    this.#countBytes();
+  }
+
+  #advance(): void {
+    if (this.#stage === "ended") return;
+    const [socket, client] = [this.#socket, this.#client];
+    this.#flush();
+    client.queue.resume();
+    const isStarved = this.#acceptCommands();
+    if (this.isEnding && client.queue.isBlocked) {
+      this.quit();
+      client.abandon();
+    }
+    // A socket that was paused may have more input waiting.
+    const isOver = this.#stage === "closing" || (this.isEnding && isStarved && !socket.isPaused());
+    if (isOver && client.isIdle) return this.#end();
+    // Some clients read nothing until they have written a whole pipeline, so keep reading while replies are unsent.
+    const mustRead = isStarved || this.isCongested || client.queue.isBlocked;
+    if (!mustRead && this.#parser.bytes > READ_AHEAD_BYTES) socket.pause();
+    else if (socket.isPaused()) this.#resume();
+    this.#countBytes();
+  }
+
+  #resume(): void {
+    this.#socket.resume();
+    // Input that has arrived meanwhile is read before the timer fires.
+    if (this.isEnding) this.#client.services.environment.setTimer(() => this.onProgress(), 10);
+  }
+
+  get isCongested(): boolean {
+    return this.unsentBytes > MAX_UNSENT_BYTES;
+  }
+
+  /** Passes on as many commands as the client takes now. Returns true if it has used up the input. */
+  #acceptCommands(): boolean {
+    const client = this.#client;
+    while (this.#stage !== "closing" && client.isReady && !this.isCongested) {
+      try {
+        const request = this.#parser.next(client.isAuthenticated);
+        if (request === undefined) return true;
+        client.accept(request);
+      } catch (error) {
+        const reply = failureOf(error);
+        const problem = error instanceof ErrorReply ? reply.message.slice(4) : "an internal error";
+        client.services.figures.warnOnce(`closed a connection: ${problem}`);
+        client.reply(reply);
+        this.quit();
+      }
+    }
+    return false;
+  }
+
+  #countBytes(): void {
+    const ownBytes = Math.max(0, this.unsentBytes - this.#sharedBytes);
+    const bytes = this.#stage === "ended" ? 0 : this.#parser.bytes + this.#client.bytes + ownBytes;
+    const change = bytes - this.#countedBytes;
+    this.#countedBytes = bytes;
+    if (change !== 0) this.#host.onBuffered(change);
+  }
+
+  /** Ends the socket once the client has read the replies. Until then the connection counts against the limits. */
+  #end(): void {
+    const socket = this.#socket;
+    this.#stage = "closing";
+    this.#flush();
+    this.#client.end();
+    // Keep reading, because closing a socket with unread input would reset it, and lose the last replies.
+    if (socket.writable)
+      socket.end(() => socket.setTimeout(1_000, () => socket.destroy())).resume();
+    if (!socket.destroyed) return this.#countBytes();
+    this.#stage = "ended";
+    this.#countBytes();
+    this.#host.onEnded(this);
+  }
+}

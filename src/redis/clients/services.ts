@@ -1,0 +1,60 @@
+// What all clients of one agent share, and the type of the commands that the agent answers itself.
+
+import type { Environment } from "../../transport/host/environment.js";
+import type { AgentRoster } from "../cluster/agent-roster.js";
+import type { Channels, SharedFrame } from "../cluster/channels.js";
+import type { ClusterFigures } from "../cluster/cluster-figures.js";
+import type { EventFollower } from "../cluster/event-follower.js";
+import type { Figures } from "../cluster/figures.js";
+import type { PrimaryCommand } from "../core/commands/command-table.js";
+import type { Reply } from "../core/replies.js";
+import type { QueueServices } from "./command-queue.js";
+
+export type Words = readonly string[];
+
+/** `Client` is a parameter, because the class of the clients imports this file. */
+export interface SharedServices<Client> extends QueueServices {
+  readonly environment: Environment;
+  readonly figures: Figures;
+  readonly clusterFigures: ClusterFigures;
+  readonly channels: Channels;
+  readonly follower: EventFollower;
+  readonly roster: AgentRoster;
+  readonly clients: Map<number, Client>;
+  readonly commands: ReadonlyMap<string, CommandOf<Client> | PrimaryCommand>;
+  /** The commands that have subcommands. */
+  readonly containers: ReadonlySet<string>;
+  /** The password's bytes. If it is undefined, AUTH accepts any password, because clients may still send an old one. */
+  readonly password: string | undefined;
+  newClientId(): number;
+}
+
+/** Where a client's replies and messages go. */
+export interface ClientOutput {
+  /** The addresses of the socket's two ends. */
+  readonly address: string;
+  readonly localAddress: string;
+  readonly unsentBytes: number;
+  /** Whether so many bytes are unsent that no further command should run. */
+  readonly isCongested: boolean;
+  /** Whether the client has gone, or the server is closing. A command then waits no longer. */
+  readonly isEnding: boolean;
+  write(text: string): void;
+  /** Sends a message. A subscriber that is too far behind is closed instead. */
+  push(frame: string | SharedFrame): void;
+  /** Called when the client may accept further requests. */
+  onProgress(): void;
+  /** Closes after the replies to the accepted commands. */
+  quit(): void;
+  destroy(): void;
+}
+
+export interface CommandOf<Client> {
+  /** In lower case, with a subcommand as in `client|id`. */
+  readonly name: string;
+  /** The number of words, including the command's name. As in Redis, -n means at least n. */
+  readonly arity: number;
+  /** Whether the command runs after the earlier ones have been answered. Only then may it return a promise. */
+  readonly waits?: (client: Client) => boolean;
+  readonly run: (client: Client, args: Words) => Reply | Promise<Reply>;
+}

@@ -1,0 +1,42 @@
+// The commands that a client has queued since MULTI.
+
+import { PRIMARY_COMMANDS, type PrimaryCommand } from "../core/commands/command-table.js";
+import { LIMITS } from "../core/limits.js";
+import { databaseOf } from "../core/numbers.js";
+import { pack } from "../core/packing.js";
+import { caught, Refusal, type Reply } from "../core/replies.js";
+import type { CommandOf, Words } from "./services.js";
+
+export class Transaction<Client> {
+  /** Each packed command. */
+  readonly commands: string[] = [];
+  /** The commands that only the agent can answer, by their positions. */
+  readonly ofAgent = new Map<number, (client: Client) => Reply | Promise<Reply>>();
+  bytes = 0;
+  isWrite = false;
+  /** Whether a command could not be queued, so that EXEC must fail. */
+  isAborted = false;
+  /** The database that the last valid SELECT has named. */
+  database: number | undefined;
+
+  add(given: CommandOf<Client> | PrimaryCommand, words: Words): void {
+    const packed = pack(words);
+    this.bytes += packed.length;
+    if (this.bytes > LIMITS.commandBytes) {
+      this.commands.length = 0;
+      this.bytes = 0;
+      throw new Refusal("a transaction of over 32 MiB", "split it");
+    }
+    if (this.isAborted) return;
+    const command = "access" in given ? given : (PRIMARY_COMMANDS.get(given.name) ?? given);
+    if ("access" in command) this.isWrite ||= command.access !== "read";
+    else {
+      const args = words.slice(command.name.includes("|") ? 2 : 1);
+      this.ofAgent.set(this.commands.length, (client) => command.run(client, args));
+    }
+    const selected =
+      command.name === "select" ? caught(() => databaseOf(words[1] ?? "")) : undefined;
+    if (typeof selected === "number") this.database = selected;
+    this.commands.push(packed);
+  }
+}

@@ -1,0 +1,67 @@
+// The agents that serve Redis's protocol, and the questions with which one of them covers all, as for CLIENT LIST.
+
+import { AdapterHost, type RegistryTable } from "../../peer/adapter-host.js";
+import type { Peer } from "../../peer/peer.js";
+
+const TABLE = "redis-agents";
+const REQUEST = "gossip/redis";
+/** An agent that takes longer is left out, so that a paused agent delays no client for long. */
+const TIMEOUT_MS = 500;
+
+/** A question's task and its answer are JSON. */
+export interface Question<Task, Answer> {
+  readonly name: string;
+  readonly task?: Task;
+  readonly answer?: Answer;
+}
+
+export class AgentRoster {
+  readonly #peer: Peer;
+  readonly #table: RegistryTable;
+  readonly #handlers = new Map<string, (task: never) => unknown>();
+
+  /** `onChange` gets the addresses of all agents, now and after each change. */
+  constructor(peer: Peer, onChange: (addresses: readonly string[]) => void) {
+    this.#peer = peer;
+    this.#table = new AdapterHost(peer).registryTable(TABLE);
+    this.#table.set(TABLE, new Uint8Array());
+    this.#table.observe(() => onChange(this.addresses));
+    onChange(this.addresses);
+    peer.runtime.usable.requests.handlers.add(REQUEST, {}, (bytes: Uint8Array) => {
+      const [name, task] = parsed(bytes) as [string, never];
+      return encoded(this.#handlers.get(name)?.(task) ?? null);
+    });
+  }
+
+  get addresses(): string[] {
+    return [...this.#table.ownersOf(TABLE)];
+  }
+
+  handle<Task, Answer>({ name }: Question<Task, Answer>, answer: (task: Task) => Answer): void {
+    this.#handlers.set(name, answer);
+  }
+
+  /** Returns the answers of all agents that answer in time. This agent's comes first. */
+  async ask<Task, Answer>({ name }: Question<Task, Answer>, task: Task): Promise<Answer[]> {
+    const peer = this.#peer;
+    const own = this.#handlers.get(name)?.(task as never);
+    const requests = this.addresses
+      .filter((address) => address !== peer.address)
+      .map((address) =>
+        peer.request(address, REQUEST, encoded([name, task]), { timeoutMs: TIMEOUT_MS }),
+      );
+    const results = await Promise.allSettled(requests);
+    const others = results.flatMap((each) =>
+      each.status === "fulfilled" ? [parsed(each.value as Uint8Array)] : [],
+    );
+    return [own, ...others].filter((answer) => answer !== null) as Answer[];
+  }
+}
+
+function encoded(value: unknown): Uint8Array {
+  return Buffer.from(JSON.stringify(value));
+}
+
+function parsed(bytes: Uint8Array): unknown {
+  return JSON.parse(Buffer.from(bytes).toString());
+}

@@ -1,0 +1,191 @@
+// The subscribers of one agent, by channel and pattern. They get the messages of the primary's log, and those that
+// programs publish through `gossip/pubsub`. The hub of that library tells all members how many subscribers there are.
+
+import { globTest } from "../../base/core/glob.js";
+import type { ChannelHub, Subscriber } from "../../pubsub/channel-hub.js";
+import {
+  buffersOf,
+  type ChannelMessage,
+  encodeMessage,
+  keyOf,
+} from "../../pubsub/channel-messages.js";
+import { EVENT } from "../core/batch-format.js";
+import { detached, unpack } from "../core/packing.js";
+import { encodeReply, type Protocol } from "../core/replies.js";
+
+export const KINDS = ["channels", "patterns", "sharded"] as const;
+export type Kind = (typeof KINDS)[number];
+
+/** A message from this size on is kept once for all subscribers, and not copied into each one's output. */
+const SHARED_BYTES = 4_096;
+/** Begins the hub's key of a sharded channel. No channel's name has this character, because it is no byte. */
+const SHARDED_MARK = "\u0100";
+
+export interface Listener {
+  readonly protocol: Protocol;
+  push(frame: string | SharedFrame): void;
+  /** Closes the connection, because it has missed a message. */
+  onMissed(): void;
+}
+
+/** An encoded message that several sockets may hold. Its memory counts once, until the last has sent it. */
+export class SharedFrame {
+  readonly bytes: Buffer;
+  readonly #onBuffered: (change: number) => void;
+  #holders = 0;
+
+  constructor(text: string, onBuffered: (change: number) => void) {
+    this.bytes = Buffer.from(text, "latin1");
+    this.#onBuffered = onBuffered;
+  }
+
+  /** Returns the function that releases the frame. */
+  hold(): () => void {
+    if (++this.#holders === 1) this.#onBuffered(this.bytes.length);
+    return () => {
+      if (--this.#holders === 0) this.#onBuffered(-this.bytes.length);
+    };
+  }
+}
+
+interface Audience {
+  readonly listeners: Set<Listener>;
+  /** The number of subscriptions that the other members should count. */
+  count: number;
+  readonly test: ((channel: string) => boolean) | undefined;
+}
+
+export class Channels {
+  /** The number of subscriptions that are about to be added. */
+  pendingCount = 0;
+  readonly #hub: ChannelHub;
+  readonly #onBuffered: (change: number) => void;
+  readonly #onStopped: () => void;
+  readonly #audiences: Record<Kind, Map<string, Audience>> = {
+    channels: new Map(),
+    patterns: new Map(),
+    sharded: new Map(),
+  };
+  readonly #subscriber: Subscriber = {
+    keys: { channels: new Set(), globs: new Set() },
+    onMessage: (message, pattern) => {
+      const { channel } = message;
+      const text = buffersOf(message)[1].toString("latin1");
+      if (pattern === undefined) this.#send("channels", channel, ["message", channel, text]);
+      else this.#send("patterns", pattern, ["pmessage", pattern, channel, text]);
+    },
+    onGap: ({ isCertain, reason }) => {
+      // Each deploy restarts the publishers, and loses nothing unless the gap is certain. While this agent was taken
+      // for failed, only programs that use the library may have skipped it.
+      if (isCertain || (reason !== "publisher-restarted" && this.#hub.hasOtherClients))
+        this.onLost();
+    },
+    onStopped: () => this.#onStopped(),
+  };
+
+  constructor(hub: ChannelHub, onBuffered: (change: number) => void, onStopped: () => void) {
+    this.#onStopped = onStopped;
+    this.#hub = hub;
+    this.#onBuffered = onBuffered;
+    hub.add(this.#subscriber);
+  }
+
+  get hasSubscribers(): boolean {
+    return this.pendingCount > 0 || KINDS.some((kind) => this.#audiences[kind].size > 0);
+  }
+
+  namesOf(kind: Kind): string[] {
+    return [...this.#audiences[kind].keys()];
+  }
+
+  /** The names that have subscribers at other members. The hub knows a long one only by its hash, and omits it. */
+  announcedNamesOf(kind: Kind): string[] {
+    if (kind === "sharded") return [];
+    const keys = this.#hub.announcedKeys(kind === "patterns" ? "globs" : "channels");
+    return keys.filter((key) => key.charCodeAt(0) < 256 || key === "");
+  }
+
+  /** Counts a channel's subscriptions at all members. With `withPatterns`, matching patterns count too. */
+  countOf(channel: string, kind: "channels" | "sharded", withPatterns = false): number {
+    if (withPatterns && kind === "channels") return this.#hub.audienceOf(channel);
+    return this.#hub.countNow(hubKeyOf(kind, channel));
+  }
+
+  /** From now on the listener gets the messages. */
+  add(listener: Listener, kind: Kind, name: string): void {
+    const audiences = this.#audiences[kind];
+    const known = audiences.get(name);
+    const test = kind === "patterns" && known === undefined ? globTest(name) : undefined;
+    const audience = known ?? { listeners: new Set(), count: 0, test };
+    audience.listeners.add(listener);
+    if (known === undefined) audiences.set(detached(name), audience);
+  }
+
+  remove(listener: Listener, kind: Kind, name: string): void {
+    const audience = this.#audiences[kind].get(name);
+    audience?.listeners.delete(listener);
+    if (audience?.listeners.size === 0) this.#audiences[kind].delete(name);
+  }
+
+  /** Changes the number of subscriptions of each name, which must have a listener, and waits until all members know. */
+  announce(kind: Kind, names: readonly string[], change: 1 | -1): Promise<void> {
+    const counts = new Map<string, number>();
+    for (const name of names) {
+      const audience = this.#audiences[kind].get(name) as Audience;
+      audience.count += change;
+      counts.set(detached(hubKeyOf(kind, name)), audience.count);
+    }
+    return this.#hub.setCounts(
+      this.#subscriber,
+      kind === "patterns" ? "globs" : "channels",
+      counts,
+    );
+  }
+
+  /** Passes a message on to the programs that subscribe through the library. */
+  relay(channel: string, text: string): void {
+    const encode = (): ChannelMessage =>
+      encodeMessage(Buffer.from(channel, "latin1"), Buffer.from(text, "latin1"));
+    // The store is still committing the message's batch, and sending calls the peer.
+    void Promise.resolve().then(() => this.#hub.relay(channel, encode));
+  }
+
+  /** Delivers an entry of the primary's log. */
+  deliver(entry: string): void {
+    for (const event of unpack(entry)) {
+      const [kind, channel = "", text = ""] = unpack(event);
+      if (kind === EVENT.sharded) {
+        this.#send("sharded", channel, ["smessage", channel, text]);
+        continue;
+      }
+      this.#send("channels", channel, ["message", channel, text]);
+      for (const [pattern, { test }] of this.#audiences.patterns)
+        if (test?.(channel)) this.#send("patterns", pattern, ["pmessage", pattern, channel, text]);
+    }
+  }
+
+  /** Closes every subscriber, so that its program knows that it has missed messages. */
+  onLost(): void {
+    const all = KINDS.flatMap((kind) => [...this.#audiences[kind].values()]);
+    for (const listener of new Set(all.flatMap(({ listeners }) => [...listeners])))
+      listener.onMissed();
+  }
+
+  #send(kind: Kind, name: string, items: readonly string[]): void {
+    const frames: { [Version in Protocol]?: string | SharedFrame } = {};
+    for (const listener of this.#audiences[kind].get(name)?.listeners ?? []) {
+      const { protocol } = listener;
+      frames[protocol] ??= this.#frameOf(encodeReply({ type: "push", items }, protocol));
+      listener.push(frames[protocol]);
+    }
+  }
+
+  #frameOf(text: string): string | SharedFrame {
+    return text.length < SHARED_BYTES ? text : new SharedFrame(text, this.#onBuffered);
+  }
+}
+
+function hubKeyOf(kind: Kind, name: string): string {
+  if (kind === "patterns") return name;
+  return kind === "sharded" ? SHARDED_MARK + keyOf(name) : keyOf(name);
+}

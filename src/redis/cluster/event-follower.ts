@@ -1,0 +1,114 @@
+// Follows the primary's log of messages while the agent has subscribers. Its requests also tell the primary that the
+// agent's blocked clients are still there, and show the agent when the primary has forgotten them.
+//
+// Invariant: the entries are delivered once and in order, or else `onLost` is called.
+
+import type { Environment } from "../../transport/host/environment.js";
+import { UNIT } from "../core/batch-format.js";
+import { unpack } from "../core/packing.js";
+import { SILENT_AGENT_MS } from "../core/primary/agents.js";
+import type { PrimaryLink } from "./primary-link.js";
+
+const RETRY_MS = 1_000;
+
+export interface FollowerHost {
+  readonly link: PrimaryLink;
+  readonly environment: Environment;
+  hasSubscribers(): boolean;
+  hasWaiters(): boolean;
+  onEntry(entry: string): void;
+  onLost(): void;
+}
+
+export class EventFollower {
+  readonly #host: FollowerHost;
+  /** The log's id, and the number of the last delivered entry. The id is empty until the log has had an entry. */
+  #position: { id: string; last: number } | undefined;
+  #running: Promise<unknown> = Promise.resolve();
+  #next: Promise<void> | undefined;
+  #cancelTimer: (() => void) | undefined;
+  #isStopped = false;
+
+  constructor(host: FollowerHost) {
+    this.#host = host;
+  }
+
+  /** Resolves when all entries from before the call have been delivered. It rejects with an `ErrorReply`. */
+  catchUp(): Promise<void> {
+    if (this.#next !== undefined) return this.#next;
+    const next = this.#running.then(() => {
+      this.#next = undefined;
+      return this.#fetchAll();
+    });
+    this.#next = next;
+    this.#running = next.then(
+      () => this.keepAlive(),
+      () => this.#catchUpAfter(RETRY_MS),
+    );
+    return next;
+  }
+
+  catchUpSoon(): void {
+    if (!this.#isStopped) void this.catchUp();
+  }
+
+  /** Reports to the primary regularly, as long as there are subscribers or blocked clients. */
+  keepAlive(): void {
+    if (this.#cancelTimer === undefined) this.#catchUpAfter(SILENT_AGENT_MS / 4);
+  }
+
+  /** Takes an entry that the primary has signalled. */
+  onEntry(id: string, number: number, entry: string): void {
+    const position = this.#position;
+    if (position?.id !== id || number > position.last + 1) return this.catchUpSoon();
+    if (number <= position.last) return;
+    position.last = number;
+    this.#host.onEntry(entry);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelTimer?.();
+  }
+
+  #catchUpAfter(delayMs: number): void {
+    const host = this.#host;
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    const isNeeded = this.#position !== undefined || host.hasSubscribers() || host.hasWaiters();
+    if (this.#isStopped || !isNeeded) return;
+    this.#cancelTimer = host.environment.setTimer(() => {
+      this.#cancelTimer = undefined;
+      this.catchUpSoon();
+    }, delayMs);
+  }
+
+  async #fetchAll(): Promise<void> {
+    const { link, hasSubscribers } = this.#host;
+    if (!hasSubscribers()) {
+      this.#position = undefined;
+      return void (await link.ask(UNIT.follow, []));
+    }
+    for (let goal = Infinity; (this.#position?.last ?? -1) < goal; ) {
+      const asked = this.#position;
+      const words = asked === undefined ? ["0"] : [String(asked.last), asked.id];
+      const [id = "", end, after, ...entries] = unpack(await link.ask(UNIT.follow, words));
+      this.#moveTo(id, Number(after));
+      for (const [index, entry] of entries.entries())
+        this.onEntry(id, Number(after) + 1 + index, entry);
+      goal = Math.min(goal, Number(end));
+    }
+  }
+
+  /** The primary's next entries follow the one with the number `after`. */
+  #moveTo(id: string, after: number): void {
+    const position = this.#position;
+    const isSameLog = position?.id === id || position?.id === "";
+    if (isSameLog && after <= position.last) {
+      position.id = id;
+      return;
+    }
+    this.#position = { id, last: after };
+    if (position !== undefined) this.#host.onLost();
+  }
+}

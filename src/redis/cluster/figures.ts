@@ -1,0 +1,53 @@
+// Counts what the Redis server does, for the metrics and the doctor, and logs each kind of trouble once.
+
+import { type Logger, warnOnce } from "../../base/logger.js";
+import type { Clock } from "../../base/time/clock.js";
+import type { RedisFigures } from "../../peer/redis-figures.js";
+import type { PrimaryCounts } from "../core/primary/primary-host.js";
+import type { Refusal } from "../core/replies.js";
+
+/** Clients choose the names of unknown commands, so the kinds of refusal need a bound. */
+const MAX_KINDS = 100;
+const RECENT_MS = 3_600_000;
+
+export class Figures implements RedisFigures {
+  readonly commands = new Map<string, number>();
+  readonly refusals = new Map<string, number>();
+  readonly primary: PrimaryCounts = { hits: 0, misses: 0, expiredKeys: 0, evictedKeys: 0 };
+  readonly startedAtMs: number;
+  openConnections = 0;
+  acceptedConnections = 0;
+  readonly #logger: Logger;
+  readonly #clock: Clock;
+  readonly #refusedAtMs = new Map<string, number>();
+
+  constructor(logger: Logger, clock: Clock) {
+    this.#logger = logger;
+    this.#clock = clock;
+    this.startedAtMs = clock.now();
+  }
+
+  recentRefusals(): string[] {
+    const sinceMs = this.#clock.now() - RECENT_MS;
+    return [...this.#refusedAtMs].filter(([, atMs]) => atMs > sinceMs).map(([kind]) => kind);
+  }
+
+  onCommand(name: string): void {
+    this.commands.set(name, (this.commands.get(name) ?? 0) + 1);
+  }
+
+  /** Logs the first refusal of each kind, because many programs swallow errors. */
+  onRefusal(refusal: Refusal): void {
+    const hasRoom = this.refusals.has(refusal.kind) || this.refusals.size < MAX_KINDS;
+    const kind = hasRoom ? refusal.kind : "other commands";
+    const count = this.refusals.get(kind) ?? 0;
+    this.refusals.set(kind, count + 1);
+    this.#refusedAtMs.set(kind, this.#clock.now());
+    if (count > 0) return;
+    this.#logger.warn({ refused: kind }, `redis: refused ${refusal.kind}: ${refusal.advice}`);
+  }
+
+  warnOnce(message: string, kind = message): void {
+    warnOnce(this.#logger, `redis: ${message}`, `redis: ${kind}`);
+  }
+}

@@ -1,0 +1,48 @@
+// The primary's clock, and the timer that gives it a batch when it has work of its own.
+
+import type { Clock } from "../../base/time/clock.js";
+
+const RETRY_MS = 1_000;
+
+/** Returns the wall clock in microseconds. The wall clock has only milliseconds, so the monotonic clock adds the rest. */
+export function microsecondClock(clock: Clock): () => number {
+  let offsetMs = 0;
+  let last = 0;
+  return () => {
+    const [nowMs, wallMs] = [clock.now(), Math.floor(clock.wallClockMs())];
+    offsetMs = Math.min(Math.max(offsetMs, wallMs - nowMs), wallMs + 0.999 - nowMs);
+    const micros = Math.floor(1_000 * (nowMs + offsetMs));
+    const wasSetBack = micros < last - 1e6;
+    last = micros > last || wasSetBack ? micros : last + 1;
+    return last;
+  };
+}
+
+export class WakeTimer {
+  readonly #clock: Clock;
+  readonly #wake: () => Promise<unknown>;
+  #atMs = Infinity;
+  #cancel: (() => void) | undefined;
+
+  constructor(clock: Clock, wake: () => Promise<unknown>) {
+    this.#clock = clock;
+    this.#wake = wake;
+  }
+
+  /** Wakes the primary at this time since 1970, unless it will be woken earlier. Each batch sets the timer again. */
+  set(atMs: number): void {
+    if (atMs >= this.#atMs) return;
+    this.#atMs = atMs;
+    this.#cancel?.();
+    const delayMs = Math.min(Math.max(0, atMs - this.#clock.wallClockMs()), 60_000);
+    this.#cancel = this.#clock.setTimer(() => {
+      this.#atMs = Infinity;
+      this.#wake().catch(() => this.set(this.#clock.wallClockMs() + RETRY_MS));
+    }, delayMs);
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#atMs = Number.NEGATIVE_INFINITY;
+  }
+}

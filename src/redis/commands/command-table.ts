@@ -1,0 +1,62 @@
+// The table of all commands, from which the guide's list is generated. A subcommand is named as in `client|id`.
+
+import type { Words } from "../clients/services.js";
+import {
+  containersOf,
+  PRIMARY_COMMANDS,
+  PRIMARY_GROUPS,
+  type PrimaryCommand,
+} from "../core/commands/command-table.js";
+import type { Reply } from "../core/replies.js";
+import { type AgentCommand, type AgentCommands, atOnce } from "./agent-command.js";
+import { CLIENT_COMMANDS } from "./clients.js";
+import { CONNECTION_COMMANDS } from "./connection.js";
+import { MESSAGE_COMMANDS } from "./messages.js";
+import { SERVER_COMMANDS } from "./server.js";
+import { TRANSACTION_COMMANDS } from "./transactions.js";
+
+/** Describes commands only by their names and arities. */
+function describe(names: Words): Reply {
+  return (names.length > 0 ? names : NAMES).map((given) => {
+    const name = given.toLowerCase();
+    const arity = COMMANDS.get(name)?.arity ?? (CONTAINERS.has(name) ? -2 : undefined);
+    return arity === undefined ? null : [name, arity, { type: "set", items: [] }, 0, 0, 0];
+  });
+}
+
+const DESCRIBING_COMMANDS: AgentCommands = {
+  command: atOnce(-1, () => describe([])),
+  "command|info": atOnce(-2, (_, names) => describe(names)),
+  "command|count": atOnce(2, () => NAMES.length),
+  "command|docs": atOnce(-2, () => ({ type: "map", items: [] })),
+};
+
+const AGENT_GROUPS: Readonly<Record<string, AgentCommands>> = {
+  connection: { ...CONNECTION_COMMANDS, ...CLIENT_COMMANDS },
+  "transactions and scripts": TRANSACTION_COMMANDS,
+  messages: MESSAGE_COMMANDS,
+  server: { ...SERVER_COMMANDS, ...DESCRIBING_COMMANDS },
+};
+
+/** The names of the commands in each group. */
+export const COMMAND_GROUPS: Readonly<Record<string, readonly string[]>> = Object.fromEntries(
+  Object.keys({ ...PRIMARY_GROUPS, ...AGENT_GROUPS }).map((group) => [
+    group,
+    Object.keys({ ...PRIMARY_GROUPS[group], ...AGENT_GROUPS[group] }),
+  ]),
+);
+
+/** Where both have a command, the agent answers it. */
+export const COMMANDS: ReadonlyMap<string, AgentCommand | PrimaryCommand> = new Map<
+  string,
+  AgentCommand | PrimaryCommand
+>([
+  ...PRIMARY_COMMANDS,
+  ...Object.values(AGENT_GROUPS)
+    .flatMap((group) => Object.entries(group))
+    .map(([name, command]) => [name, { name, ...command }] as const),
+]);
+
+export const CONTAINERS: ReadonlySet<string> = containersOf(COMMANDS.keys());
+
+const NAMES = [...new Set(Array.from(COMMANDS.keys(), (name) => name.replace(/\|.*/, "")))];

@@ -1,0 +1,95 @@
+// The commands that clients send by themselves, to set up and to check a connection.
+
+import { createHash, timingSafeEqual } from "node:crypto";
+import type { Client } from "../clients/client.js";
+import type { Words } from "../clients/services.js";
+import { databaseOf, indexOf } from "../core/numbers.js";
+import { detached } from "../core/packing.js";
+import { ErrorReply, fail, failSyntax, OK, pongOf, type Reply } from "../core/replies.js";
+import { type AgentCommands, atOnce, inTurn } from "./agent-command.js";
+
+/** Clients choose their commands by this version. */
+export const REDIS_VERSION = "7.0.15";
+
+/** The user's name is ignored, because there is only one password. */
+function authenticate(client: Client, given: string): void {
+  const { password = given } = client.services;
+  const hashOf = (text: string): Buffer => createHash("sha256").update(text, "latin1").digest();
+  if (!timingSafeEqual(hashOf(given), hashOf(password)))
+    throw new ErrorReply("WRONGPASS invalid username-password pair or user is disabled.");
+  client.isAuthenticated = true;
+}
+
+export function checkedName(name: string): string | undefined {
+  if (/[^!-~]/.test(name))
+    fail("Client names cannot contain spaces, newlines or special characters.");
+  return detached(name.slice(0, 1_024)) || undefined;
+}
+
+function hello(client: Client, [version, ...words]: Words): Reply {
+  const problem = "Protocol version is not an integer or out of range";
+  const protocol = version === undefined ? client.protocol : indexOf(version, problem);
+  if (protocol !== 2 && protocol !== 3)
+    throw new ErrorReply("NOPROTO unsupported protocol version");
+  let { name } = client;
+  let password: string | undefined;
+  for (let option = words.shift(); option !== undefined; option = words.shift()) {
+    if (/^auth$/i.test(option) && words.length >= 2) [, password] = words.splice(0, 2);
+    else if (/^setname$/i.test(option) && words.length >= 1)
+      name = checkedName(words.shift() ?? "");
+    else fail(`Syntax error in HELLO option '${option}'`);
+  }
+  if (password !== undefined) authenticate(client, password);
+  if (!client.isAuthenticated) throw new ErrorReply("NOAUTH HELLO needs the option AUTH.");
+  client.name = name;
+  client.protocol = protocol;
+  const server = ["server", "redis", "version", REDIS_VERSION, "proto", protocol, "id", client.id];
+  return { type: "map", items: [...server, "mode", "standalone", "role", "master", "modules", []] };
+}
+
+/** A subscriber's PING is answered after the messages that were published before it. */
+function ping(client: Client, args: Words): Reply | Promise<Reply> {
+  const pong = pongOf(args);
+  if (!client.isSubscribed) return pong;
+  const reply = client.isOnlyListening ? ["pong", args[0] ?? ""] : pong;
+  return client.services.follower.catchUp().then(() => reply);
+}
+
+/** A write has reached its backup before it is answered, so this only waits for replicas that do not exist. */
+async function wait(client: Client, [wanted = "", timeout = ""]: Words): Promise<Reply> {
+  const { clusterFigures, environment } = client.services;
+  const count = indexOf(wanted);
+  const timeoutMs = indexOf(timeout, "timeout is not an integer or out of range");
+  if (timeoutMs < 0) fail("timeout is negative");
+  const endMs = environment.now() + (timeoutMs || Infinity);
+  for (;;) {
+    const { backupCount } = await clusterFigures.ofKeyspace();
+    const leftMs = client.transaction || client.output.isEnding ? 0 : endMs - environment.now();
+    if (backupCount >= count || leftMs <= 0) return backupCount;
+    await new Promise<void>((resolve) => environment.setTimer(resolve, Math.min(leftMs, 250)));
+  }
+}
+
+export const CONNECTION_COMMANDS: AgentCommands = {
+  hello: inTurn(-1, hello),
+  auth: atOnce(-2, (client, args) => {
+    if (args.length > 2) failSyntax();
+    authenticate(client, args.at(-1) ?? "");
+    return OK;
+  }),
+  ping: { arity: -1, waits: (client) => client.isSubscribed, run: ping },
+  echo: atOnce(2, (_, [text = ""]) => text),
+  select: atOnce(2, (client, [index = ""]) => {
+    client.database = databaseOf(index);
+    return OK;
+  }),
+  wait: inTurn(3, wait),
+  reset: inTurn(1, async (client) => {
+    await client.reset();
+    return { type: "status", text: "RESET" };
+  }),
+  quit: atOnce(-1, (client) => {
+    client.output.quit();
+    return OK;
+  }),
+};

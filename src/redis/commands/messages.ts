@@ -1,0 +1,75 @@
+// The commands that subscribe, and PUBSUB. PUBLISH runs at the primary, which puts all messages into one order.
+
+import type { Client } from "../clients/client.js";
+import type { Words } from "../clients/services.js";
+import type { Question } from "../cluster/agent-roster.js";
+import type { Kind } from "../cluster/channels.js";
+import { UNIT } from "../core/batch-format.js";
+import { patternTest } from "../core/commands/collections.js";
+import { fail, type Reply } from "../core/replies.js";
+import { type AgentCommands, inTurn, type Services } from "./agent-command.js";
+
+type Command = AgentCommands[string];
+
+const NAMES: Question<Kind, string[]> = { name: "names" };
+
+export function answerMessageQuestions({ roster, channels }: Services): void {
+  roster.handle(NAMES, (kind) => channels.namesOf(kind));
+}
+
+function subscribing(kind: Kind): Command {
+  return inTurn(-2, async (client, names) => {
+    const reply = await client.subscriptions.subscribe(kind, names);
+    await warnOfSilence(client, names);
+    return reply;
+  });
+}
+
+/** A program that relies on a setting of its Redis sends no command that could be refused, so only the log can tell. */
+async function warnOfSilence({ services }: Client, names: Words): Promise<void> {
+  const needed = names.map((name) => /^__key(space|event)@/.exec(name)?.[1]).filter(Boolean);
+  if (needed.length === 0) return;
+  const flags = await services.link.ask(UNIT.notifications, []).catch(() => "KEg");
+  const hasClass = /[^KE]/.test(flags);
+  if (hasClass && needed.every((kind) => flags.includes(kind === "space" ? "K" : "E"))) return;
+  services.figures.warnOnce(
+    "a client has subscribed to keyspace notifications that are turned off: set redisNotifications in the config file, or send CONFIG SET notify-keyspace-events",
+  );
+}
+
+function unsubscribing(kind: Kind): Command {
+  return inTurn(-1, (client, names) => client.subscriptions.unsubscribe(kind, names));
+}
+
+async function namesOf({ roster, channels }: Services, kind: Kind): Promise<string[]> {
+  const ofAgents = await roster.ask(NAMES, kind);
+  return [...new Set([...ofAgents.flat(), ...channels.announcedNamesOf(kind)])];
+}
+
+function listing(kind: Kind, subcommand: string): Command {
+  return inTurn(-2, async ({ services }, [pattern = "*", ...extra]): Promise<Reply> => {
+    if (extra.length > 0)
+      fail(`unknown subcommand or wrong number of arguments for '${subcommand}'. Try PUBSUB HELP.`);
+    return (await namesOf(services, kind)).filter(patternTest(pattern));
+  });
+}
+
+function counting(kind: "channels" | "sharded"): Command {
+  return inTurn(-2, ({ services }, names) =>
+    names.flatMap((name) => [name, services.channels.countOf(name, kind)]),
+  );
+}
+
+export const MESSAGE_COMMANDS: AgentCommands = {
+  subscribe: subscribing("channels"),
+  psubscribe: subscribing("patterns"),
+  ssubscribe: subscribing("sharded"),
+  unsubscribe: unsubscribing("channels"),
+  punsubscribe: unsubscribing("patterns"),
+  sunsubscribe: unsubscribing("sharded"),
+  "pubsub|channels": listing("channels", "channels"),
+  "pubsub|shardchannels": listing("sharded", "shardchannels"),
+  "pubsub|numsub": counting("channels"),
+  "pubsub|shardnumsub": counting("sharded"),
+  "pubsub|numpat": inTurn(2, async ({ services }) => (await namesOf(services, "patterns")).length),
+};

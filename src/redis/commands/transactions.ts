@@ -1,0 +1,82 @@
+// MULTI, EXEC and WATCH. The agent collects a transaction's commands, and the primary runs them as one unit.
+
+import type { Client } from "../clients/client.js";
+import type { Words } from "../clients/services.js";
+import { Transaction } from "../clients/transaction.js";
+import { failureOf } from "../cluster/primary-link.js";
+import { UNIT } from "../core/batch-format.js";
+import { pack } from "../core/packing.js";
+import { ErrorReply, encodeReply, fail, NOTHING, OK, type Reply } from "../core/replies.js";
+import { type AgentCommands, atOnce } from "./agent-command.js";
+
+function exec(client: Client): Reply {
+  const { transaction, watches } = client;
+  if (transaction === undefined) fail("EXEC without MULTI");
+  client.watches = "";
+  if (transaction.ofAgent.size > 0 && !transaction.isAborted) {
+    client.runAlone(() => answerAndSend(client, transaction, watches));
+    return NOTHING;
+  }
+  client.transaction = undefined;
+  if (transaction.isAborted)
+    return new ErrorReply("EXECABORT Transaction discarded because of previous errors.");
+  const { commands, isWrite, database } = transaction;
+  const finish = database === undefined ? undefined : finishing(client, database);
+  client.send(UNIT.transaction, [watches].concat(commands), isWrite, finish);
+  return NOTHING;
+}
+
+/** The agent's commands change no key, so it answers them first, and the primary puts their replies in place. */
+async function answerAndSend(
+  client: Client,
+  transaction: Transaction<Client>,
+  watches: string,
+): Promise<Reply> {
+  const { commands, ofAgent, isWrite, database } = transaction;
+  for (const [index, run] of ofAgent) {
+    const reply = await Promise.resolve(client).then(run).catch(failureOf);
+    commands[index] = pack(["", encodeReply(reply, client.protocol)]);
+  }
+  client.transaction = undefined;
+  const finish = finishing(client, database ?? client.database);
+  client.send(UNIT.transaction, [watches].concat(commands), isWrite, finish);
+  return NOTHING;
+}
+
+/** A SELECT in a transaction lasts, if the transaction has run. */
+function finishing(client: Client, database: number): (reply: string) => string {
+  return (reply) => {
+    if (/^\*\d/.test(reply)) client.database = database;
+    return reply;
+  };
+}
+
+function watch(client: Client, keys: Words): Reply {
+  if (client.transaction !== undefined) fail("WATCH inside MULTI is not allowed");
+  client.send(UNIT.watch, keys, false, (reply) => {
+    if (reply[0] !== "+") return reply;
+    client.watches += reply.slice(1);
+    return "+OK\r\n";
+  });
+  return NOTHING;
+}
+
+export const TRANSACTION_COMMANDS: AgentCommands = {
+  multi: atOnce(1, (client) => {
+    if (client.transaction !== undefined) fail("MULTI calls can not be nested");
+    client.transaction = new Transaction();
+    return OK;
+  }),
+  exec: atOnce(1, exec),
+  discard: atOnce(1, (client) => {
+    if (client.transaction === undefined) fail("DISCARD without MULTI");
+    client.transaction = undefined;
+    client.watches = "";
+    return OK;
+  }),
+  watch: atOnce(-2, watch),
+  unwatch: atOnce(1, (client) => {
+    client.watches = "";
+    return OK;
+  }),
+};

@@ -1,0 +1,87 @@
+// What an agent and the primary send each other. Everything is built from the packed texts of `packing.ts`.
+//
+// A request is a list of lanes, one for each connection. A lane is a ticket, which names the connection's next wait,
+// and then units. The primary runs a prefix of each lane's units.
+//
+// An answer is the agent's token, and then for each lane the replies to the units that ran. The token changes whenever
+// the primary may have forgotten the agent's waiting clients.
+
+import { pack, packOne, unpack } from "./packing.js";
+import type { Protocol } from "./replies.js";
+
+/** The name of the atomic store whose program the primary is. */
+export const REDIS_STORE = "redis";
+
+/** The first character of a unit's header. The second has the database and the protocol. */
+export const UNIT = {
+  /** The words of a command. Its reply is encoded for the client, or is a `BLOCKED` mark. */
+  command: "c",
+  /** A command of a client that was blocked. */
+  retry: "r",
+  /** The packed watches, and then each packed command. An empty name stands for a reply that is already encoded. */
+  transaction: "t",
+  /** The keys to watch. The reply is the packed watches. */
+  watch: "w",
+  /** The ticket of a client that no longer waits. */
+  unblock: "u",
+  /** The log's id and the number of the last entry that the agent has, if it follows the log. See `event-log.ts`. */
+  follow: "f",
+  /** Optionally, new flags for keyspace notifications. The reply is the flags. */
+  notifications: "n",
+  /** The reply is `KeyspaceFigures` as JSON. */
+  figures: "s",
+  /** The name of an operation in `primary/whole-keys.ts`, and its words. The reply is its packed fields. */
+  wholeKey: "k",
+} as const;
+
+export type UnitKind = (typeof UNIT)[keyof typeof UNIT];
+
+/** Begins the reply to a command that must wait. The packed timeout follows, and then any words for the retry. */
+export const BLOCKED = "\0";
+
+/** The first character of a signal from the primary. */
+export const SIGNAL = {
+  /** The packed tickets of the clients that should retry. */
+  wake: "w",
+  /** The packed id of the log, an entry's number, and the entry. */
+  entry: "e",
+  /** The agent should send a `follow` unit now. */
+  follow: "f",
+} as const;
+
+/** An entry of the log is a list of packed events. An event is one of these kinds, a channel and a message. */
+export const EVENT = { message: "m", sharded: "s" } as const;
+
+export interface KeyspaceFigures {
+  readonly databases: readonly { readonly keys: number; readonly expiring: number }[];
+  readonly usedBytes: number;
+  readonly maxBytes: number;
+  readonly whenFull: string;
+  readonly backupCount: number;
+}
+
+export interface Unit {
+  readonly kind: UnitKind;
+  readonly database: number;
+  readonly protocol: Protocol;
+  readonly words: string[];
+}
+
+export function encodeUnit(
+  kind: UnitKind,
+  { database, protocol }: Pick<Unit, "database" | "protocol">,
+  words: readonly string[],
+): string {
+  return packOne(kind + String.fromCharCode(4 * database + protocol) + pack(words));
+}
+
+/** Decodes a unit that has been unpacked from its lane. */
+export function decodeUnit(text: string): Unit {
+  const place = text.charCodeAt(1);
+  return {
+    kind: text[0] as UnitKind,
+    database: place >> 2,
+    protocol: (place & 3) as Protocol,
+    words: unpack(text, 2),
+  };
+}

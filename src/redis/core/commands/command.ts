@@ -1,0 +1,64 @@
+// The type of a command that runs at the primary, and of a blocking command's result.
+
+import type { Reply } from "../replies.js";
+import type { Session } from "./session.js";
+
+/** The words after the command's name. The first five are typed as present, so use only as many as the arity requires. */
+export type Args = readonly [string, string, string, string, string, ...string[]];
+export type Run = (db: Session, args: Args) => Reply | Blocked;
+
+export interface Command {
+  /** The number of words, including the command's name. As in Redis, -n means at least n. */
+  readonly arity: number;
+  /**
+   * A `read` changes nothing. A full store refuses a command that can `grow`, which has Redis's flag `denyoom`, and
+   * still runs a `write`.
+   */
+  readonly access: "read" | "write" | "grow";
+  /** It throws an `ErrorReply` for an error. As in Redis, that undoes nothing, so it checks before it changes. */
+  readonly run: Run;
+}
+
+/** Commands by their names in lower case. A subcommand is named as in `xgroup|create`, and gets the words after both. */
+export type Commands = Readonly<Record<string, Command>>;
+
+export function read(arity: number, run: Run): Command {
+  return { arity, access: "read", run };
+}
+
+export function write(arity: number, run: Run): Command {
+  return { arity, access: "write", run };
+}
+
+export function grow(arity: number, run: Run): Command {
+  return { arity, access: "grow", run };
+}
+
+export interface Wait {
+  readonly keys: readonly string[];
+  /** 0 means for ever. When it has passed, the client gets a null array. */
+  readonly timeoutMs: number;
+  /**
+   * Clients that wait for a key under the same name compete for its items, and are woken in their order of arrival.
+   * Undefined if the command takes nothing away.
+   */
+  readonly line: string | undefined;
+  /**
+   * How many such clients could stop waiting now because of this key: 0 if none, and Infinity if all. It must change
+   * nothing and throw nothing. It is called later with another session, which has the same database.
+   */
+  readonly supply: (db: Session, key: string) => number;
+  /** The words of the command that the woken client sends, if they differ from the first attempt's. */
+  readonly retry?: readonly string[];
+  /** The reply within a transaction or a script, where no command blocks. Default: a null array. */
+  readonly atOnce?: Reply;
+}
+
+/** The result of a command that has found nothing, and has changed nothing that a later attempt would repeat. */
+export class Blocked {
+  readonly wait: Wait;
+
+  constructor(wait: Wait) {
+    this.wait = wait;
+  }
+}

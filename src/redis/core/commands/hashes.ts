@@ -1,0 +1,95 @@
+// The commands for hashes.
+
+import { NameMap } from "../data/name-map.js";
+import { checkFiniteFloat, exactOf, floatSum, integerSum } from "../numbers.js";
+import { failArity, flatten, OK, type Reply } from "../replies.js";
+import { randomEntries, scanCollection } from "./collections.js";
+import { type Args, type Commands, grow, read, write } from "./command.js";
+import type { Session } from "./session.js";
+
+export function mapAt(db: Session, key: string, type: "hash" | "set"): NameMap | undefined {
+  const value = db.get(key, type);
+  return value && new NameMap(value);
+}
+
+/** HDEL and SREM. Returns how many of the names existed. */
+export function removeNames(db: Session, type: "hash" | "set", args: Args): number {
+  const value = db.get(args[0], type);
+  if (value === undefined) return 0;
+  const map = new NameMap(value);
+  const before = map.size;
+  for (let at = 1; at < args.length; at += 1) map.delete(args[at] as string);
+  const count = before - map.size;
+  if (count > 0) db.changed(value, type === "hash" ? "hdel" : "srem");
+  return count;
+}
+
+function fieldAt(db: Session, args: Args): string | undefined {
+  return mapAt(db, args[0], "hash")?.get(args[1]);
+}
+
+/** Returns how many of the fields are new. */
+function setFields(db: Session, args: Args): number {
+  if (args.length % 2 === 0) failArity(db.name);
+  const value = db.open(args[0], "hash");
+  const hash = new NameMap(value);
+  const before = hash.size;
+  for (let at = 1; at < args.length; at += 2) hash.set(args[at] as string, args[at + 1] as string);
+  db.changed(value, "hset");
+  return hash.size - before;
+}
+
+/** Replaces a field, which counts as 0 if it is absent, by the result of `add`. */
+function increment<Sum extends string | number | bigint>(
+  db: Session,
+  [key, field]: Args,
+  event: string,
+  add: (old: string) => Sum,
+): Sum {
+  const found = db.get(key, "hash");
+  const sum = add((found && new NameMap(found).get(field)) ?? "0");
+  const value = found ?? db.create(key, "hash");
+  new NameMap(value).set(field, String(sum));
+  db.changed(value, event);
+  return sum;
+}
+
+function getFields(db: Session, args: Args): Reply {
+  const hash = mapAt(db, args[0], "hash");
+  return args.slice(1).map((field) => hash?.get(field) ?? null);
+}
+
+export const HASH_COMMANDS: Commands = {
+  hget: read(3, (db, args) => fieldAt(db, args) ?? null),
+  hmget: read(-3, getFields),
+  hexists: read(3, (db, args) => Number(fieldAt(db, args) !== undefined)),
+  hstrlen: read(3, (db, args) => fieldAt(db, args)?.length ?? 0),
+  hlen: read(2, (db, [key]) => db.get(key, "hash")?.size ?? 0),
+  hgetall: read(2, (db, [key]) => ({
+    type: "map",
+    items: flatten<string, string>(mapAt(db, key, "hash")?.entries() ?? []),
+  })),
+  hkeys: read(2, (db, [key]) => mapAt(db, key, "hash")?.names() ?? []),
+  hvals: read(2, (db, [key]) => (mapAt(db, key, "hash")?.entries() ?? []).map(([, text]) => text)),
+  hscan: read(-3, (db, args) => scanCollection(db, "hash", args, (entries) => flatten(entries))),
+  hrandfield: read(-2, (db, args) => randomEntries(db, "hash", args, "withvalues", (text) => text)),
+  hset: grow(-4, setFields),
+  hmset: grow(-4, (db, args) => {
+    setFields(db, args);
+    return OK;
+  }),
+  hsetnx: grow(4, (db, args) => (fieldAt(db, args) === undefined ? setFields(db, args) : 0)),
+  hdel: write(-3, (db, args) => removeNames(db, "hash", args)),
+  hincrby: grow(4, (db, args) => {
+    const amount = exactOf(args[2]);
+    return increment(db, args, "hincrby", (old) =>
+      integerSum(exactOf(old, "hash value is not an integer"), amount),
+    );
+  }),
+  hincrbyfloat: grow(4, (db, args) => {
+    checkFiniteFloat(args[2]);
+    return increment(db, args, "hincrbyfloat", (old) =>
+      floatSum(old, args[2], "hash value is not a float"),
+    );
+  }),
+};

@@ -1,0 +1,57 @@
+// OBJECT and MEMORY USAGE, which describe how a value is kept.
+
+import { ITEM_BYTES } from "../../../store/core/model/store-record.js";
+import { NameMap } from "../data/name-map.js";
+import { lengthOf, textOf } from "../data/text.js";
+import type { Value } from "../data/value.js";
+import { indexOf, integerIn } from "../numbers.js";
+import { failSyntax, pairsOf, type Reply } from "../replies.js";
+import { type Command, type Commands, read } from "./command.js";
+
+/** The limits up to which Redis 7.0 uses its compact encodings by default. */
+const COMPACT = { hash: 512, zset: 128, set: 512, itemBytes: 64, stringBytes: 44 };
+
+/** Returns the encoding that Redis would choose for a new value with this content. */
+function encodingOf(value: Value): string {
+  const { type } = value;
+  if (type === "list") return "quicklist";
+  if (type === "stream") return "stream";
+  if (type === "string") {
+    if (lengthOf(value) > COMPACT.stringBytes) return "raw";
+    return integerIn(textOf(value)) === undefined ? "embstr" : "int";
+  }
+  const entries = value.size <= COMPACT[type] ? new NameMap(value).entries() : undefined;
+  if (type === "set")
+    return entries?.every(([name]) => integerIn(name) !== undefined) ? "intset" : "hashtable";
+  if (entries?.flat().every(({ length }) => length <= COMPACT.itemBytes)) return "listpack";
+  return type === "hash" ? "hashtable" : "skiplist";
+}
+
+/** Returns about the bytes that the value counts against `maxBytes`. */
+function bytesOf({ address, text, sequences }: Value): number {
+  let bytes = ITEM_BYTES + address.key.length + text.length;
+  for (const sequence of sequences)
+    bytes += sequence.bytes + sequence.size + (sequence.loadedPages - 1) * ITEM_BYTES;
+  return bytes;
+}
+
+function describing(arity: number, describe: (value: Value) => Reply): Command {
+  return read(arity, ({ keyspace, database }, [key]) => {
+    const value = keyspace.peek(database, key);
+    return value === undefined ? null : describe(value);
+  });
+}
+
+const USAGE = describing(-3, bytesOf);
+
+export const OBJECT_COMMANDS: Commands = {
+  "object|encoding": describing(3, encodingOf),
+  "object|refcount": describing(3, () => 1),
+  "memory|usage": read(-3, (db, args) => {
+    const words = args.slice(1);
+    if (words.length % 2 === 1) failSyntax();
+    for (const [option, count] of pairsOf(words))
+      if (option.toLowerCase() !== "samples" || indexOf(count) < 0) failSyntax();
+    return USAGE.run(db, args);
+  }),
+};

@@ -1,0 +1,142 @@
+// The commands for Lua scripts. The scripts are a hash in the hidden database, so a digest works at every agent, and
+// after a failover.
+
+import { NameMap } from "../data/name-map.js";
+import { HIDDEN_DATABASE } from "../data/stored-format.js";
+import { LIMITS } from "../limits.js";
+import { indexOf } from "../numbers.js";
+import { ErrorReply, fail, hasArity, OK, outOfMemory, type Reply } from "../replies.js";
+import type { Script } from "../script-engine.js";
+import { type Args, type Command, type Commands, read, write } from "./command.js";
+import { checkFlushMode } from "./keys.js";
+import { type NamedCommand, Session } from "./session.js";
+
+const SCRIPTS_KEY = "scripts";
+const FLAGS = ["no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"];
+
+/** Returns the command that a script's words name, or the error for them. It throws a refusal. */
+export type FindCommand = (words: readonly string[]) => NamedCommand | ErrorReply;
+
+function storedSource(db: Session, sha: string): string | undefined {
+  const scripts = db.keyspace.peek(HIDDEN_DATABASE, SCRIPTS_KEY);
+  return scripts && new NameMap(scripts).get(sha);
+}
+
+/** Compiles and stores a script. If the scripts then take too much room, it drops others, which clients load again. */
+function load(db: Session, source: string): Script {
+  const script = { sha: db.host.scripts.shaOf(source), source };
+  if (storedSource(db, script.sha) !== undefined) return script;
+  flagsOf(source);
+  const problem = db.host.scripts.compile(script);
+  if (problem !== undefined) throw problem;
+  const value =
+    db.keyspace.peek(HIDDEN_DATABASE, SCRIPTS_KEY) ??
+    db.create(SCRIPTS_KEY, "hash", HIDDEN_DATABASE);
+  const scripts = new NameMap(value);
+  const maxBytes = LIMITS.scriptBytes - source.length;
+  while (scripts.size > 0 && value.sequence(0).bytes > maxBytes)
+    scripts.delete(scripts.at(Math.floor(db.random() * scripts.size))[0]);
+  scripts.set(script.sha, source);
+  return script;
+}
+
+function find(db: Session, given: string): Script {
+  const sha = given.toLowerCase();
+  const source = storedSource(db, sha);
+  if (source === undefined) throw new ErrorReply("NOSCRIPT No matching script. Please use EVAL.");
+  return { sha, source };
+}
+
+/** Returns the flags in a script's first line, or undefined if that line does not begin with `#!`. */
+function flagsOf(source: string): readonly string[] | undefined {
+  if (!source.startsWith("#!")) return undefined;
+  const end = source.indexOf("\n");
+  if (end < 0) fail("Invalid script shebang");
+  const [engine, ...options] = source.slice(0, end).trim().split(/\s+/);
+  if (engine !== "#!lua") fail(`Unexpected engine in script shebang: ${engine}`);
+  return options.flatMap((option) => {
+    if (!option.startsWith("flags=")) fail(`Unknown lua shebang option: ${option}`);
+    const flags = option === "flags=" ? [] : option.slice("flags=".length).split(",");
+    const unknown = flags.find((flag) => !FLAGS.includes(flag));
+    return unknown === undefined ? flags : fail(`Unexpected flag in script shebang: ${unknown}`);
+  });
+}
+
+/** What a script may do. */
+interface Rights {
+  readonly mayWrite: boolean;
+  /** Whether it may grow a full store. Any script may once it has written, so that it does not stop halfway. */
+  mayOverfill: boolean;
+}
+
+function rightsOf(db: Session, { source }: Script, isReadOnly: boolean): Rights {
+  const flags = flagsOf(source);
+  if (flags === undefined) return { mayWrite: !isReadOnly, mayOverfill: false };
+  const mayWrite = !flags.includes("no-writes");
+  if (mayWrite && isReadOnly) fail("Can not execute a script with write flag using *_ro command.");
+  if (mayWrite && !flags.includes("allow-oom") && db.host.isFull())
+    throw new ErrorReply(
+      "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'",
+    );
+  return { mayWrite, mayOverfill: true };
+}
+
+function problemOf(
+  db: Session,
+  { arity, access }: NamedCommand,
+  wordCount: number,
+  rights: Rights,
+): ErrorReply | undefined {
+  if (!hasArity(arity, wordCount))
+    return new ErrorReply("ERR Wrong number of args calling Redis command from script");
+  if (access === "read") return undefined;
+  if (!rights.mayWrite)
+    return new ErrorReply("ERR Write commands are not allowed from read-only scripts.");
+  if (access === "grow" && !rights.mayOverfill && db.host.isFull()) return outOfMemory();
+  rights.mayOverfill = true;
+  return undefined;
+}
+
+function evaluating(
+  findCommand: FindCommand,
+  scriptOf: (db: Session, word: string) => Script,
+  isReadOnly: boolean,
+): Command {
+  return write(-3, (db, args: Args): Reply => {
+    const keyCount = indexOf(args[1]);
+    if (keyCount > args.length - 2) fail("Number of keys can't be greater than number of args");
+    if (keyCount < 0) fail("Number of keys can't be negative");
+    const script = scriptOf(db, args[0]);
+    const rights = rightsOf(db, script, isReadOnly);
+    const inner = new Session(db.host);
+    inner.database = db.database;
+    inner.isInScript = true;
+    return db.host.scripts.run(script, keyCount, args.slice(2), (words, protocol) => {
+      const command = findCommand(words);
+      if (command instanceof ErrorReply) return command;
+      inner.protocol = protocol;
+      return problemOf(db, command, words.length, rights) ?? db.host.call(inner, command, words);
+    });
+  });
+}
+
+export function scriptCommands(findCommand: FindCommand): Commands {
+  return {
+    eval: evaluating(findCommand, load, false),
+    eval_ro: evaluating(findCommand, load, true),
+    evalsha: evaluating(findCommand, find, false),
+    evalsha_ro: evaluating(findCommand, find, true),
+    "script|load": write(3, (db, [source]) => load(db, source).sha),
+    "script|exists": read(-3, (db, shas) =>
+      shas.map((sha) => Number(storedSource(db, sha.toLowerCase()) !== undefined)),
+    ),
+    "script|flush": write(-2, ({ keyspace }, args) => {
+      checkFlushMode(args, "SCRIPT FLUSH only support SYNC|ASYNC option");
+      const scripts = keyspace.peek(HIDDEN_DATABASE, SCRIPTS_KEY);
+      if (scripts !== undefined) keyspace.delete(scripts);
+      return OK;
+    }),
+    // No command runs beside a script, because the time limit ends it.
+    "script|kill": read(2, () => new ErrorReply("NOTBUSY No scripts in execution right now.")),
+  };
+}

@@ -1,0 +1,162 @@
+// The commands for sets.
+
+import { type Entry, NameMap } from "../data/name-map.js";
+import type { Value } from "../data/value.js";
+import { countOf, type Integer, integerIn } from "../numbers.js";
+import { fail, failSyntax, type Reply } from "../replies.js";
+import { positiveOf, sample, scanCollection, signedCountOf } from "./collections.js";
+import { type Args, type Command, type Commands, grow, read, write } from "./command.js";
+import { mapAt, removeNames } from "./hashes.js";
+import type { Session } from "./session.js";
+
+/** Redis keeps a set of at most this many integers in rising order, and applications rely on that. */
+const MAX_SORTED_INTEGERS = 512;
+
+/** Computes the members of a result from sets, of which an absent one is undefined. */
+type Operation = (sets: readonly (NameMap | undefined)[]) => string[];
+
+function ordered(members: string[]): string[] {
+  if (members.length > MAX_SORTED_INTEGERS) return members;
+  const integers: Integer[] = [];
+  for (const member of members) {
+    const integer = integerIn(member);
+    if (integer === undefined) return members;
+    integers.push(integer);
+  }
+  return integers.sort((a, b) => (a < b ? -1 : 1)).map(String);
+}
+
+function namesOf(entries: readonly Entry[]): string[] {
+  return entries.map(([name]) => name);
+}
+
+function setsAt(db: Session, keys: readonly string[]): (NameMap | undefined)[] {
+  return keys.map((key) => mapAt(db, key, "set"));
+}
+
+/** Returns how many of the members are new. */
+function add(db: Session, value: Value, members: readonly string[], event: string): number {
+  const set = new NameMap(value);
+  const before = set.size;
+  for (const member of members) if (!set.has(member)) set.set(member, "");
+  if (set.size > before) db.changed(value, event);
+  return set.size - before;
+}
+
+function move(db: Session, [sourceKey, targetKey, member]: Args): Reply {
+  const source = db.get(sourceKey, "set");
+  if (source === undefined) return 0;
+  const target = db.get(targetKey, "set");
+  const set = new NameMap(source);
+  if (sourceKey === targetKey) return Number(set.has(member));
+  if (set.delete(member) === undefined) return 0;
+  db.changed(source, "srem");
+  add(db, target ?? db.create(targetKey, "set"), [member], "sadd");
+  return 1;
+}
+
+function pick(db: Session, value: Value | undefined, count: number): string[] {
+  const members = namesOf(sample(db, value, count));
+  return count >= (value?.size ?? 0) ? ordered(members) : members;
+}
+
+function randomMembers(db: Session, args: Args): Reply {
+  if (args.length > 2) failSyntax();
+  const count = args.length === 1 ? 1 : signedCountOf(args[1]);
+  const members = pick(db, db.get(args[0], "set"), count);
+  return args.length === 1 ? (members[0] ?? null) : members;
+}
+
+function pop(db: Session, args: Args): Reply {
+  if (args.length > 2) failSyntax();
+  const count = countOf(args.at(1) ?? "1");
+  const value = db.get(args[0], "set");
+  const items = pick(db, value, count);
+  if (value !== undefined && count > 0) {
+    const set = new NameMap(value);
+    if (count >= set.size) value.sequence(0).splice(0, set.size);
+    else for (const member of items) set.delete(member);
+    db.changed(value, "spop");
+  }
+  return args.length === 1 ? (items[0] ?? null) : { type: "set", items };
+}
+
+/** It visits only the smallest set, and stops after `limit` members. */
+function intersection(sets: readonly (NameMap | undefined)[], limit = Infinity): string[] {
+  const present = sets.filter((set): set is NameMap => set !== undefined);
+  const [smallest, ...others] = present.sort((a, b) => a.size - b.size);
+  const members: string[] = [];
+  if (smallest === undefined || present.length < sets.length) return members;
+  for (let at = 0; at < smallest.size && members.length < limit; at += 1) {
+    const [member] = smallest.at(at);
+    if (others.every((set) => set.has(member))) members.push(member);
+  }
+  return members;
+}
+
+function union(sets: readonly (NameMap | undefined)[]): string[] {
+  const members = new Set<string>();
+  for (const set of sets) for (const member of set?.names() ?? []) members.add(member);
+  return [...members];
+}
+
+function difference([first, ...others]: readonly (NameMap | undefined)[]): string[] {
+  const members = new Set<string>(first?.names());
+  for (const set of others) {
+    if (set === undefined) continue;
+    const common =
+      set.size < members.size ? set.names() : [...members].filter((member) => set.has(member));
+    for (const member of common) members.delete(member);
+  }
+  return [...members];
+}
+
+function replying(operation: Operation): Command {
+  return read(-2, (db, keys) => ({ type: "set", items: ordered(operation(setsAt(db, keys))) }));
+}
+
+function storing(operation: Operation, event: string): Command {
+  return grow(-3, (db, [target, ...keys]) => {
+    const members = operation(setsAt(db, keys));
+    if (members.length === 0) db.delete(target);
+    else add(db, db.create(target, "set"), members, event);
+    return members.length;
+  });
+}
+
+function intersectionSize(db: Session, [given, ...words]: Args): Reply {
+  const keyCount = positiveOf(given, "numkeys should be greater than 0");
+  if (keyCount > words.length) fail("Number of keys can't be greater than number of args");
+  let limit = 0;
+  for (let at = keyCount; at < words.length; at += 2) {
+    if (words[at]?.toLowerCase() !== "limit") failSyntax();
+    limit = countOf(words[at + 1] ?? failSyntax(), "LIMIT can't be negative");
+  }
+  return intersection(setsAt(db, words.slice(0, keyCount)), limit || Infinity).length;
+}
+
+export const SET_COMMANDS: Commands = {
+  scard: read(2, (db, [key]) => db.get(key, "set")?.size ?? 0),
+  sismember: read(3, (db, [key, member]) => (mapAt(db, key, "set")?.has(member) ? 1 : 0)),
+  smismember: read(-3, (db, args) => {
+    const set = mapAt(db, args[0], "set");
+    return args.slice(1).map((member) => (set?.has(member) ? 1 : 0));
+  }),
+  smembers: read(2, (db, [key]) => ({
+    type: "set",
+    items: ordered(mapAt(db, key, "set")?.names() ?? []),
+  })),
+  sscan: read(-3, (db, args) => scanCollection(db, "set", args, (some) => ordered(namesOf(some)))),
+  srandmember: read(-2, randomMembers),
+  sinter: replying(intersection),
+  sunion: replying(union),
+  sdiff: replying(difference),
+  sintercard: read(-3, intersectionSize),
+  sadd: grow(-3, (db, args) => add(db, db.open(args[0], "set"), args.slice(1), "sadd")),
+  srem: write(-3, (db, args) => removeNames(db, "set", args)),
+  smove: write(4, move),
+  spop: write(-2, pop),
+  sinterstore: storing(intersection, "sinterstore"),
+  sunionstore: storing(union, "sunionstore"),
+  sdiffstore: storing(difference, "sdiffstore"),
+};

@@ -1,0 +1,176 @@
+// Unions, intersections and differences of sorted sets. An input may be a set, whose members have the score 1.
+
+import { NameMap } from "../data/name-map.js";
+import { compareScored, decodeScore, type Scored } from "../data/sorted-set.js";
+import { indexOf, integerOf, scoreOf } from "../numbers.js";
+import { caught, fail, failSyntax } from "../replies.js";
+import { type Command, type Commands, grow, read } from "./command.js";
+import { failType, type Session } from "./session.js";
+import { scoredReply, storeScored } from "./sorted-set-results.js";
+
+type Aggregate = (total: number, score: number) => number;
+type Operation = (query: Query) => Scored[];
+
+interface Query {
+  readonly inputs: readonly Input[];
+  aggregate: Aggregate;
+  hasScores: boolean;
+  /** An intersection ends at this many members. */
+  limit: number;
+}
+
+const WEIGHTING = ["weights", "aggregate"];
+const sum: Aggregate = (total, score) => zeroIfNaN(total + score);
+// biome-ignore-start lint/complexity/useMathMinMax: these keep the total if the score is NaN, or a zero of the other sign.
+const AGGREGATES = new Map<string, Aggregate>([
+  ["sum", sum],
+  ["min", (total, score) => (score < total ? score : total)],
+  ["max", (total, score) => (score > total ? score : total)],
+]);
+// biome-ignore-end lint/complexity/useMathMinMax: see above.
+
+/** A sorted set, a set or an absent key. Its scores are multiplied by its weight, so they may be NaN. */
+class Input {
+  weight = 1;
+  readonly size: number;
+  readonly #map: NameMap | undefined;
+  readonly #isSet: boolean;
+
+  constructor(db: Session, key: string) {
+    const value = db.find(key);
+    if (value !== undefined && value.type !== "zset" && value.type !== "set") failType();
+    this.size = value?.size ?? 0;
+    this.#map = value && new NameMap(value);
+    this.#isSet = value?.type === "set";
+  }
+
+  get(member: string): number | undefined {
+    const text = this.#map?.get(member);
+    return text === undefined ? undefined : this.#scoreOf(text);
+  }
+
+  *entries(): Generator<Scored> {
+    const map = this.#map;
+    if (map === undefined) return;
+    for (let index = 0; index < this.size; index += 1) {
+      const [member, text] = map.at(index);
+      yield [member, this.#scoreOf(text)];
+    }
+  }
+
+  #scoreOf(text: string): number {
+    return this.#isSet ? this.weight : this.weight * decodeScore(text);
+  }
+}
+
+/** Parses the words from `numkeys` on. As in Redis, a key of the wrong type is reported before a wrong option. */
+function queryOf(db: Session, words: readonly string[], allowed: readonly string[]): Query {
+  const keyCount = indexOf(words[0] as string);
+  if (keyCount < 1) fail(`at least 1 input key is needed for '${db.name}' command`);
+  if (keyCount >= words.length) failSyntax();
+  const inputs = words.slice(1, 1 + keyCount).map((key) => new Input(db, key));
+  const query: Query = { inputs, aggregate: sum, hasScores: false, limit: Infinity };
+  for (let at = 1 + keyCount; at < words.length; ) {
+    const name = (words[at] as string).toLowerCase();
+    const end = at + 1 + (name === "weights" ? keyCount : Number(name !== "withscores"));
+    if (!allowed.includes(name) || end > words.length) failSyntax();
+    setOption(query, name, words.slice(at + 1, end));
+    at = end;
+  }
+  return query;
+}
+
+function setOption(query: Query, name: string, values: readonly string[]): void {
+  const [text = ""] = values;
+  if (name === "withscores") query.hasScores = true;
+  else if (name === "limit") query.limit = limitOf(text);
+  else if (name === "aggregate") {
+    query.aggregate = AGGREGATES.get(text.toLowerCase()) ?? failSyntax();
+  } else {
+    for (const [index, input] of query.inputs.entries())
+      input.weight = weightOf(values[index] as string);
+  }
+}
+
+function limitOf(text: string): number {
+  const problem = "LIMIT can't be negative";
+  const limit = Number(integerOf(text, problem));
+  return limit < 0 ? fail(problem) : limit || Infinity;
+}
+
+function weightOf(text: string): number {
+  const weight = caught(() => scoreOf(text));
+  return typeof weight === "number" ? weight : fail("weight value is not a float");
+}
+
+function zeroIfNaN(score: number): number {
+  return Number.isNaN(score) ? 0 : score;
+}
+
+/** Redis aggregates the inputs in this order, which decides how a sum is rounded. */
+function smallestFirst(inputs: readonly Input[]): Input[] {
+  return inputs.toSorted((a, b) => a.size - b.size);
+}
+
+function union({ inputs, aggregate }: Query): Scored[] {
+  const totals = new Map<string, number>();
+  for (const input of smallestFirst(inputs)) {
+    for (const [member, weighted] of input.entries()) {
+      const score = zeroIfNaN(weighted);
+      const total = totals.get(member);
+      totals.set(member, total === undefined ? score : aggregate(total, score));
+    }
+  }
+  return [...totals];
+}
+
+function intersection({ inputs, aggregate, limit }: Query): Scored[] {
+  const [smallest, ...others] = smallestFirst(inputs);
+  const found: Scored[] = [];
+  for (const [member, first] of (smallest as Input).entries()) {
+    let total = zeroIfNaN(first);
+    const isInAll = others.every((input) => {
+      const score = input.get(member);
+      if (score !== undefined) total = aggregate(total, score);
+      return score !== undefined;
+    });
+    if (isInAll) found.push([member, total]);
+    if (found.length >= limit) break;
+  }
+  return found;
+}
+
+function difference({ inputs: [first, ...others] }: Query): Scored[] {
+  const left = new Map<string, number>((first as Input).entries());
+  for (const input of others) {
+    // Visit the smaller side, so that the cost is bounded both by the first input and by the total size.
+    if (input.size < left.size) for (const [member] of input.entries()) left.delete(member);
+    else for (const member of left.keys()) if (input.get(member) !== undefined) left.delete(member);
+  }
+  return [...left];
+}
+
+function replying(operation: Operation, options: readonly string[]): Command {
+  const allowed = [...options, "withscores"];
+  return read(-3, (db, words) => {
+    const query = queryOf(db, words, allowed);
+    const entries = operation(query).sort(compareScored);
+    return query.hasScores ? scoredReply(entries) : entries.map(([member]) => member);
+  });
+}
+
+function storing(operation: Operation, options: readonly string[], event: string): Command {
+  return grow(-4, (db, [target, ...words]) =>
+    storeScored(db, target, operation(queryOf(db, words, options)), event),
+  );
+}
+
+export const ALGEBRA_COMMANDS: Commands = {
+  zunion: replying(union, WEIGHTING),
+  zinter: replying(intersection, WEIGHTING),
+  zdiff: replying(difference, []),
+  zunionstore: storing(union, WEIGHTING, "zunionstore"),
+  zinterstore: storing(intersection, WEIGHTING, "zinterstore"),
+  zdiffstore: storing(difference, [], "zdiffstore"),
+  zintercard: read(-3, (db, words) => intersection(queryOf(db, words, ["limit"])).length),
+};

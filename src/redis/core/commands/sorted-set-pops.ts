@@ -1,0 +1,70 @@
+// The commands that remove and return the lowest or highest members of a sorted set.
+
+import { type Scored, SortedSet } from "../data/sorted-set.js";
+import type { Value } from "../data/value.js";
+import { countOf } from "../numbers.js";
+import { failSyntax, NULL_ARRAY, pairsOf, type Reply } from "../replies.js";
+import { type MultiPop, multiPopOf, popOrBlock, timeoutOf } from "./collections.js";
+import { type Command, type Commands, write } from "./command.js";
+import type { Session } from "./session.js";
+import { scoredItems, scoredReply } from "./sorted-set-results.js";
+
+const ENDS = ["min", "max"] as const;
+type End = (typeof ENDS)[number];
+
+/** `count` must be positive. */
+function take(db: Session, value: Value, end: End, count: number): Scored[] {
+  const zset = new SortedSet(value);
+  const { size } = zset;
+  const taken = Math.min(count, size);
+  const entries = end === "min" ? zset.remove(0, taken) : zset.remove(size - taken, size).reverse();
+  db.changed(value, end === "min" ? "zpopmin" : "zpopmax");
+  return entries;
+}
+
+function pop(end: End): Command {
+  return write(-2, (db, args) => {
+    if (args.length > 2) failSyntax();
+    const hasCount = args.length === 2;
+    const count = hasCount ? countOf(args[1]) : 1;
+    const value = db.get(args[0], "zset");
+    if (value === undefined || count === 0) return [];
+    const entries = take(db, value, end, count);
+    return hasCount ? scoredReply(entries) : scoredItems(entries);
+  });
+}
+
+function blockingPop(end: End): Command {
+  return write(-3, (db, args) => {
+    const wait = { keys: args.slice(0, -1), timeoutMs: timeoutOf(args.at(-1) as string) };
+    return popOrBlock(db, "zset", wait, (value) => [
+      value.address.key,
+      ...scoredItems(take(db, value, end, 1)),
+    ]);
+  });
+}
+
+function popMany(db: Session, value: Value, { isFirstEnd, count }: MultiPop): Reply {
+  const entries = take(db, value, isFirstEnd ? "min" : "max", count);
+  return [value.address.key, pairsOf(scoredItems(entries))];
+}
+
+export const POP_COMMANDS: Commands = {
+  zpopmin: pop("min"),
+  zpopmax: pop("max"),
+  bzpopmin: blockingPop("min"),
+  bzpopmax: blockingPop("max"),
+  zmpop: write(-4, (db, words) => {
+    const request = multiPopOf(words, ENDS);
+    for (const key of request.keys) {
+      const value = db.get(key, "zset");
+      if (value !== undefined) return popMany(db, value, request);
+    }
+    return NULL_ARRAY;
+  }),
+  bzmpop: write(-5, (db, [timeout, ...words]) => {
+    const request = multiPopOf(words, ENDS);
+    const wait = { keys: request.keys, timeoutMs: timeoutOf(timeout) };
+    return popOrBlock(db, "zset", wait, (value) => popMany(db, value, request));
+  }),
+};

@@ -1,0 +1,277 @@
+// The Redis keys of all databases, over the records of the store. It keeps recently used collections decoded.
+//
+// Invariant: after `save`, the records say everything. So a new `Keyspace` may replace this one between two batches,
+// and must replace it when the records change in any other way.
+
+import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
+import { classOf } from "../../../store/core/memory/record-classes.js";
+import { LIMITS } from "../limits.js";
+import { unpack } from "../packing.js";
+import { Refusal } from "../replies.js";
+import {
+  DATABASE_COUNT,
+  databaseIn,
+  expiryIn,
+  HEAD_START_BYTES,
+  headKeyOf,
+  isHashed,
+  marksOf,
+  type Type,
+  typeIn,
+} from "./stored-format.js";
+import { type Address, Value, type ValueHost } from "./value.js";
+
+/** The decoded values may take about this much of the heap. */
+const DECODED_BYTES = 16 * 1_048_576;
+/** The heap that a decoded value takes in addition to its head's bytes. */
+const VALUE_BYTES = 1_000;
+/** A value with more pages keeps its index of them in memory, because rebuilding it reads every page. */
+const INDEXED_PAGES = 16;
+
+export interface KeyspaceHost {
+  sha256(key: string): string;
+  /** Called when a key that was absent has got a value. */
+  onAdded(address: Address): void;
+  /** Called at a value's first change since it was saved, and when it is deleted. */
+  onChanged(address: Address): void;
+  onSaved(value: Value): void;
+  onExpired(address: Address): void;
+}
+
+/** A key that a scan has found. */
+export interface Found {
+  readonly key: string;
+  readonly type: Type;
+}
+
+export class Keyspace implements ValueHost {
+  /** Whole milliseconds since 1970. */
+  nowMs = 0;
+  /** Counts the lookups that have found a value, and those that have not. */
+  hits = 0;
+  misses = 0;
+  /** Counts the changes, so that the primary can tell whether a command has made one. */
+  changes = 0;
+  /** The bytes that the running command, transaction or script has read or written. The primary resets it. */
+  handledBytes = 0;
+  readonly #view: AtomicView;
+  readonly #host: KeyspaceHost;
+  /** The unsaved values, and the collections that were used lately, by the keys of their heads. */
+  #values = new Map<string, Value>();
+  #dirty: Value[] = [];
+  #decodedBytes = 0;
+
+  constructor(view: AtomicView, host: KeyspaceHost) {
+    this.#view = view;
+    this.#host = host;
+  }
+
+  /** Returns the key's value. An expired key is absent, and a batch that may write deletes it. */
+  find(database: number, key: string): Value | undefined {
+    const value = this.peek(database, key);
+    if (value === undefined) this.misses += 1;
+    else this.hits += 1;
+    if (value !== undefined) this.#view.use(value.address.headKey);
+    return value;
+  }
+
+  /** Like {@link find}, but does not count as a use of the key. */
+  peek(database: number, key: string): Value | undefined {
+    return this.live(this.#addressOf(database, key));
+  }
+
+  live(address: Address): Value | undefined {
+    const value = this.stored(address);
+    if (value === undefined || !this.#isPast(value.expiresAtMs)) return value;
+    if (!this.#view.isWrite) return undefined;
+    this.delete(value);
+    this.#host.onExpired(address);
+    return undefined;
+  }
+
+  /** Returns the value even if it has expired. */
+  stored(address: Address): Value | undefined {
+    const { headKey } = address;
+    const known = this.#values.get(headKey);
+    const head = known === undefined ? this.read(headKey) : undefined;
+    if (head === undefined) return known;
+    const value = Value.decode(this, address, head);
+    this.onHandled(head.length);
+    if (value.sequences.length === 0) return value;
+    this.#values.set(headKey, value);
+    this.onDecoded(VALUE_BYTES + 2 * head.length);
+    return value;
+  }
+
+  /** Gives the key an empty value, in place of any that it has. */
+  create(database: number, key: string, type: Type): Value {
+    const value = new Value(this, this.#addressOf(database, key), type);
+    this.#place(value);
+    return value;
+  }
+
+  /** Moves a value to another key, in place of any value that it has. */
+  move(value: Value, database: number, key: string): void {
+    const address = this.#addressOf(database, key);
+    this.#vacate(value);
+    value.address = address;
+    this.#place(value);
+  }
+
+  delete(value: Value): void {
+    value.discardSequences();
+    this.#vacate(value);
+  }
+
+  /** Returns the address of a head record, or undefined for any other record. */
+  addressIn(recordKey: string): Address | undefined {
+    const database = databaseIn(recordKey);
+    if (database === undefined) return undefined;
+    if (!isHashed(recordKey)) return { database, key: recordKey.slice(1), headKey: recordKey };
+    const head = this.read(recordKey);
+    const key = head && unpack(head, 1)[Number(expiryIn(head) !== undefined)];
+    return key === undefined ? undefined : { database, key, headKey: recordKey };
+  }
+
+  /** Returns a number that differs after each change of the key, also at another primary. It is 0 for an absent key. */
+  versionOf(database: number, key: string): number {
+    const value = this.peek(database, key);
+    if (value === undefined) return 0;
+    this.save();
+    return this.#view.stampOf(value.address.headKey);
+  }
+
+  /** Counts a database's keys, and those with a lifetime. As in Redis, an expired key counts until it is deleted. */
+  countsOf(database: number): { readonly keys: number; readonly expiring: number } {
+    this.save();
+    return countsIn(this.#view.counts(), database);
+  }
+
+  /** Like {@link countsOf}, for all databases together. */
+  totals(): { keys: number; expiring: number } {
+    this.save();
+    const counts = this.#view.counts();
+    const totals = { keys: 0, expiring: 0 };
+    for (let database = 0; database < DATABASE_COUNT; database += 1) {
+      const { keys, expiring } = countsIn(counts, database);
+      totals.keys += keys;
+      totals.expiring += expiring;
+    }
+    return totals;
+  }
+
+  /**
+   * Visits about `count` records from a cursor on, and returns the next cursor or 0, and the database's keys among
+   * them. A key that exists from cursor 0 to the end is returned at least once.
+   */
+  scan(database: number, cursor: number, count: number): { cursor: number; found: Found[] } {
+    this.save();
+    const found: Found[] = [];
+    const next = this.#view.scan(cursor, count, HEAD_START_BYTES, (recordKey, start) => {
+      if (databaseIn(recordKey) !== database || this.#isPast(expiryIn(start))) return;
+      found.push({ key: (this.addressIn(recordKey) as Address).key, type: typeIn(start) });
+    });
+    return { cursor: next, found };
+  }
+
+  /** Returns the cursor of a scan that begins at a share of the keys, from 0 to below 1. */
+  cursorAt(share: number): number {
+    return this.#view.cursorAt(share);
+  }
+
+  /** Writes all changed values to the records. */
+  save(): void {
+    if (this.#dirty.length === 0) return;
+    for (const value of this.#dirty) {
+      const { headKey } = value.address;
+      if (!value.isDirty) continue;
+      value.save();
+      this.#host.onSaved(value);
+      if (value.sequences.length === 0) this.#values.delete(headKey);
+      else this.onDecoded(VALUE_BYTES);
+    }
+    this.#dirty = [];
+  }
+
+  /** Frees decoded values if they take too much memory. Call it after `save`, when no command holds a value. */
+  trim(): void {
+    if (this.#decodedBytes <= DECODED_BYTES) return;
+    const kept = new Map<string, Value>();
+    for (const value of this.#values.values()) {
+      if (!value.sequences.some(({ loadedPages }) => loadedPages > INDEXED_PAGES)) continue;
+      value.unload();
+      kept.set(value.address.headKey, value);
+    }
+    this.#values = kept;
+    this.#decodedBytes = 0;
+  }
+
+  read(recordKey: string): string | undefined {
+    return this.#view.read(recordKey);
+  }
+
+  write(recordKey: string, text: string | undefined): void {
+    this.#view.write(recordKey, text);
+  }
+
+  newId(): number {
+    return this.#view.newStamp();
+  }
+
+  onDecoded(bytes: number): void {
+    this.#decodedBytes += bytes;
+    this.onHandled(bytes);
+  }
+
+  onHandled(bytes: number): void {
+    this.handledBytes += bytes;
+    if (this.handledBytes <= LIMITS.handledBytes) return;
+    throw new Refusal("a command, transaction or script that handles over 512 MiB", "split it");
+  }
+
+  onChanged(value: Value): void {
+    this.changes += 1;
+    if (value.isDirty) return;
+    this.#values.set(value.address.headKey, value);
+    this.#dirty.push(value);
+    this.#host.onChanged(value.address);
+  }
+
+  #addressOf(database: number, key: string): Address {
+    if (key.length > LIMITS.keyBytes) throw new Refusal("a key of over 512 KiB", "shorten it");
+    return { database, key, headKey: headKeyOf(database, key, this.#host.sha256) };
+  }
+
+  /** As in Redis, a key still exists in the millisecond of its expiry time. So it never expires early. */
+  #isPast(expiresAtMs: Value["expiresAtMs"]): boolean {
+    return expiresAtMs !== undefined && expiresAtMs < this.nowMs;
+  }
+
+  #place(value: Value): void {
+    const old = this.live(value.address);
+    if (old === undefined) this.#host.onAdded(value.address);
+    else {
+      old.discardSequences();
+      old.isDirty = false;
+    }
+    value.onChanged();
+  }
+
+  #vacate(value: Value): void {
+    const { address } = value;
+    this.changes += 1;
+    value.isDirty = false;
+    this.#values.delete(address.headKey);
+    this.write(address.headKey, undefined);
+    this.#host.onChanged(address);
+  }
+}
+
+function countsIn(counts: Int32Array, database: number): { keys: number; expiring: number } {
+  const countOf = (parity: 0 | 1): number =>
+    marksOf(database).reduce(
+      (sum, mark) => sum + (counts[classOf(mark.charCodeAt(0), parity)] ?? 0),
+      0,
+    );
+  return { keys: countOf(0) + countOf(1), expiring: countOf(1) };
+}

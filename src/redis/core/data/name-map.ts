@@ -1,0 +1,113 @@
+// A map from names to texts, in a value's first sequence. It holds a hash, a set, or the scores of a sorted set.
+//
+// An item is four bytes of the name's hash, the packed name, and the text. A small map keeps the order of insertion, as
+// Redis does. A larger one is sorted, and its value's text is `s`. So a hash serves as a cursor that no change
+// invalidates.
+
+import { hashText } from "../../../base/core/members/fingerprint.js";
+import { endOfPacked, packOne, uint32At, uint32Text, unpackOne } from "../packing.js";
+import type { Sequence } from "./sequence.js";
+import type { Value } from "./value.js";
+
+/** Redis keeps the order of at most 512 fields of 64 bytes, with values of that size. */
+const UNSORTED = { items: 512, bytes: 72 * 1_024 };
+const SORTED = "s";
+const HASH_SEED = 0x52_45_44_49;
+const HASH_BYTES = 4;
+
+export type Entry = readonly [name: string, text: string];
+
+/** A view of a value. It has no state, so it is cheap to create. */
+export class NameMap {
+  readonly #value: Value;
+  readonly #items: Sequence;
+
+  constructor(value: Value) {
+    this.#value = value;
+    this.#items = value.sequence(0);
+  }
+
+  get size(): number {
+    return this.#items.size;
+  }
+
+  get(name: string): string | undefined {
+    const prefix = prefixOf(name);
+    const item = this.#items.at(this.#placeOf(prefix));
+    return item?.startsWith(prefix) ? item.slice(prefix.length) : undefined;
+  }
+
+  has(name: string): boolean {
+    return this.get(name) !== undefined;
+  }
+
+  /** Returns whether the name is new. */
+  set(name: string, text: string): boolean {
+    const items = this.#items;
+    const prefix = prefixOf(name);
+    const index = this.#placeOf(prefix);
+    const isNew = items.at(index)?.startsWith(prefix) !== true;
+    items.splice(index, isNew ? 0 : 1, [prefix + text]);
+    if (!this.#isSorted && (items.size > UNSORTED.items || items.bytes > UNSORTED.bytes)) {
+      items.splice(0, items.size, items.slice().sort());
+      this.#value.text = SORTED;
+    }
+    return isNew;
+  }
+
+  /** Returns the text that the name had. */
+  delete(name: string): string | undefined {
+    const prefix = prefixOf(name);
+    const index = this.#placeOf(prefix);
+    const item = this.#items.at(index);
+    if (!item?.startsWith(prefix)) return undefined;
+    this.#items.splice(index, 1);
+    return item.slice(prefix.length);
+  }
+
+  /** Returns the entry at an index from 0 to below `size`. */
+  at(index: number): Entry {
+    return entryOf(this.#items.at(index) as string);
+  }
+
+  names(): string[] {
+    return this.#items.slice().map((item) => unpackOne(item, HASH_BYTES));
+  }
+
+  entries(): Entry[] {
+    return this.#items.slice().map(entryOf);
+  }
+
+  /** Returns about `count` entries, and the next cursor or 0. As in Redis, a small map is returned in one step. */
+  scan(cursor: number, count: number): { readonly cursor: number; readonly entries: Entry[] } {
+    if (!this.#isSorted) return { cursor: 0, entries: this.entries() };
+    const entries: Entry[] = [];
+    let lastHash = 0;
+    for (const item of this.#items.from(this.#items.rankOf(uint32Text(cursor)))) {
+      const hash = uint32At(item, 0);
+      if (entries.length >= count && hash !== lastHash) return { cursor: hash, entries };
+      entries.push(entryOf(item));
+      lastHash = hash;
+    }
+    return { cursor: 0, entries };
+  }
+
+  get #isSorted(): boolean {
+    return this.#value.text === SORTED;
+  }
+
+  /** Returns the index at which the item with this prefix is, or would be added. */
+  #placeOf(prefix: string): number {
+    if (this.#isSorted) return this.#items.rankOf(prefix);
+    const index = this.#items.indexOfPrefix(prefix);
+    return index < 0 ? this.#items.size : index;
+  }
+}
+
+function prefixOf(name: string): string {
+  return uint32Text(hashText(name, HASH_SEED)) + packOne(name);
+}
+
+function entryOf(item: string): Entry {
+  return [unpackOne(item, HASH_BYTES), item.slice(endOfPacked(item, HASH_BYTES))];
+}

@@ -1,0 +1,98 @@
+// One batch at the primary: its units in their order, the replies so far, and what earlier attempts have shown.
+
+import { pack, packOne, unpack } from "../packing.js";
+import { type ErrorReply, encodeReply } from "../replies.js";
+
+export class BatchRun {
+  readonly from: string;
+  readonly requestBytes: number;
+  /** The number of units that this attempt has answered. */
+  index = 0;
+  replyBytes = 0;
+  endMicros = 0;
+  /** Whether a unit is running, and whether it has a script. They say what an exception has interrupted. */
+  isInUnit = false;
+  isInScript = false;
+  mayMaintain = true;
+  /** Whether no attempt can succeed. */
+  hasFailed = false;
+  /** Each lane's ticket and units. */
+  readonly #lanes: readonly (readonly string[])[];
+  /** The packed replies of each lane. */
+  #replies: string[] = [];
+  #lane = 0;
+  #position = 1;
+  /** An attempt answers at most this many units. The last gets `#failure`, if that is set. */
+  #limit = Infinity;
+  #failure: ErrorReply | undefined;
+
+  constructor(request: string, from: string) {
+    this.from = from;
+    this.requestBytes = request.length;
+    this.#lanes = unpack(request).map((lane) => unpack(lane));
+  }
+
+  /** The ticket of the next unit's lane. */
+  get ticket(): string {
+    return this.#lanes[this.#lane]?.[0] ?? "";
+  }
+
+  /** The reply that takes the next unit's place, because that unit has stopped an earlier attempt. */
+  get failure(): ErrorReply | undefined {
+    return this.index === this.#limit - 1 ? this.#failure : undefined;
+  }
+
+  restart(endMicros: number): void {
+    this.endMicros = endMicros;
+    this.index = 0;
+    this.replyBytes = 0;
+    this.isInUnit = false;
+    this.#replies = this.#lanes.map(() => "");
+    this.#lane = 0;
+    this.#position = 1;
+  }
+
+  /** Returns the next unit, until {@link add} has its reply. */
+  next(): string | undefined {
+    if (this.index >= this.#limit) return undefined;
+    while (this.#position >= (this.#lanes[this.#lane]?.length ?? Infinity)) this.#endLane();
+    return this.#lanes[this.#lane]?.[this.#position];
+  }
+
+  /** With `endsLane`, the lane's later units do not run. */
+  add(reply: string, endsLane: boolean): void {
+    this.#replies[this.#lane] += packOne(reply);
+    this.replyBytes += reply.length;
+    this.index += 1;
+    this.#position += 1;
+    if (endsLane) this.#endLane();
+  }
+
+  /** The next attempt answers the running unit with `failure`, and ends there. */
+  fail(failure: ErrorReply): void {
+    this.#limit = this.index + 1;
+    this.#failure = failure;
+  }
+
+  /** The next attempt ends before the running unit, which its agent then sends again. */
+  endBefore(): void {
+    this.#limit = this.index;
+    this.#failure = undefined;
+  }
+
+  /** Answers each lane's first unit with `failure`, and runs nothing. */
+  failAll(failure: ErrorReply): void {
+    const reply = packOne(encodeReply(failure, 2));
+    this.#replies = this.#lanes.map((lane) => (lane.length > 1 ? reply : ""));
+    this.hasFailed = true;
+  }
+
+  answer(): string {
+    return pack(this.#replies);
+  }
+
+  #endLane(): void {
+    this.#lane += 1;
+    this.#position = 1;
+  }
+}

@@ -1,0 +1,204 @@
+// Runs commands and transactions on the keyspace, and collects their events.
+//
+// Invariant: it holds only what can be derived from the records. The primary replaces it after a discarded batch.
+
+import type { Random } from "../../../base/core/random.js";
+import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
+import { EVENT } from "../batch-format.js";
+import { type Args, Blocked } from "../commands/command.js";
+import { nameOf, PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
+import {
+  type EventClass,
+  type NamedCommand,
+  Session,
+  type SessionHost,
+} from "../commands/session.js";
+import { Keyspace } from "../data/keyspace.js";
+import { HIDDEN_DATABASE } from "../data/stored-format.js";
+import { LIMITS } from "../limits.js";
+import { FLAG_OF_CLASS } from "../notification-flags.js";
+import { pack, packOne, unpack } from "../packing.js";
+import { ErrorReply, Failure, NULL_ARRAY, outOfMemory, Refusal, type Reply } from "../replies.js";
+import type { ScriptEngine } from "../script-engine.js";
+import { EventLog } from "./event-log.js";
+import { evict } from "./eviction.js";
+import { Expiries } from "./expiries.js";
+import { Flushing } from "./flushing.js";
+import { deleteOrphans } from "./orphans.js";
+import type { PrimaryHost } from "./primary-host.js";
+import type { Waiters } from "./waiters.js";
+import type { Watches } from "./watches.js";
+
+/** The key of the flags that CONFIG SET has stored, packed after the agents' setting at that time. */
+const FLAGS_KEY = "notifications";
+
+const FULL = new Refusal(
+  "a write to a full store",
+  "raise maxBytes of the store redis, or its agents' memory, or set whenFull",
+);
+
+export class CommandRunner implements SessionHost {
+  readonly keyspace: Keyspace;
+  readonly random: Random;
+  readonly scripts: ScriptEngine;
+  readonly session: Session;
+  readonly log: EventLog;
+  readonly flushing: Flushing;
+  nowMicros = 0;
+  /** The packed events of the running batch. */
+  events = "";
+  /** The running client's ticket, or undefined in a transaction or a script, where no command waits its turn. */
+  ticket: string | undefined;
+  notificationFlags: string;
+  readonly #view: AtomicView;
+  readonly #host: PrimaryHost;
+  readonly #waiters: Waiters;
+  readonly #expiries: Expiries;
+
+  constructor(view: AtomicView, host: PrimaryHost, waiters: Waiters, watches: Watches) {
+    this.#view = view;
+    this.#host = host;
+    this.#waiters = waiters;
+    this.random = host.random;
+    this.scripts = host.scripts;
+    const keyspace = new Keyspace(view, {
+      sha256: host.sha256,
+      onAdded: (address) => {
+        watches.onAdded(address);
+        this.notify("new", "new", address.database, address.key);
+      },
+      onChanged: (address) => waiters.onChanged(address),
+      onSaved: ({ address, expiresAtMs }) => {
+        if (expiresAtMs !== undefined) this.#expiries.note(address.headKey, expiresAtMs);
+      },
+      onExpired: ({ database, key }) => {
+        host.counts.expiredKeys += 1;
+        this.notify("expired", "expired", database, key);
+      },
+    });
+    this.keyspace = keyspace;
+    this.session = new Session(this);
+    this.log = new EventLog(keyspace, view.maxBytes);
+    this.flushing = new Flushing(view, keyspace);
+    this.#expiries = new Expiries(view, keyspace, keyspace.totals().expiring > 0);
+    // A change of the agents' setting overrides an earlier CONFIG SET, as a restart of Redis would.
+    const [setting, flags = ""] = unpack(keyspace.peek(HIDDEN_DATABASE, FLAGS_KEY)?.text ?? "");
+    this.notificationFlags = setting === host.notificationFlags ? flags : host.notificationFlags;
+  }
+
+  /** When {@link maintain} has work. */
+  get dueAtMs(): number {
+    if (this.flushing.isRunning || this.#view.hasForeignRecords) return 0;
+    return Math.min(this.#expiries.dueAtMs, this.log.dueAtMs);
+  }
+
+  /** Reads the clock, which then stands still until the next call. */
+  readClock(): void {
+    this.nowMicros = this.#host.nowMicros();
+    this.keyspace.nowMs = Math.floor(this.nowMicros / 1_000);
+    this.keyspace.handledBytes = 0;
+  }
+
+  /** Does a step of the work that no command has asked for. Only a batch that may write can call it. */
+  maintain(): void {
+    if (this.#view.hasForeignRecords) deleteOrphans(this.#view);
+    if (this.flushing.isRunning) return this.flushing.step();
+    this.#expiries.run();
+    if (this.log.dueAtMs <= this.keyspace.nowMs) this.log.trim();
+  }
+
+  /** Runs a client's command. */
+  run(command: PrimaryCommand, words: readonly string[]): Reply | Blocked {
+    if (command.access === "grow" && this.isFull()) return outOfMemory();
+    if (command.isScript) this.ticket = undefined;
+    return this.#execute(this.session, command, words);
+  }
+
+  /** Runs the commands of a transaction. */
+  runAll(commands: readonly (readonly string[])[]): Reply {
+    const found = commands.map((words) => PRIMARY_COMMANDS.get(nameOf(words)));
+    if (found.some((command) => command?.access === "grow") && this.isFull())
+      return new Failure(`EXECABORT Transaction discarded because of: ${outOfMemory().message}`);
+    this.ticket = undefined;
+    return commands.map((words, index): Reply => {
+      const command = found[index];
+      if (command === undefined) return { type: "encoded", text: words[1] ?? "" };
+      return this.call(this.session, command, words);
+    });
+  }
+
+  call(db: Session, command: NamedCommand, words: readonly string[]): Reply {
+    const result = this.#execute(db, command as PrimaryCommand, words);
+    if (!(result instanceof Blocked)) return result;
+    return result.wait.atOnce === undefined ? NULL_ARRAY : result.wait.atOnce;
+  }
+
+  setNotificationFlags(flags: string): void {
+    const value = this.keyspace.create(HIDDEN_DATABASE, FLAGS_KEY, "string");
+    value.text = pack([this.#host.notificationFlags, flags]);
+    this.notificationFlags = flags;
+  }
+
+  isFull(): boolean {
+    const view = this.#view;
+    // While a holder is short of memory, the keyspace may not grow.
+    const maxBytes = view.isShortOfMemory ? view.usedBytes - 1 : view.maxBytes + this.log.bytes;
+    if (view.usedBytes <= maxBytes) return false;
+    const hasRoom = evict(view, this.keyspace, maxBytes, ({ database, key }) => {
+      this.#host.counts.evictedKeys += 1;
+      this.notify("evicted", "evicted", database, key);
+    });
+    if (!hasRoom) this.#host.onRefusal(FULL);
+    return !hasRoom;
+  }
+
+  flush(databases: readonly number[]): void {
+    this.flushing.begin(databases, this.ticket === undefined);
+  }
+
+  waitersAhead(database: number, key: string, line: string): number {
+    return this.ticket === undefined
+      ? 0
+      : this.#waiters.countAhead(this.ticket, database, key, line);
+  }
+
+  publish(channel: string, message: string, isSharded: boolean): number {
+    const count = this.#host.audienceOf(channel, isSharded);
+    this.keyspace.changes += 1;
+    this.keyspace.onHandled(channel.length + message.length);
+    this.events += packOne(pack([isSharded ? EVENT.sharded : EVENT.message, channel, message]));
+    if (this.events.length > LIMITS.eventBytes)
+      throw new Refusal(
+        "over 48 MiB of messages at once",
+        "publish less in one transaction or script",
+      );
+    if (!isSharded && count > 0) this.#view.afterCommit(() => this.#host.relay(channel, message));
+    return count;
+  }
+
+  notify(eventClass: EventClass, event: string, database: number, key: string): void {
+    const flags = this.notificationFlags;
+    if (flags === "" || database === HIDDEN_DATABASE || !flags.includes(FLAG_OF_CLASS[eventClass]))
+      return;
+    if (flags.includes("K")) this.publish(`__keyspace@${database}__:${key}`, event, false);
+    if (flags.includes("E")) this.publish(`__keyevent@${database}__:${event}`, key, false);
+  }
+
+  /** Returns the command's error as its reply. A refusal is thrown on, because it must undo the whole unit. */
+  #execute(db: Session, command: PrimaryCommand, words: readonly string[]): Reply | Blocked {
+    const { keyspace } = this;
+    const { hits, misses } = keyspace;
+    db.name = command.name;
+    try {
+      return command.run(db, words.slice(command.name.includes("|") ? 2 : 1) as unknown as Args);
+    } catch (error) {
+      if (error instanceof ErrorReply && !(error instanceof Refusal)) return error;
+      throw error;
+    } finally {
+      if (command.access === "read") {
+        this.#host.counts.hits += keyspace.hits - hits;
+        this.#host.counts.misses += keyspace.misses - misses;
+      }
+    }
+  }
+}

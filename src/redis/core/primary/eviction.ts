@@ -1,0 +1,41 @@
+// Makes room in a full store by evicting whole keys, least recently used first.
+
+import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
+import type { Keyspace } from "../data/keyspace.js";
+import { HIDDEN_DATABASE } from "../data/stored-format.js";
+import type { Address } from "../data/value.js";
+
+/** Eviction frees this much more than it must, so that it runs in batches. */
+const SLACK = { share: 0.01, mostBytes: 64 * 1_024 };
+/** One call visits at most this many records. If that frees too little, the next batch goes on. */
+const VISITED_RECORDS = 10_000;
+
+/**
+ * Evicts keys until the store has at most `maxBytes`. Returns false if it stays above that, and has no key that the
+ * setting `whenFull` lets it evict.
+ */
+export function evict(
+  view: AtomicView,
+  keyspace: Keyspace,
+  maxBytes: number,
+  onEvicted: (address: Address) => void,
+): boolean {
+  const kind = view.whenFull === "evict" ? "keys" : "expiring";
+  if (view.whenFull === "refuse" || keyspace.totals()[kind] === 0) return false;
+  const goal = maxBytes - Math.min(SLACK.mostBytes, SLACK.share * maxBytes);
+  let left = VISITED_RECORDS;
+  for (const recordKey of view.leastUsed()) {
+    if (view.usedBytes <= goal || --left < 0) break;
+    const address = keyspace.addressIn(recordKey);
+    const value =
+      address?.database === HIDDEN_DATABASE ? undefined : address && keyspace.live(address);
+    // A record that must stay moves to the end of the order, so that the next call need not pass it again.
+    if (value === undefined || (kind === "expiring" && value.expiresAtMs === undefined))
+      view.use(recordKey);
+    else {
+      keyspace.delete(value);
+      onEvicted(value.address);
+    }
+  }
+  return view.usedBytes <= maxBytes || keyspace.totals()[kind] > 0;
+}

@@ -1,0 +1,33 @@
+// What the primary needs from its agent.
+
+import type { Random } from "../../../base/core/random.js";
+import type { Refusal } from "../replies.js";
+import type { ScriptEngine } from "../script-engine.js";
+
+/** What the primary counts while it runs at this agent. */
+export interface PrimaryCounts {
+  hits: number;
+  misses: number;
+  expiredKeys: number;
+  evictedKeys: number;
+}
+
+export interface PrimaryHost {
+  readonly random: Random;
+  readonly scripts: ScriptEngine;
+  readonly counts: PrimaryCounts;
+  /** The expanded flags for keyspace notifications from the agent's settings. */
+  readonly notificationFlags: string;
+  /** Whole microseconds since 1970. Each call returns more than the last, unless the clock is set back. */
+  nowMicros(): number;
+  sha256(key: string): string;
+  /** Counts the subscriptions that a message would reach, at all members. */
+  audienceOf(channel: string, isSharded: boolean): number;
+  /** Passes a message on to the subscribers that use the library. It is called when the message's batch is safe. */
+  relay(channel: string, message: string): void;
+  /** Asks for a batch that may write, at this time since 1970 at the latest. */
+  wakeAt(atMs: number): void;
+  onRefusal(refusal: Refusal): void;
+  /** Reports a bug. The command that met it has changed nothing. */
+  onFault(error: unknown): void;
+}

@@ -1,0 +1,263 @@
+// Runs the agents' batches one after another, as Redis runs its clients' commands. `batch-format.ts` defines them.
+//
+// Invariant: a unit takes effect whole or not at all. If it is stopped halfway, the batch is discarded, and runs again
+// with a refusal in that unit's place.
+
+import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
+import {
+  BLOCKED,
+  decodeUnit,
+  type KeyspaceFigures,
+  SIGNAL,
+  UNIT,
+  type Unit,
+} from "../batch-format.js";
+import { Blocked } from "../commands/command.js";
+import { nameOf, PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
+import { DATABASE_COUNT } from "../data/stored-format.js";
+import { LIMITS } from "../limits.js";
+import { detached, pack, packOne, unpack } from "../packing.js";
+import {
+  caught,
+  ErrorReply,
+  encodeReply,
+  Failure,
+  NULL_ARRAY,
+  Refusal,
+  type Reply,
+} from "../replies.js";
+import { ScriptStopped } from "../script-engine.js";
+import { Agents } from "./agents.js";
+import { BatchRun } from "./batch-run.js";
+import { CommandRunner } from "./command-runner.js";
+import type { PrimaryHost } from "./primary-host.js";
+import { Waiters } from "./waiters.js";
+import { Watches } from "./watches.js";
+import { WHOLE_KEY_OPERATIONS, type WholeKeyOperation } from "./whole-keys.js";
+
+/** A batch begins no further unit after this time, or with this many bytes of replies or events. */
+const BATCH = { micros: 20_000, bytes: 1_048_576 };
+/** An entry of the log that is larger is not sent as a signal. The agents fetch it. */
+const SIGNALLED_BYTES = 256 * 1_024;
+
+/** Matches a unit whose command may block. The name follows the header and one byte of its length. */
+const MAY_BLOCK = /^[cr]..(b[lrz]|xread)/is;
+
+export class Primary {
+  readonly #view: AtomicView;
+  readonly #host: PrimaryHost;
+  readonly #waiters = new Waiters();
+  readonly #watches: Watches;
+  readonly #agents: Agents;
+  #runner: CommandRunner;
+
+  constructor(view: AtomicView, host: PrimaryHost) {
+    const id = Math.floor(host.random() * 2 ** 48).toString(36);
+    this.#view = view;
+    this.#host = host;
+    this.#watches = new Watches(id);
+    this.#agents = new Agents(id, view, this.#waiters);
+    this.#runner = this.#newRunner();
+  }
+
+  /** Runs a batch from the agent at the address `from`, and returns its answer. */
+  run(request: string, from: string): string {
+    const batch = new BatchRun(request, from);
+    const startMicros = this.#host.nowMicros();
+    for (;;) {
+      try {
+        this.#attempt(batch);
+        break;
+      } catch (error) {
+        this.#view.discard();
+        this.#watches.endBatch(true);
+        // The discarded batch may have woken or dropped waiters, so all agents send theirs again.
+        this.#agents.forgetAll();
+        this.#runner = this.#newRunner();
+        if (!this.#prepareRetry(batch, error)) break;
+      }
+    }
+    this.#watches.endBatch(false);
+    this.#host.wakeAt(Math.min(this.#runner.dueAtMs, this.#waiters.dueAtMs));
+    if (this.#host.nowMicros() - startMicros > BATCH.micros) this.#view.yieldTurn();
+    return packOne(this.#agents.tokenOf(from)) + batch.answer();
+  }
+
+  #newRunner(): CommandRunner {
+    const runner = new CommandRunner(this.#view, this.#host, this.#waiters, this.#watches);
+    runner.readClock();
+    return runner;
+  }
+
+  #attempt(batch: BatchRun): void {
+    const runner = this.#runner;
+    const { keyspace } = runner;
+    runner.readClock();
+    this.#agents.onHeard(batch.from, keyspace.nowMs);
+    batch.restart(runner.nowMicros + BATCH.micros);
+    if (this.#view.isWrite && batch.mayMaintain) runner.maintain();
+    this.#runUnits(batch, false);
+    keyspace.handledBytes = 0;
+    this.#agents.update(keyspace.nowMs);
+    // Looking at a key can expire it, which adds an event.
+    const woken = this.#waiters.wake(runner.session);
+    this.#sendEvents();
+    keyspace.save();
+    this.#agents.wake(woken);
+    // A decoded value may hold slices of the request.
+    if (this.#view.isWrite) keyspace.onDecoded(batch.requestBytes);
+    keyspace.trim();
+  }
+
+  /** From the first script on, the units run under one time limit, because each limit costs a thread. */
+  #runUnits(batch: BatchRun, isLimited: boolean): void {
+    const runner = this.#runner;
+    for (let text = batch.next(); text !== undefined; text = batch.next()) {
+      runner.readClock();
+      const bytes = batch.replyBytes + runner.events.length;
+      const isSpent = bytes > BATCH.bytes || runner.nowMicros > batch.endMicros;
+      if (runner.flushing.isRunning || (isSpent && batch.index > 0)) return;
+      // A waiter keeps its command's words, which must not keep the whole request alive.
+      const unit = decodeUnit(MAY_BLOCK.test(text) ? detached(text) : text);
+      batch.isInScript = hasScript(unit);
+      if (batch.isInScript && !isLimited && batch.failure === undefined)
+        return runner.scripts.within(() => this.#runUnits(batch, true));
+      batch.isInUnit = true;
+      const reply = batch.failure ? encodeReply(batch.failure, 2) : this.#runUnit(batch, unit);
+      batch.isInUnit = false;
+      batch.add(reply, reply[0] === BLOCKED && isCommand(unit));
+    }
+  }
+
+  #runUnit(batch: BatchRun, unit: Unit): string {
+    const runner = this.#runner;
+    const { keyspace, session } = runner;
+    const { changes } = keyspace;
+    session.database = unit.database;
+    session.protocol = unit.protocol;
+    session.isRetry = unit.kind === UNIT.retry;
+    try {
+      const result = this.#resultOf(batch, unit);
+      if (result instanceof Blocked) return this.#block(batch, unit, result);
+      if (unit.kind === UNIT.retry) this.#waiters.remove(batch.ticket);
+      const text = encodeReply(result, unit.protocol);
+      if (text.length > LIMITS.replyBytes) throw replyTooLarge();
+      return text;
+    } catch (error) {
+      if (unit.kind === UNIT.retry) this.#waiters.remove(batch.ticket);
+      if (!(error instanceof Refusal) || keyspace.changes !== changes) throw error;
+      this.#host.onRefusal(error);
+      return encodeReply(error, 2);
+    }
+  }
+
+  #resultOf({ ticket, from }: BatchRun, { kind, database, words }: Unit): Reply | Blocked {
+    const runner = this.#runner;
+    const { keyspace } = runner;
+    const [first, second] = words;
+    switch (kind) {
+      case UNIT.transaction:
+        if (!this.#watches.areUnchanged(keyspace, first ?? "")) return NULL_ARRAY;
+        return runner.runAll(words.slice(1).map((command) => unpack(command)));
+      case UNIT.watch:
+        return asText(this.#watches.watch(keyspace, database, words));
+      case UNIT.unblock:
+        this.#waiters.remove(first ?? "");
+        return asText("");
+      case UNIT.follow:
+        this.#agents.setFollowing(from, first !== undefined);
+        return asText(first === undefined ? "" : pack(runner.log.fetch(second, Number(first))));
+      case UNIT.notifications:
+        if (first !== undefined) runner.setNotificationFlags(first);
+        return asText(runner.notificationFlags);
+      case UNIT.wholeKey: {
+        const operate = WHOLE_KEY_OPERATIONS[first as WholeKeyOperation];
+        const fields = caught(() => operate(runner.session, words.slice(1)));
+        if (fields instanceof Refusal) throw fields;
+        return fields instanceof ErrorReply ? fields : asText(pack(fields));
+      }
+      case UNIT.figures:
+        return asText(JSON.stringify(this.#figures()));
+      default:
+        runner.ticket = ticket;
+        return runner.run(PRIMARY_COMMANDS.get(nameOf(words)) as PrimaryCommand, words);
+    }
+  }
+
+  #block({ ticket, from }: BatchRun, { database }: Unit, { wait }: Blocked): string {
+    this.#waiters.add({ ticket: detached(ticket), agent: from, database, wait });
+    return BLOCKED + pack([String(wait.timeoutMs)]) + pack(wait.retry ?? []);
+  }
+
+  #sendEvents(): void {
+    const runner = this.#runner;
+    const entry = runner.events;
+    if (entry === "") return;
+    runner.events = "";
+    const position = runner.log.append(entry);
+    const isSmall = entry.length <= SIGNALLED_BYTES;
+    this.#agents.signalFollowers(
+      isSmall ? SIGNAL.entry + pack([...position, entry]) : SIGNAL.follow,
+    );
+  }
+
+  #figures(): KeyspaceFigures {
+    const { keyspace, log } = this.#runner;
+    const { usedBytes, maxBytes, whenFull, backupCount } = this.#view;
+    const databases = Array.from({ length: DATABASE_COUNT }, (_, at) => keyspace.countsOf(at));
+    return { databases, usedBytes: usedBytes - log.bytes, maxBytes, whenFull, backupCount };
+  }
+
+  /** Decides what the next attempt does differently. Returns false if there should be none. */
+  #prepareRetry(batch: BatchRun, error: unknown): boolean {
+    if (error instanceof ScriptStopped) {
+      if (!batch.isInUnit || !batch.isInScript) batch.endBefore();
+      else if (error.isToBlame) batch.fail(this.#refused(this.#runner.scripts.stopped()));
+      return true;
+    }
+    if (!(error instanceof Refusal) && !(error instanceof RangeError)) this.#host.onFault(error);
+    if (batch.isInUnit) batch.fail(this.#failureOf(error));
+    else if (batch.mayMaintain) batch.mayMaintain = false;
+    else batch.failAll(this.#failureOf(error));
+    return !batch.hasFailed;
+  }
+
+  #failureOf(error: unknown): ErrorReply {
+    // A string beyond JavaScript's maximum length can only be a reply.
+    if (error instanceof RangeError) return this.#refused(replyTooLarge());
+    if (error instanceof Refusal) return this.#refused(error);
+    return new Failure(
+      "ERR the command met an internal error, and changed nothing: see the primary's log",
+    );
+  }
+
+  #refused(refusal: Refusal): Refusal {
+    this.#host.onRefusal(refusal);
+    return refusal;
+  }
+}
+
+function isCommand({ kind }: Unit): boolean {
+  return kind === UNIT.command || kind === UNIT.retry;
+}
+
+function hasScript({ kind, words }: Unit): boolean {
+  if (kind === UNIT.command) return isScriptName(words[0] ?? "");
+  return (
+    kind === UNIT.transaction &&
+    words.some((packed, at) => at > 0 && isScriptName(packed.slice(1, 5)))
+  );
+}
+
+function isScriptName(name: string): boolean {
+  return (name[0] === "e" || name[0] === "E") && name.slice(0, 4).toLowerCase() === "eval";
+}
+
+/** The reply to a unit that is no command. The mark sets it apart from an error. */
+function asText(text: string): Reply {
+  return { type: "encoded", text: `+${text}` };
+}
+
+function replyTooLarge(): Refusal {
+  return new Refusal("a reply of over 64 MiB", "ask for less at once");
+}

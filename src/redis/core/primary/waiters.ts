@@ -1,0 +1,145 @@
+// The blocked clients, in their order of arrival. A write wakes as many as can be served, and each then sends its
+// command again. So nothing is ever popped for a client whose agent has died.
+//
+// This state is not replicated. An agent sends its blocked commands again when the primary has changed.
+
+import type { Wait } from "../commands/command.js";
+import type { Session } from "../commands/session.js";
+import type { Address } from "../data/value.js";
+import { detached } from "../packing.js";
+import { nameOf } from "./watches.js";
+
+/** An agent that does not retry a woken client within this time is skipped, because it may be paused or dead. */
+const RETRY_MS = 250;
+/**
+ * With fewer items, clients of different agents are woken one after another, so that they get the items in their order
+ * of arrival. With more, waiting for each would delay the others too much.
+ */
+const MANY_ITEMS = 16;
+
+export interface Waiter {
+  readonly ticket: string;
+  readonly agent: string;
+  readonly database: number;
+  readonly wait: Wait;
+}
+
+/** The waiters for one key. */
+interface Queue {
+  readonly database: number;
+  readonly key: string;
+  readonly lines: Map<string | undefined, Set<Waiter>>;
+}
+
+export class Waiters {
+  readonly #byTicket = new Map<string, Waiter>();
+  readonly #queues = new Map<string, Queue>();
+  readonly #changed = new Set<Queue>();
+  /** The time at which each waiter was woken, if it has not retried yet. The earliest comes first. */
+  readonly #woken = new Map<Waiter, number>();
+
+  get dueAtMs(): number {
+    for (const atMs of this.#woken.values()) return atMs + RETRY_MS;
+    return Infinity;
+  }
+
+  /** A client that is waiting already keeps its place. */
+  add(waiter: Waiter): void {
+    const known = this.#byTicket.get(waiter.ticket);
+    if (known !== undefined) {
+      if (this.#woken.delete(known)) this.#markChanged(known);
+      return;
+    }
+    const { ticket, database, wait } = waiter;
+    this.#byTicket.set(ticket, waiter);
+    for (const key of wait.keys) {
+      const name = nameOf(database, key);
+      const queue = this.#queues.get(name) ?? { database, key: detached(key), lines: new Map() };
+      this.#queues.set(detached(name), queue);
+      queue.lines.set(wait.line, (queue.lines.get(wait.line) ?? new Set()).add(waiter));
+    }
+  }
+
+  remove(ticket: string): void {
+    const waiter = this.#byTicket.get(ticket);
+    if (waiter === undefined) return;
+    this.#byTicket.delete(ticket);
+    this.#woken.delete(waiter);
+    this.#markChanged(waiter);
+    const { database, wait } = waiter;
+    for (const key of wait.keys) {
+      const name = nameOf(database, key);
+      const lines = this.#queues.get(name)?.lines;
+      lines?.get(wait.line)?.delete(waiter);
+      if (lines?.get(wait.line)?.size === 0) lines.delete(wait.line);
+      if (lines?.size === 0) this.#queues.delete(name);
+    }
+  }
+
+  removeAllOf(agent: string): void {
+    for (const waiter of this.#byTicket.values())
+      if (waiter.agent === agent) this.remove(waiter.ticket);
+  }
+
+  /** Returns the agents that have not retried a woken client in time. */
+  lateAgents(nowMs: number): Set<string> {
+    const late = [...this.#woken].filter(([, atMs]) => atMs + RETRY_MS <= nowMs);
+    return new Set(late.map(([{ agent }]) => agent));
+  }
+
+  countAhead(ticket: string, database: number, key: string, line: string): number {
+    const waiters = this.#queues.get(nameOf(database, key))?.lines.get(line);
+    const own = this.#byTicket.get(ticket);
+    if (waiters === undefined || own === undefined) return waiters?.size ?? 0;
+    let count = 0;
+    for (const waiter of waiters) {
+      if (waiter === own) break;
+      count += 1;
+    }
+    return count;
+  }
+
+  onChanged({ database, key }: Pick<Address, "database" | "key">): void {
+    const queue = this.#queues.size === 0 ? undefined : this.#queues.get(nameOf(database, key));
+    if (queue !== undefined) this.#changed.add(queue);
+  }
+
+  /** Returns the waiters that the changes since the last call have woken. */
+  wake(db: Session): Waiter[] {
+    const woken: Waiter[] = [];
+    for (const { database, key, lines } of this.#changed) {
+      db.database = database;
+      for (const [line, waiters] of lines) {
+        for (const waiter of line === undefined
+          ? servable(db, key, waiters)
+          : firstOf(db, key, waiters)) {
+          if (this.#woken.has(waiter)) continue;
+          this.#woken.set(waiter, db.nowMs);
+          woken.push(waiter);
+        }
+      }
+    }
+    this.#changed.clear();
+    return woken;
+  }
+
+  #markChanged({ database, wait }: Waiter): void {
+    for (const key of wait.keys) this.onChanged({ database, key });
+  }
+}
+
+function servable(db: Session, key: string, waiters: ReadonlySet<Waiter>): Waiter[] {
+  return [...waiters].filter(({ wait }) => wait.supply(db, key) > 0);
+}
+
+/** Returns the first of some competing waiters, as many as can be served. */
+function firstOf(db: Session, key: string, waiters: ReadonlySet<Waiter>): Waiter[] {
+  const first: Waiter[] = [];
+  for (const waiter of waiters) {
+    const supply = waiter.wait.supply(db, key);
+    const isNextInTurn = supply >= MANY_ITEMS || waiter.agent === (first[0] ?? waiter).agent;
+    if (supply <= first.length || !isNextInTurn) break;
+    first.push(waiter);
+  }
+  return first;
+}

@@ -1,0 +1,147 @@
+// Reads and writes keys of any type in pieces, for `gossip store`, exports and the upgrade from release 0.11.0.
+//
+// A key's items are a string's text, a list's or a set's items, a hash's fields and values, a sorted set's members and
+// scores, or a stream's stored entries. A stream's state is all its other stored content, packed.
+
+import type { Session } from "../commands/session.js";
+import { NameMap } from "../data/name-map.js";
+import { SortedSet } from "../data/sorted-set.js";
+import { HIDDEN_DATABASE, type Type } from "../data/stored-format.js";
+import { lengthOf, textOf, writeRange } from "../data/text.js";
+import type { Value } from "../data/value.js";
+import { narrowed } from "../numbers.js";
+import { pack, unpack } from "../packing.js";
+import { fail, outOfMemory, pairsOf } from "../replies.js";
+
+/** A key of up to this size is read in one step, and so as it is at one moment. */
+const PIECE_BYTES = 32 * 1_048_576;
+const SCANNED_RECORDS = 1_000;
+/** An unfinished key is dropped after this time. */
+const DRAFT_MS = 600_000;
+const UPGRADED_KEY = "upgraded";
+/** The condition of a key from release 0.11.0: it is absent, and the upgrade has not ended. A full store takes it too. */
+export const FOR_UPGRADE = "upgrade";
+
+/** Returns the next cursor, and some keys of the session's database. */
+function listKeys({ keyspace, database }: Session, [cursor]: readonly string[]): string[] {
+  const step = keyspace.scan(database, Number(cursor), SCANNED_RECORDS);
+  return [String(step.cursor), ...step.found.map(({ key }) => key)];
+}
+
+/**
+ * Returns a key's type, version, expiry time and state, the position of the next piece or 0, and the items from the
+ * position `from` on. Returns nothing for an absent key.
+ */
+function readKey({ keyspace, database }: Session, [key = "", from]: readonly string[]): string[] {
+  const value = keyspace.peek(database, key);
+  if (value === undefined) return [];
+  const { type, sequences, expiresAtMs = "" } = value;
+  const others =
+    type === "stream" ? sequences.slice(1).map((each) => pack(each.slice())) : undefined;
+  const state = others === undefined ? "" : pack([value.text, ...others]);
+  const head = [type, String(keyspace.versionOf(database, key)), String(expiresAtMs), state];
+  if (type === "string") return [...head, "0", textOf(value)];
+  const found = [...head, "0"];
+  let bytes = 0;
+  for (let index = Number(from); index < value.size; index += 1) {
+    if (bytes >= PIECE_BYTES) return found.with(head.length, String(index));
+    for (const item of itemsAt(value, index)) {
+      found.push(item);
+      bytes += item.length + 1;
+    }
+  }
+  return found;
+}
+
+function itemsAt(value: Value, index: number): readonly string[] {
+  if (value.type === "list" || value.type === "stream")
+    return [value.sequence(0).at(index) as string];
+  if (value.type === "zset")
+    return new SortedSet(value)
+      .entries(index, index + 1)
+      .flat()
+      .map(String);
+  const entry = new NameMap(value).at(index);
+  return value.type === "hash" ? entry : [entry[0]];
+}
+
+/** Adds items to the draft of a key, which no client can see. */
+function addToDraft(db: Session, words: readonly string[]): void {
+  const [draft = "", type, condition] = words;
+  if (condition !== FOR_UPGRADE && db.host.isFull()) throw outOfMemory();
+  const { keyspace } = db;
+  const value =
+    keyspace.peek(HIDDEN_DATABASE, draft) ?? keyspace.create(HIDDEN_DATABASE, draft, type as Type);
+  value.expiresAtMs = db.nowMs + DRAFT_MS;
+  addItems(value, words.slice(3));
+}
+
+function addItems(value: Value, items: readonly string[]): void {
+  const { type } = value;
+  if (type === "string") return writeRange(value, lengthOf(value), items.join(""));
+  if (type === "list" || type === "stream") return value.sequence(0).splice(value.size, 0, items);
+  if (type === "set") for (const member of items) new NameMap(value).set(member, "");
+  if (type === "hash")
+    for (const [field, text] of pairsOf(items)) new NameMap(value).set(field, text);
+  const members = type === "zset" ? new SortedSet(value) : undefined;
+  for (const [member, score] of members ? pairsOf(items) : [])
+    members?.set(member, Number(score), members.get(member));
+}
+
+/** Makes a draft the key's value, if the key has the version in `condition`, or that is empty. Returns whether it has. */
+function placeDraft(
+  db: Session,
+  [draft = "", key = "", condition, expiry, state]: readonly string[],
+): boolean {
+  const { keyspace, database } = db;
+  const value =
+    keyspace.peek(HIDDEN_DATABASE, draft) ?? fail("the key took over ten minutes to arrive");
+  const isUpgrade = condition === FOR_UPGRADE;
+  const version = keyspace.versionOf(database, key);
+  const isAllowed = isUpgrade
+    ? version === 0 && !isUpgraded(db)
+    : !condition || Number(condition) === version;
+  if (!isAllowed || (value.type !== "string" && value.type !== "stream" && value.size === 0)) {
+    keyspace.delete(value);
+    return false;
+  }
+  const [text, ...others] = unpack(state ?? "");
+  if (text !== undefined) value.text = text;
+  for (const [index, items] of others.entries())
+    value.sequence(index + 1).splice(0, 0, unpack(items));
+  value.expiresAtMs = expiry ? narrowed(BigInt(expiry)) : undefined;
+  keyspace.move(value, database, key);
+  return true;
+}
+
+/** Whether the keys of release 0.11.0 have been moved here. */
+function isUpgraded({ keyspace }: Session): boolean {
+  return keyspace.peek(HIDDEN_DATABASE, UPGRADED_KEY) !== undefined;
+}
+
+function markUpgraded({ keyspace }: Session): void {
+  keyspace.create(HIDDEN_DATABASE, UPGRADED_KEY, "string");
+}
+
+/** The operations by name. Each returns the fields of its reply. */
+export const WHOLE_KEY_OPERATIONS = {
+  list: listKeys,
+  read: readKey,
+  add: (db: Session, words: readonly string[]): string[] => {
+    addToDraft(db, words);
+    return [];
+  },
+  /** `add` for the last items, and then `placeDraft`. The first word is the packed words for `placeDraft`. */
+  put: (db: Session, [placing = "", ...words]: readonly string[]): string[] => {
+    addToDraft(db, words);
+    return placeDraft(db, unpack(placing)) ? ["1"] : [];
+  },
+  delete: (db: Session, [key = ""]: readonly string[]): string[] => (db.delete(key) ? ["1"] : []),
+  isUpgraded: (db: Session): string[] => (isUpgraded(db) ? ["1"] : []),
+  markUpgraded: (db: Session): string[] => {
+    markUpgraded(db);
+    return [];
+  },
+} as const;
+
+export type WholeKeyOperation = keyof typeof WHOLE_KEY_OPERATIONS;

@@ -1,0 +1,248 @@
+// The Lua code that runs once in each engine. It corrects where the engine differs from Redis, and keeps compiled scripts.
+
+/** Runs the prelude, which is the first of ARGV, under a name of its own. The second is a seed. */
+export const LOAD_PRELUDE = "return loadstring(ARGV[1], '=prelude')()";
+/** Compiles a script. ARGV has its digest and its source. */
+export const COMPILE_SCRIPT = "return __compile()";
+/** Runs the compiled script whose digest is the last of ARGV. */
+export const RUN_SCRIPT = "return __run()";
+export const FORGET_SCRIPTS = "return __forget()";
+/** Stands in an error for the line of a tail call, which Lua does not keep. */
+export const UNKNOWN_LINE = "user_script:?";
+/** The read-only tables that the prelude changes. */
+export const CHANGED_TABLES = ["_G", "redis", "string", "struct", "math", "cjson"];
+
+/** The prelude calls this command, with a name in `PRELUDE_REFUSALS`, to make the host refuse the whole script. */
+export const REFUSE = "|refuse";
+export const PRELUDE_REFUSALS: Readonly<Record<string, readonly [kind: string, advice: string]>> = {
+  width: ["a script that passes an integer of over 32 bits to a library", "use a double, or %d"],
+  depth: ["a script's reply with over 50 levels", "return it with cjson.encode"],
+};
+/** The prelude calls this command for `redis.setresp`. */
+export const SET_PROTOCOL = "|resp";
+
+// A local has the name of the function that it keeps, because Lua's errors repeat that name.
+export const PRELUDE = `
+local MAX_DEPTH, COLLECTION_FIELDS = 50, { 'map', 'set' }
+local hostCall, hostSetResp, plainPcall, format = redis.pcall, redis.setresp, pcall, string.format
+local tonumber, type, select, unpack, xpcall, error = tonumber, type, select, unpack, xpcall, error
+local floor, remove = math.floor, table.remove
+
+local function refuse(name) error(hostCall('${REFUSE}', name)) end
+
+-- The engine would pass a number with 14 digits, and Redis passes 17. Printing an integer as such is much faster.
+local function digitsOf(number)
+  if number % 1 ~= 0 or number <= -2 ^ 31 or number >= 2 ^ 53 or number == 0 then return format('%.17g', number) end
+  if number < 2 ^ 31 then return format('%d', number) end
+  local low = number % 1e9
+  return format('%d%09d', (number - low) / 1e9, low)
+end
+
+-- In RESP3 a null is nil, and the engine gives false.
+local isResp3 = false
+local function withNil(reply)
+  for key, item in next, type(reply) == 'table' and reply or {} do reply[key] = withNil(item) end
+  return reply or nil
+end
+
+local function protectedCall(...)
+  local words, count, hasNumbers = { ... }, select('#', ...), false
+  if count == 0 then return { err = 'ERR Please specify at least one argument for this redis lib call' } end
+  for index = 1, count do
+    local kind = type(words[index])
+    if kind == 'number' then
+      words[index], hasNumbers = digitsOf(words[index]), true
+    elseif kind ~= 'string' then
+      return { err = 'ERR Lua redis lib command arguments must be strings or integers' }
+    end
+  end
+  if isResp3 then return withNil(hostCall(unpack(words, 1, count))) end
+  if hasNumbers then return hostCall(unpack(words, 1, count)) end
+  return hostCall(...)
+end
+
+redis.pcall = protectedCall
+function redis.call(...)
+  local reply = protectedCall(...)
+  if type(reply) == 'table' and reply.err then error(reply) end
+  return reply
+end
+function redis.setresp(...)
+  if select('#', ...) ~= 1 then error({ err = 'ERR redis.setresp() requires one argument.' }) end
+  local version = tonumber((...))
+  if version ~= 2 and version ~= 3 then error({ err = 'ERR RESP version must be 2 or 3.' }) end
+  isResp3 = version == 3
+  hostSetResp(version)
+  hostCall('${SET_PROTOCOL}', version)
+end
+function redis.error_reply(...)
+  if select('#', ...) ~= 1 or type((...)) ~= 'string' then return { err = 'ERR wrong number or type of arguments' } end
+  local text = (...):gsub('^%-', '')
+  return { err = (text:find(' ', 1, true) and text or 'ERR ' .. text):gsub('[\\r\\n]+$', '') }
+end
+function redis.replicate_commands() return true end
+function redis.set_repl() end
+redis.REPL_NONE, redis.REPL_AOF, redis.REPL_SLAVE, redis.REPL_REPLICA, redis.REPL_ALL = 0, 1, 2, 2, 3
+redis.REDIS_VERSION, redis.REDIS_VERSION_NUM = '7.0.15', 0x07000f
+
+-- Gives an error of the engine or of this prelude the words and the place that it has in Redis.
+local function reworded(text, place)
+  local placed = text:gsub('^prelude:%d+: ', place)
+  return (placed:gsub('__RLUA_E__:global%-read:(.*)', "Script attempted to access nonexistent global variable '%1'"))
+end
+
+-- Redis's pcall gives the text of an error reply, and not its table.
+local function unwrapped(isDone, ...)
+  if isDone then return true, ... end
+  local problem = ...
+  if type(problem) == 'table' and problem.err then return false, problem.err end
+  return false, type(problem) == 'string' and reworded(problem, '') or problem
+end
+function pcall(...) return unwrapped(plainPcall(...)) end
+
+-- The engine's C integers have 32 bits, and Redis's have 64. The next corrections widen them, or refuse.
+local function hasWideNumber(...)
+  local values = { ... }
+  for index = 1, select('#', ...) do
+    local number = tonumber(values[index] or false)
+    if number and (number < 0 or number >= 2 ^ 31) then return true end
+  end
+end
+
+function string.format(pattern, ...)
+  if not hasWideNumber(...) then return (format(pattern, ...)) end
+  local values, index = { ... }, 0
+  local function widen(flags, precision, letter)
+    if letter == '%' then return nil end
+    index = index + 1
+    local number = letter:find('[diuoxX]') and tonumber(values[index] or false)
+    local isSigned = letter:find('[di]')
+    if not number or (number < 2 ^ 31 and number >= (isSigned and -2 ^ 31 or 0)) then return nil end
+    if precision ~= '' or not isSigned or math.abs(number) >= 2 ^ 63 then refuse('width') end
+    values[index] = math.modf(number)
+    return '%' .. flags .. '.0f'
+  end
+  local widePattern = string.gsub(pattern, '%%([-+ #%d]*)([.%d]*)(.)', widen)
+  return (format(widePattern, unpack(values, 1, select('#', ...))))
+end
+
+function _G.tonumber(...)
+  local text, base = ...
+  local number = tonumber(...)
+  if not base or not number or number < 2 ^ 31 or base == 10 then return number end
+  if tostring(text):find('-', 1, true) then refuse('width') end
+  local wide = 0
+  for digit in tostring(text):gsub(base == 16 and '0[xX]' or ' ', ''):gmatch('%w') do
+    wide = math.min(wide * base + tonumber(digit, base), 2 ^ 64)
+  end
+  return wide
+end
+
+for _, name in ipairs({ 'pack', 'unpack', 'size' }) do
+  local plain = struct[name]
+  struct[name] = function(layout, ...)
+    if layout:find('[lLT]') or layout:find('[iI][5-9]') or layout:find('[iI]%d%d') then refuse('width') end
+    local values, index = { ... }, 0
+    for letter in (name == 'pack' and layout or ''):gmatch('[bBhHiIfdcs]') do
+      index = index + 1
+      local number = letter:find('[bBhHiI]') and tonumber(values[index] or false)
+      if number and math.abs(number) >= 2 ^ 63 then refuse('width') end
+      if number then values[index] = math.modf(number) % 2 ^ 32 end
+    end
+    return plain(layout, unpack(values, 1, select('#', ...)))
+  end
+end
+
+local function hasWideKey(value, depth)
+  for key, item in next, type(value) == 'table' and depth < MAX_DEPTH and value or {} do
+    if (type(key) == 'number' and key >= 2 ^ 31) or hasWideKey(item, depth + 1) then return true end
+  end
+end
+local encode = cjson.encode
+function cjson.encode(...)
+  local isDone, result = plainPcall(encode, ...)
+  if isDone then return result end
+  if result:find('sparse') and hasWideKey((...), 1) then refuse('width') end
+  return (encode(...))
+end
+
+-- Redis's generator is rand48, here in two halves of 24 bits. The engine's would give all large seeds one sequence.
+local high, low
+function math.randomseed(seed)
+  local state = math.modf(seed) % 2 ^ 32 * 2 ^ 16 + 0x330E
+  high, low = floor(state / 2 ^ 24), state % 2 ^ 24
+end
+function math.random(first, last)
+  local product = low * 0xECE66D + 11
+  high, low = (high * 0xECE66D + low * 0x5DE + floor(product / 2 ^ 24)) % 2 ^ 24, product % 2 ^ 24
+  local share = (high * 2 ^ 7 + floor(low / 2 ^ 17)) % (2 ^ 31 - 1) / (2 ^ 31 - 1)
+  if not first then return share end
+  if not last then first, last = 1, first end
+  first, last = math.modf(first), math.modf(last)
+  if first < -2 ^ 31 or last >= 2 ^ 31 then refuse('width') end
+  if first > last then error("bad argument to 'random' (interval is empty)", 2) end
+  return floor(share * (last - first + 1)) + first
+end
+math.randomseed(ARGV[2])
+
+-- All scripts share the engine, so none may stop or slow its garbage collector.
+local plainCollect = collectgarbage
+function collectgarbage(action, ...)
+  if action == 'stop' or action == 'setpause' or action == 'setstepmul' then return 0 end
+  return plainCollect(action, ...)
+end
+
+-- Copies the part of a result that Redis would send. The engine fails on other values, and it converts tables without
+-- growing Lua's stack, so a deep table would overwrite its memory.
+local function replyOf(value, depth)
+  local kind = type(value)
+  if kind == 'string' or kind == 'boolean' then return value end
+  if kind == 'number' then return value < 2 ^ 63 and value > -2 ^ 63 and value or -2 ^ 63 end
+  if kind ~= 'table' then return { ok = '_' } end
+  if depth > MAX_DEPTH then refuse('depth') end
+  if type(rawget(value, 'err')) == 'string' then return { err = value.err } end
+  if type(rawget(value, 'ok')) == 'string' then return { ok = '+' .. value.ok } end
+  if type(rawget(value, 'double')) == 'number' then return { double = value.double } end
+  if type(rawget(value, 'big_number')) == 'string' then return { ok = '(' .. value.big_number } end
+  local verbatim = rawget(value, 'verbatim_string')
+  if type(verbatim) == 'table' and type(verbatim.string) == 'string' then return { ok = '=' .. verbatim.string } end
+  local copy = {}
+  for index = 1, #COLLECTION_FIELDS do
+    local field = COLLECTION_FIELDS[index]
+    if type(rawget(value, field)) == 'table' then
+      for name, item in next, value[field] do copy[replyOf(name, depth + 1)] = replyOf(item, depth + 1) end
+      return { [field] = copy }
+    end
+  end
+  for index, item in ipairs(value) do copy[index] = replyOf(item, depth + 1) end
+  return copy
+end
+
+-- Adds the script's line to an error. Without the library debug, only the function error can tell it.
+local sha
+local function located(problem)
+  local line
+  for level = 3, 12 do
+    line = line or select(2, plainPcall(error, '', level)):match('^user_script:(%d+)')
+  end
+  local isReply = type(problem) == 'table' and type(problem.err) == 'string'
+  local text = isReply and problem.err or 'ERR ' .. reworded(tostring(problem), 'user_script:' .. (line or '?') .. ': ')
+  return { err = text .. ' script: ' .. sha .. ', on @user_script:' .. (line or '?') .. '.' }
+end
+
+local compiled = {}
+function __forget() compiled = {} end
+function __compile()
+  local script, problem = loadstring(ARGV[2], '@user_script')
+  if not script then return { err = 'ERR Error compiling script (new function): ' .. problem } end
+  compiled[ARGV[1]] = script
+end
+function __run()
+  sha, isResp3 = remove(ARGV), false
+  local isDone, result = xpcall(compiled[sha], located)
+  if not isDone then return type(result) == 'table' and result or { err = 'ERR ' .. tostring(result) } end
+  -- Redis always converts a table with the field double, map or set. The engine does so only in RESP3.
+  hostSetResp(3)
+  return replyOf(result, 1)
+end
+`;

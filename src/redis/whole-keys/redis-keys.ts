@@ -1,0 +1,144 @@
+// The Redis keys as a store of JSON values, in the form of `json-form.ts`.
+
+import { randomUUID } from "node:crypto";
+import { GossipError } from "../../base/core/errors.js";
+import type { Peer } from "../../peer/peer.js";
+import { AtomicStore } from "../../store/atomic-store.js";
+import type { StoreEntry } from "../../store/store-types.js";
+import { PrimaryLink } from "../cluster/primary-link.js";
+import { textOf } from "../cluster/text-bytes.js";
+import { type KeyspaceFigures, REDIS_STORE, UNIT } from "../core/batch-format.js";
+import type { Type } from "../core/data/stored-format.js";
+import { pack, unpack } from "../core/packing.js";
+import type { FOR_UPGRADE, WholeKeyOperation } from "../core/primary/whole-keys.js";
+import { type Content, contentOf, jsonOf, type Place, placeOf, shownKey } from "./json-form.js";
+
+/** A key is written in pieces of about this size, so that no step blocks the primary for long. */
+const PIECE = { bytes: 1_048_576, items: 4_000 };
+/** An entry's `expiresAt` holds times up to this one. */
+const MAX_EXPIRY_MS = 1e15;
+const READ_ATTEMPTS = 3;
+const WRITES: readonly WholeKeyOperation[] = ["add", "put", "delete", "markUpgraded"];
+
+interface PutOptions {
+  readonly expiresAt: number | undefined;
+  readonly ifVersion: number | typeof FOR_UPGRADE | undefined;
+}
+
+export class RedisKeys {
+  readonly name = REDIS_STORE;
+  readonly #link: PrimaryLink;
+
+  constructor(link: PrimaryLink) {
+    this.#link = link;
+  }
+
+  /** Returns undefined unless `name` names the Redis keys, and a member holds them. This member's role does not change. */
+  static visit(peer: Peer, name: string): RedisKeys | undefined {
+    if (name !== REDIS_STORE) return undefined;
+    const store = AtomicStore.visit(peer.runtime.usable.stores.table, REDIS_STORE);
+    return store && new RedisKeys(new PrimaryLink(store, peer.environment, () => {}));
+  }
+
+  /** Yields the shown keys that begin with the prefix. A failover can make it repeat some. */
+  async *keys({ prefix = "" }: { readonly prefix?: string }): AsyncGenerator<string> {
+    const { databases }: KeyspaceFigures = JSON.parse(
+      await this.#link.ask(UNIT.figures, []).catch(rethrow),
+    );
+    for (const [database, { keys: count }] of databases.entries()) {
+      for (let cursor = count > 0 ? "" : "0"; cursor !== "0"; ) {
+        const [next = "0", ...keys] = await this.call("list", [cursor], database);
+        yield* keys
+          .map((key) => shownKey({ database, key }))
+          .filter((key) => key.startsWith(prefix));
+        cursor = next;
+      }
+    }
+  }
+
+  async entry(shown: string): Promise<StoreEntry<unknown> | undefined> {
+    const place = placeOf(shown);
+    for (let attempt = 0; attempt < READ_ATTEMPTS; attempt += 1) {
+      const entry = await this.#read(place);
+      if (entry !== "changed") return entry;
+    }
+    const message = "a key of over 32 MiB kept changing while it was read: stop its writers";
+    throw new GossipError("REQUEST_FAILED", message);
+  }
+
+  /** Writes a key whole, and resolves with whether it has. The version of an absent key is 0. */
+  async put(
+    shown: string,
+    value: unknown,
+    { expiresAt = Infinity, ifVersion }: PutOptions,
+  ): Promise<boolean> {
+    const condition = String(ifVersion ?? "");
+    const content = contentOf(value);
+    const { database, key } = placeOf(shown);
+    const draft = `draft ${randomUUID()}`;
+    const start = [draft, content.type, condition];
+    const pieces = piecesOf(content);
+    const last = pieces.pop() ?? [];
+    for (const items of pieces) await this.call("add", start.concat(items));
+    const expiry =
+      content.expiresAt ?? (expiresAt === Infinity ? "" : String(Math.round(expiresAt)));
+    const placing = pack([draft, content.key ?? key, condition, expiry, content.state]);
+    return (await this.call("put", [placing].concat(start, last), database)).length > 0;
+  }
+
+  async delete(shown: string): Promise<boolean> {
+    const { database, key } = placeOf(shown);
+    return (await this.call("delete", [key], database)).length > 0;
+  }
+
+  async call(
+    operation: WholeKeyOperation,
+    words: readonly string[],
+    database = 0,
+  ): Promise<string[]> {
+    const all = [operation as string].concat(words);
+    return unpack(
+      await this.#link.ask(UNIT.wholeKey, all, WRITES.includes(operation), database).catch(rethrow),
+    );
+  }
+
+  async #read({ database, key }: Place): Promise<StoreEntry<unknown> | "changed" | undefined> {
+    const first = await this.call("read", [key, "0"], database);
+    const [type, version, expiry, state = ""] = first;
+    if (type === undefined) return undefined;
+    let items = first.slice(5);
+    for (let next = first[4] ?? "0"; next !== "0"; ) {
+      const piece = await this.call("read", [key, next], database);
+      if (piece[1] !== version) return "changed";
+      items = items.concat(piece.slice(5));
+      next = piece[4] ?? "0";
+    }
+    const isFar = Number(expiry) > MAX_EXPIRY_MS;
+    return {
+      value: jsonOf({ type: type as Type, items, state, expiresAt: isFar ? expiry : undefined }),
+      version: Number(version),
+      expiresAt: expiry && !isFar ? Number(expiry) : undefined,
+    };
+  }
+}
+
+/** Splits the items so that pairs stay together. */
+function piecesOf({ items }: Content): string[][] {
+  const pieces: string[][] = [];
+  let bytes = Infinity;
+  for (const [index, item] of items.entries()) {
+    const isFull = bytes >= PIECE.bytes || (pieces.at(-1)?.length ?? 0) >= PIECE.items;
+    if (isFull && index % 2 === 0) {
+      pieces.push([]);
+      bytes = 0;
+    }
+    pieces.at(-1)?.push(item);
+    bytes += item.length;
+  }
+  return pieces;
+}
+
+function rethrow(error: Error): never {
+  const code = error.message.startsWith("OOM") ? "STORE_FULL" : "REQUEST_FAILED";
+  throw new GossipError(code, textOf(error.message.replace(/^[A-Z]+ /, "")), { cause: error });
+}
