@@ -15,9 +15,14 @@ import type { PubSubContext } from "./pubsub-context.js";
 import { RecentChannels } from "./recent-channels.js";
 
 interface Absence {
-  readonly entries: [Kind, string][];
+  /** The number of clients that the member had for each channel and pattern. */
+  readonly counts: Record<Kind, Map<string, number>>;
   readonly untilMs: number;
+  /** Whether the member's port is closed, so that it will not return for its messages. */
+  hasCrashed: boolean;
 }
+
+const PORT_PROBE_MS = 1_000;
 
 /** Returns the name of a member's inbox: the topic on which it receives the messages of all its channels. */
 export function inboxOf(address: string): string {
@@ -76,6 +81,20 @@ export class ChannelDirectory {
     return this.#registry.core.ownersOf(SUBSCRIPTION_TABLES.topics, inboxOf(address)).has(address);
   }
 
+  /** The number of a channel's subscriptions at failed members that get a message if they return soon. */
+  awaitedCount(channel: string): number {
+    let total = 0;
+    for (const [owner, { counts, hasCrashed }] of this.#absences) {
+      if (hasCrashed || this.#context.topics.core.queue.channels.get(owner)?.isLagging) continue;
+      for (const { pattern } of this.#index.match(channel)) {
+        const count =
+          pattern === undefined ? counts.channels.get(keyOf(channel)) : counts.globs.get(pattern);
+        total += count ?? 0;
+      }
+    }
+    return total;
+  }
+
   /**
    * Returns the publish time of the latest message that the member at `address` missed. A member misses a message if
    * its subscription reaches this peer only after the message was published. Returns -Infinity if the member missed
@@ -108,7 +127,7 @@ export class ChannelDirectory {
   }
 
   #onEntry(kind: Kind, key: string, owner: string, value: string | undefined): void {
-    const { environment, mesh, limits } = this.#context;
+    const { mesh, limits } = this.#context;
     const { membership } = mesh.context;
     if (owner === membership.address || key.length > MAX_PATTERN_BYTES) return;
     this.#endAbsences();
@@ -119,21 +138,31 @@ export class ChannelDirectory {
         setLatest(this.#missedAtMs, owner, atMs, limits.maxMembers);
     }
     if (value !== undefined) return this.#index.set(kind, key, inbox, Number(value) >>> 0);
+    const total = this.#index.countOf(kind, key);
     this.#index.set(kind, key, inbox, 0);
     if (membership.statusOf(owner) !== "failed") return this.#index.prune(kind, key, inbox);
-    const absence = this.#absences.get(owner) ?? {
-      entries: [],
-      untilMs: environment.now() + HEAD_KEPT_MS,
-    };
-    absence.entries.push([kind, key]);
+    const { counts } = this.#absences.get(owner) ?? this.#beginAbsence(owner);
+    counts[kind].set(key, total - this.#index.countOf(kind, key));
+  }
+
+  #beginAbsence(owner: string): Absence {
+    const { environment } = this.#context;
+    const untilMs = environment.now() + HEAD_KEPT_MS;
+    const counts = { channels: new Map(), globs: new Map() };
+    const absence: Absence = { counts, untilMs, hasCrashed: false };
     this.#absences.set(owner, absence);
+    environment.transport.probePort(owner, PORT_PROBE_MS, (outcome) => {
+      absence.hasCrashed = outcome === "refused";
+    });
+    return absence;
   }
 
   #endAbsences(): void {
-    for (const [owner, { entries, untilMs }] of this.#absences) {
+    for (const [owner, { counts, untilMs }] of this.#absences) {
       if (!this.#registry.core.hasCopyOf(owner) && this.#context.environment.now() < untilMs)
         continue;
-      for (const [kind, key] of entries) this.#index.prune(kind, key, inboxOf(owner));
+      for (const kind of KINDS)
+        for (const key of counts[kind].keys()) this.#index.prune(kind, key, inboxOf(owner));
       this.#absences.delete(owner);
     }
   }

@@ -119,6 +119,7 @@ export class ChannelSender {
       }
     }
     if (audiences.length > 1) inboxes = [...new Set(inboxes)];
+    total += this.#directory.awaitedCount(channel);
     return (
       this.#writer.write(allInboxes ?? inboxes, bytes)?.then(() => total) ?? Promise.resolve(total)
     );

@@ -64,11 +64,24 @@ test("a paused pub/sub subscriber that was declared failed gets gap events for t
   await after(50, b.subscribe("news"));
   sim.pause(sim.peer(1));
   await sim.runForAsync(20_000);
-  expect(await after(15_000, a.publish("news", "lost"))).toBe(0);
+  await after(15_000, a.publish("news", "lost"));
+  expect(await after(50, a.publish("news", "lost too"))).toBe(0);
   sim.resume(sim.peer(1));
   await sim.runForAsync(10_000);
   expect(await after(50, a.publish("news", "later"))).toBe(1);
   expect([gaps, got]).toEqual([{ "declared-failed": false, "not-retained": true }, ["later"]]);
+});
+
+test("`publish` counts a failed subscriber that still gets the message, but not one that has crashed", async () => {
+  const { sim, a, b, c, got, after } = await cluster();
+  await after(50, Promise.all([b.subscribe("news"), c.subscribe("news")]));
+  sim.pause(sim.peer(1));
+  sim.crash(sim.peer(2));
+  while (sim.peer(0).peer.members().size > 1) await sim.runForAsync(1_000);
+  expect(await after(100, a.publish("news", "late"))).toBe(1);
+  sim.resume(sim.peer(1));
+  await sim.runForAsync(10_000);
+  expect(got).toEqual(["late"]);
 });
 
 test("the pub/sub client's `quit` delivers the messages in flight even if a listener throws, and `disconnect` drops them", async () => {
