@@ -97,7 +97,7 @@ const SETTINGS = {
   adminTokenFile: text(
     {
       flag: "--admin-token-file <file>",
-      description: "a file with the token that actions through the admin service need",
+      description: "a file with the token that guards the admin service's actions and data",
     },
     NOT_EMPTY,
   ),
