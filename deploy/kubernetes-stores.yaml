@@ -162,8 +162,7 @@ spec:
             # A journal takes up to three times its store, and a stop saves every store once more.
             storage: 4Gi
 ---
-# Only pods of this cluster may reach the peers' port. Without keys, a cluster of the same name in another namespace
-# would merge with this one when a pod gets an IP address that it remembers.
+# Only pods of this cluster may reach the peers' port.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

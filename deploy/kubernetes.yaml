@@ -68,8 +68,9 @@ data:
     seeds:
       - gossip:7946
       - k8s://app.kubernetes.io/name=gossip
-    # With shared keys, from the Secret gossip-keys:
-    # keysFile: /etc/gossip-keys/keys
+    # Create the Secret first:
+    #   gossip keys generate | kubectl create secret generic gossip-keys --from-file=keys=/dev/stdin
+    keysFile: /etc/gossip-keys/keys
     # Read by the kubelet, by Prometheus and by people; whoever reaches a pod could act otherwise.
     admin: 0.0.0.0:7980
     readOnly: true
@@ -167,12 +168,10 @@ spec:
         - name: keys
           secret:
             secretName: gossip-keys
-            optional: true
             # 0440: the agent refuses a key file that all users can read.
             defaultMode: 288
 ---
-# Only pods of this cluster may reach the peers' port. Without keys, a cluster of the same name in another namespace
-# would merge with this one when a pod gets an IP address that it remembers.
+# Only pods of this cluster may reach the peers' port.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -66,7 +66,7 @@ const RESOLVED = new WeakSet<experimental.GrpcUri>();
  */
 export function registerGossipResolver(peer: Peer, options: GossipResolverOptions = {}): void {
   refusePromise("registerGossipResolver", peer);
-  knownOptions("registerGossipResolver", options, ["scheme"], peer.logger);
+  knownOptions("registerGossipResolver", options, ["scheme"]);
   const { scheme = "gossip" } = options;
   checkOption("scheme", /^[a-z\d+.-]+$/i.test(scheme), 'letters, digits, "+", "." or "-"');
   class GossipResolver extends PeerResolver {

@@ -69,9 +69,9 @@ export function healthHandler(
   peer: PeerOrPromise,
   options: HealthHandlerOptions = {},
 ): HealthHandler {
+  knownOptions("healthHandler", options, ["livePath", "readyPath"]);
   let readiness = (): Readiness => ({ isReady: false, reason: "its peer has not started" });
   const onStarted = (running: Peer): void => {
-    knownOptions("healthHandler", options, ["livePath", "readyPath"], running.logger);
     readiness = () => readinessOf(running);
   };
   if (isPromise(peer)) started(peer).then(onStarted, () => {});

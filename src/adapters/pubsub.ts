@@ -43,8 +43,7 @@ import { hubOf } from "./pubsub/shared-hub.js";
 
 export type { PubSubGap, PubSubListener };
 
-const OBJECT_WARNING =
-  'publish sends an object as "[object Object]", as ioredis does: use JSON.stringify';
+const OBJECT_FAULT = 'publish would send an object as "[object Object]": use JSON.stringify';
 
 const UNHEARD_WARNINGS = {
   channels:
@@ -167,7 +166,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
    * Publishes a message. Resolves when the message is queued for delivery, with the number of matching subscriptions
    * that this member knows of.
    *
-   * @throws GossipError INVALID_VALUE if the message exceeds 32 MiB; TOO_MANY_MESSAGES while 512 MiB are queued;
+   * @throws GossipError INVALID_VALUE for a plain object, or beyond 32 MiB; TOO_MANY_MESSAGES while 512 MiB are queued;
    * NOT_READY if the peer has found no member after 30 s; STOPPED.
    */
   publish(
@@ -177,8 +176,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
   ): Promise<number> {
     return this.#call(callback, () => {
       const encoded = encodeMessage(channel, message);
-      if (isLostAsText(message))
-        void this.#withPeer(async ({ logger }) => warnOnce(logger, OBJECT_WARNING));
+      if (isLostAsText(message)) throw new GossipError("INVALID_VALUE", OBJECT_FAULT);
       this.#published = this.#withHub((hub) => hub.publish(encoded));
       if (this.status !== "connecting") return this.#published;
       // Resolve only after the `ready` event, because an ioredis client is always ready by the time a call succeeds.

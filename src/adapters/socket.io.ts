@@ -54,7 +54,7 @@ export interface AdapterOptions {
  */
 export function createAdapter(peer: Peer, options: AdapterOptions = {}): AdapterFactory {
   refusePromise("createAdapter", peer);
-  knownOptions("createAdapter", options, ["requestsTimeoutMs"], peer.logger);
+  knownOptions("createAdapter", options, ["requestsTimeoutMs"]);
   const { requestsTimeoutMs = 5_000 } = options;
   checkDuration("requestsTimeoutMs", requestsTimeoutMs);
   const servers = SocketServers.of(peer);

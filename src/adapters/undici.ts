@@ -50,7 +50,7 @@ const ADDRESS_TIMEOUT_MS = 1_000;
 export function gossipDispatcher(peer: Peer, options: GossipDispatcherOptions): Dispatcher {
   refusePromise("gossipDispatcher", peer);
   const names = ["port", "where", "near", "origin", "agent"];
-  const { agent, origin } = knownOptions("gossipDispatcher", options, names, peer.logger);
+  const { agent, origin } = knownOptions("gossipDispatcher", options, names);
   const routedOrigin = origin === undefined ? undefined : checkOrigin(origin);
   const backends = cachedBackends(peer, options);
   const trials = new TrialCalls(peer);

@@ -60,7 +60,7 @@ export { MANY_KEYS } from "../membership/core/table/member-record.js";
 export { isOneOff } from "../membership/core/table/one-off.js";
 export { type AskedMember, predicateOf } from "../membership/member-filter.js";
 export { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
-export { enableChecks } from "../peer/checks/check-settings.js";
+export { setChecks } from "../peer/checks/check-settings.js";
 export { NO_SUCCESSOR_WAIT, ONE_MACHINE, SHARED_MACHINE } from "../peer/checks/check-table.js";
 export { launcherAt } from "../peer/checks/launcher.js";
 export type { SetupReport } from "../peer/checks/setup-checks.js";
@@ -77,7 +77,12 @@ export type { PeerEvent } from "../peer/members/event-queue.js";
 export type { SeedAttempt } from "../peer/members/seeds.js";
 export { AcceptErrors } from "../peer/network/accept-errors.js";
 export { HealthChecks } from "../peer/network/grpc-health.js";
-export { isUnspecified, type PeerOptions, resolveOptions } from "../peer/options/options.js";
+export {
+  isOnLoopback,
+  isUnspecified,
+  type PeerOptions,
+  resolveOptions,
+} from "../peer/options/options.js";
 export { Peer } from "../peer/peer.js";
 export { ECHO_MS, exitWithSignal, isCtrlC } from "../peer/process-end.js";
 export { observedProject } from "../peer/project-ports.js";
@@ -119,7 +124,7 @@ export {
   variableOf,
   wholeNumberOf,
 } from "../peer/settings/setting-types.js";
-export { hasStrayCharacters, strayCharacterHints } from "../peer/settings/stray-characters.js";
+export { hasStrayCharacters, refuseStrayCharacters } from "../peer/settings/stray-characters.js";
 export { Shutdown } from "../peer/shutdown.js";
 export { DEFAULT_GRACE_PERIOD_MS } from "../peer/shutdown-deadlines.js";
 export { checkStart } from "../peer/start.js";

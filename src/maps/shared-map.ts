@@ -4,7 +4,7 @@ import type { AsyncItems } from "../base/async-items.js";
 import { kept } from "../base/callbacks.js";
 import type { PrefixObservers } from "../base/core/collections/prefix-index.js";
 import { GossipError, stopped } from "../base/core/errors.js";
-import { knownOptions, warnOfExtra } from "../base/input/call-options.js";
+import { knownOptions, refuseExtra, withKnownOptions } from "../base/input/call-options.js";
 import { warnOfRefusal } from "../base/input/refusals.js";
 import { optionText, typeText } from "../base/input/wrong-input.js";
 import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/time/waits.js";
@@ -92,7 +92,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
    */
   constructor(parts: MapParts, name: string, options: MapOptions<Schema, Value>) {
     const names = ["schema", "codec", "expireAfterMs"];
-    const { expireAfterMs } = knownOptions("map", options, names, parts.logger);
+    const { expireAfterMs } = knownOptions("map", options, names);
     checkName(name, "the name of a map");
     if (
       expireAfterMs !== undefined &&
@@ -119,15 +119,15 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
    */
   get(key: string): ReceivedValue<Schema, Value> | undefined;
   get(key: string, extra?: unknown): ReceivedValue<Schema, Value> | undefined {
-    warnOfExtra("map.get", key, extra, this.#parts.logger);
-    this.#values.warnOfKeyType(key);
+    refuseExtra("map.get", key, extra);
+    this.#values.checkKeyType(key);
     const decoded = this.#decode(key, this.#table?.entries.get(key)?.value);
     return decoded?.type === "set" ? decoded.value : undefined;
   }
 
   /** Whether the key has a value, even one that cannot be decoded or does not match the schema. */
   has(key: string): boolean {
-    this.#values.warnOfKeyType(key);
+    this.#values.checkKeyType(key);
     return this.#table?.entries.get(key)?.value !== undefined;
   }
 
@@ -165,7 +165,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
    * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
    */
   keys(filter: KeyFilter = {}): string[] {
-    const prefix = prefixOf("keys", filter, this.#parts.logger);
+    const prefix = prefixOf("keys", filter);
     return this.#table?.keys.withPrefix(prefix) ?? [];
   }
 
@@ -175,7 +175,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
    * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
    */
   entries(filter: KeyFilter = {}): [string, ReceivedValue<Schema, Value>][] {
-    const prefix = prefixOf("entries", filter, this.#parts.logger);
+    const prefix = prefixOf("entries", filter);
     return this.keys({ prefix }).flatMap((key) => {
       const value = this.get(key);
       return value === undefined ? [] : [[key, value]];
@@ -189,7 +189,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
    * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
    */
   watch(options: StateWatchOptions = {}): AsyncItems<MapEvent<ReceivedValue<Schema, Value>>> {
-    const prefix = prefixOf("watch", options, this.#parts.logger);
+    const prefix = prefixOf("watch", options);
     return new StateWatcher({
       signal: options.signal,
       open: this.#parts.watchers(),
@@ -215,9 +215,10 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
    * signal's reason.
    */
   ready(options: WaitOptions = {}): Promise<void> {
-    knownOptions("ready", options, WAIT_OPTIONS, this.#parts.logger);
-    this.#parts.join.fitInto(options.timeoutMs, options.signal !== undefined);
-    return kept(this.#parts.waits.mapArrived(this.#id, options));
+    return withKnownOptions("ready", options, WAIT_OPTIONS, () => {
+      this.#parts.join.fitInto(options.timeoutMs, options.signal !== undefined);
+      return kept(this.#parts.waits.mapArrived(this.#id, options));
+    });
   }
 
   get #table() {
@@ -251,7 +252,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
         const message = `the options are ${typeText(options)}: give { seenBy: "all" } or none. For a lifetime, open the map with expireAfterMs`;
         throw new GossipError("INVALID_OPTION", message);
       }
-      knownOptions("a write to a map", options, SEEN_OPTIONS, this.#parts.logger);
+      knownOptions("a write to a map", options, SEEN_OPTIONS);
       const { seenBy, timeoutMs, signal } = options;
       if (seenBy !== "all") {
         throw new GossipError("INVALID_OPTION", `seenBy is ${String(seenBy)}: a map takes "all"`);

@@ -82,8 +82,8 @@ export function memberPredicateOf(filter: MemberFilter | undefined): (member: Me
  *
  * @throws GossipError INVALID_OPTION if the filter was passed in place of the options object.
  */
-export const withWhere: typeof knownOptions = (call, options, names, logger) => {
-  if (typeof options === "object") return knownOptions(call, options, names, logger);
+export const withWhere: typeof knownOptions = (call, options, names) => {
+  if (typeof options === "object") return knownOptions(call, options, names);
   throw new GossipError("INVALID_OPTION", 'a filter is passed as { where: "role=api" }');
 };
 

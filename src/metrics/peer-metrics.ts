@@ -27,7 +27,7 @@ export interface MetricSources {
  */
 export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const registry = new Registry();
-  const known = knownOptions("peerMetrics", sources, ["eventLoopDelayMs"], peer.logger);
+  const known = knownOptions("peerMetrics", sources, ["eventLoopDelayMs"]);
   const holders = new HoldersFullness(peer);
   const measured = measuredOnce(peer, holders, known);
   const ofRedis = measured.redis === undefined ? [] : REDIS_DEFINITIONS;

@@ -4,7 +4,7 @@ import type { AsyncItems } from "../base/async-items.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import type { PeerInfo } from "../base/core/members/record.js";
-import { knownOptions } from "../base/input/call-options.js";
+import { knownOptions, withKnownOptions } from "../base/input/call-options.js";
 import type { KindLogger } from "../base/logger.js";
 import { WAIT_OPTIONS, type WaitOptions } from "../base/time/waits.js";
 import type { StateStats } from "../base/values/state-stats.js";
@@ -78,7 +78,7 @@ export class PeerView {
    * @throws {@link GossipError} INVALID_OPTION if the filter cannot be parsed.
    */
   members(options: { readonly where?: MemberFilter | undefined } = {}): MemberMap {
-    return this.#runtime.members.live(withWhere("members", options, ["where"], this.logger).where);
+    return this.#runtime.members.live(withWhere("members", options, ["where"]).where);
   }
 
   /**
@@ -92,9 +92,7 @@ export class PeerView {
    * @throws {@link GossipError} INVALID_OPTION if the filter cannot be parsed.
    */
   watch(options: WatchOptions = {}): AsyncItems<MemberChange> {
-    return this.#runtime.watchers.watch(
-      withWhere("watch", options, ["where", "signal"], this.logger),
-    );
+    return this.#runtime.watchers.watch(withWhere("watch", options, ["where", "signal"]));
   }
 
   /**
@@ -108,8 +106,9 @@ export class PeerView {
     predicate: (members: MemberMap) => boolean,
     options: WaitOptions = {},
   ): Promise<MemberMap> {
-    knownOptions("waitFor", options, WAIT_OPTIONS, this.logger);
-    return kept(this.#runtime.watchers.waitFor(predicate, options));
+    return withKnownOptions("waitFor", options, WAIT_OPTIONS, () =>
+      kept(this.#runtime.watchers.waitFor(predicate, options)),
+    );
   }
 
   /**
@@ -124,7 +123,7 @@ export class PeerView {
     const isGiven = options !== undefined && typeof options !== "number";
     return this.#runtime.ownership.owner(
       key,
-      isGiven ? withWhere("owner", options, ["where"], this.logger).where : undefined,
+      isGiven ? withWhere("owner", options, ["where"]).where : undefined,
     );
   }
 
@@ -135,7 +134,7 @@ export class PeerView {
    * @throws {@link GossipError} INVALID_OPTION for an invalid filter or `count`, or a key that is not a string.
    */
   owners(key: string, options: OwnersOptions = {}): readonly Member[] {
-    withWhere("owners", options, ["where", "count", "spread"], this.logger);
+    withWhere("owners", options, ["where", "count", "spread"]);
     return this.#runtime.ownership.owners(key, options);
   }
 
@@ -160,7 +159,7 @@ export class PeerView {
    * @throws {@link GossipError} INVALID_OPTION for an invalid filter, or if `keys` is not a collection.
    */
   moves(options: MovesOptions): AsyncItems<KeyMove> {
-    withWhere("moves", options, ["keys", "where", "signal"], this.logger);
+    withWhere("moves", options, ["keys", "where", "signal"]);
     return this.#runtime.watchers.moves(options);
   }
 
@@ -216,7 +215,7 @@ export class PeerView {
    * ```
    */
   events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<PeerEvent> {
-    const { signal } = knownOptions("events", options, ["signal"], this.logger);
+    const { signal } = knownOptions("events", options, ["signal"]);
     const queue = this.#runtime.events.add(signal);
     if (this.#runtime.isStopping) queue.close();
     return queue;

@@ -7,7 +7,7 @@ import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
 import type { PeerInfo } from "../base/core/members/record.js";
-import { knownOptions } from "../base/input/call-options.js";
+import { knownOptions, withKnownOptions } from "../base/input/call-options.js";
 import { warnOfRefusal } from "../base/input/refusals.js";
 import { typeText } from "../base/input/wrong-input.js";
 import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/time/waits.js";
@@ -160,7 +160,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   update(change: InfoChange): void;
   update(change: InfoChange, options: SeenOptions): Promise<void>;
   update(change: InfoChange, options?: SeenOptions): Promise<void> | void {
-    if (options !== undefined) knownOptions("update", options, SEEN_OPTIONS, this.logger);
+    if (options !== undefined) knownOptions("update", options, SEEN_OPTIONS);
     this.setInfo(changedInfo(this.#runtime.info, change));
     if (options !== undefined) return kept(this.#runtime.updateAcks.seen(options));
   }
@@ -192,8 +192,9 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @throws {@link GossipError} NOT_READY, or STOPPED. If the signal aborts, the call rejects with the signal's reason.
    */
   ready(options: WaitOptions = {}): Promise<void> {
-    knownOptions("ready", options, WAIT_OPTIONS, this.logger);
-    return kept(this.#runtime.readiness.ready(options));
+    return withKnownOptions("ready", options, WAIT_OPTIONS, () =>
+      kept(this.#runtime.readiness.ready(options)),
+    );
   }
 
   /**
@@ -249,7 +250,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    */
   cordon(reason = "", options: CordonOptions = {}): Promise<void> {
     const { readiness, features } = this.#running;
-    readiness.cordon(reason, knownOptions("cordon", options, ["untilRestart"], this.logger));
+    readiness.cordon(reason, knownOptions("cordon", options, ["untilRestart"]));
     return features.shards.handedOver();
   }
 
@@ -273,7 +274,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    */
   addSeed(seed: string, options: WaitOptions = {}): Promise<void> {
     const added = this.#whileRunning(({ seeds }) =>
-      seeds.add(seed, knownOptions("addSeed", options, WAIT_OPTIONS, this.logger)),
+      seeds.add(seed, knownOptions("addSeed", options, WAIT_OPTIONS)),
     );
     return kept(added, (error) => {
       // Do not log SEED_UNREACHABLE here, because the membership engine already logs a seed that does not answer.
@@ -294,7 +295,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   askLinks(address: string, options: AskLinksOptions = {}): Promise<readonly LinkDetail[]> {
     return kept(
       this.#whileRunning(({ linkRequests }) =>
-        linkRequests.ask(address, knownOptions("askLinks", options, WAIT_OPTIONS, this.logger)),
+        linkRequests.ask(address, knownOptions("askLinks", options, WAIT_OPTIONS)),
       ),
     );
   }
@@ -355,9 +356,9 @@ export class Peer extends PeerView implements AsyncDisposable {
       const address = addressOf(to);
       const { features, ownership } = this.#asking;
       const { requests } = features;
-      const known = knownOptions("request", options, REQUEST_OPTIONS, this.logger);
+      const known = knownOptions("request", options, REQUEST_OPTIONS);
       const prepared = requests.prepare(name, value, known);
-      const where = requestFilter("request", known, this.logger);
+      const where = requestFilter("request", known);
       const claim = ownership.claimed(known, where, address);
       answer = requests.request<Result>(address, prepared, claim);
     } catch (error) {
@@ -388,7 +389,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     const send = async (): Promise<unknown> => {
       const { features, anyRequests } = this.#asking;
       const { requests } = features;
-      const known = withWhere("requestAny", options, ANY_REQUEST_OPTIONS, this.logger);
+      const known = withWhere("requestAny", options, ANY_REQUEST_OPTIONS);
       return await anyRequests.request(requests.prepare(name, value, known), known);
     };
     return kept(send() as Promise<AnswerOf<Result>>, this.#onRequestFailed);
@@ -412,9 +413,9 @@ export class Peer extends PeerView implements AsyncDisposable {
   ): Promise<AnswerOf<Result>> {
     const send = async (): Promise<AnswerOf<Result>> => {
       const { ownership, watchers } = this.#asking;
-      const known = knownOptions("requestOwner", options, OWNER_REQUEST_OPTIONS, this.logger);
+      const known = knownOptions("requestOwner", options, OWNER_REQUEST_OPTIONS);
       const { idempotent, ...rest } = known;
-      const where = requestFilter("requestOwner", { ...known, key }, this.logger);
+      const where = requestFilter("requestOwner", { ...known, key });
       const source: OwnerSource = {
         owner: () => ownership.owner(key, where)?.address,
         whyNoOwner: () => "the key has no owner, because no member is ready",
@@ -452,7 +453,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   ): AsyncItems<QuestionReply<AnswerOf<Result>>> {
     const { features, members } = this.#asking;
     const { requests } = features;
-    const known = withWhere("ask", options, ASK_OPTIONS, this.logger);
+    const known = withWhere("ask", options, ASK_OPTIONS);
     const prepared = requests.prepare(name, value, known);
     return new Question<AnswerOf<Result>>(requests, prepared, members.lasting(known.where));
   }
@@ -501,10 +502,11 @@ export class Peer extends PeerView implements AsyncDisposable {
    * signal's reason.
    */
   flush(options: WaitOptions = {}): Promise<Confirmation> {
-    knownOptions("flush", options, WAIT_OPTIONS, this.logger);
-    const flush = async (): Promise<Confirmation> =>
-      await this.#runtime.usable.topics.flush(options);
-    return kept(flush());
+    return withKnownOptions("flush", options, WAIT_OPTIONS, () => {
+      const flush = async (): Promise<Confirmation> =>
+        await this.#runtime.usable.topics.flush(options);
+      return kept(flush());
+    });
   }
 
   /**

@@ -13,6 +13,7 @@ import type { WaitOptions } from "../base/time/waits.js";
 import { MapFile } from "../maps/map-file.js";
 import { type SiblingFolder, StoreFolder } from "../store/disk/store-folder.js";
 import { checkSettingsOf } from "./checks/check-settings.js";
+import { refuseUnsafeStart } from "./checks/start-refusals.js";
 import { namedSource } from "./discovery/seed-source.js";
 import { InThreadNetwork } from "./network/in-thread-network.js";
 import type { PeerHealth } from "./network/peer-health.js";
@@ -62,6 +63,7 @@ export async function startListening<Started extends StartablePeer>(
   const options = guarded(resolveOptions(given), callbacks);
   const { signal } = options;
   signal?.throwIfAborted();
+  refuseUnsafeStart(options);
   const starting = kept(inEmptyContext(() => begin(options, callbacks, newPeer)));
   if (signal === undefined) return await starting;
   const over = new AbortController();
@@ -80,7 +82,9 @@ export async function startListening<Started extends StartablePeer>(
  * bind a port or lock a data directory.
  */
 export async function checkStart(given: PeerOptions): Promise<void> {
-  const options = await withOwnAddress(resolveOptions(given), false);
+  const resolved = resolveOptions(given);
+  refuseUnsafeStart(resolved);
+  const options = await withOwnAddress(resolved, false);
   const network = await InThreadNetwork.open(options);
   const port =
     parseAddress(options.address)?.port ?? parseAddress(options.advertiseAddress ?? "")?.port;

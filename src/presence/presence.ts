@@ -3,7 +3,7 @@
 import type { AsyncItems } from "../base/async-items.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
-import { knownOptions, warnOfExtra } from "../base/input/call-options.js";
+import { knownOptions, refuseExtra, withKnownOptions } from "../base/input/call-options.js";
 import { WAIT_OPTIONS, type WaitOptions } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ValuesContext } from "../base/values/state-values.js";
@@ -74,7 +74,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   /** @internal */
   constructor(parts: PresenceParts, name: string, options: ValueOptions<Schema, Value>) {
     checkName(name, "the name of a presence set");
-    knownOptions("presence", options, ["schema", "codec"], parts.logger);
+    knownOptions("presence", options, ["schema", "codec"]);
     this.name = name;
     this.#parts = parts;
     this.#table = PRESENCE_PREFIX + name;
@@ -94,7 +94,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   set(key: string, value: PublishedValue<Schema, Value>): void;
   set(key: string, value: unknown, options?: unknown): void {
     refuseOptions(options);
-    warnOfExtra("presence.set", key, options, this.#parts.logger);
+    refuseExtra("presence.set", key, options);
     const { registry, isClosed } = this.#parts;
     if (isClosed()) throw stopped();
     checkKey(key);
@@ -109,7 +109,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   delete(key: string): void;
   delete(key: string, options?: unknown): void {
     refuseOptions(options);
-    warnOfExtra("presence.delete", key, options, this.#parts.logger);
+    refuseExtra("presence.delete", key, options);
     const { registry, isClosed } = this.#parts;
     if (isImpossibleKey(key)) return;
     checkKey(key);
@@ -123,8 +123,8 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
    */
   get(key: string): PresenceEntry<ReceivedValue<Schema, Value>>[];
   get(key: string, extra?: unknown): PresenceEntry<ReceivedValue<Schema, Value>>[] {
-    warnOfExtra("presence.get", key, extra, this.#parts.logger);
-    this.#values.warnOfKeyType(key);
+    refuseExtra("presence.get", key, extra);
+    this.#values.checkKeyType(key);
     const entries: PresenceEntry<ReceivedValue<Schema, Value>>[] = [];
     for (const [member, stored] of this.#registry.ownersOf(this.#table, key)) {
       const decoded = this.#values.decode(key, Buffer.from(stored, "latin1"));
@@ -135,7 +135,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
 
   /** Whether any member has set the key. */
   has(key: string): boolean {
-    this.#values.warnOfKeyType(key);
+    this.#values.checkKeyType(key);
     return this.#registry.ownersOf(this.#table, key).size > 0;
   }
 
@@ -145,7 +145,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
    * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
    */
   keys(filter: KeyFilter = {}): string[] {
-    return this.#registry.keys(this.#table, prefixOf("keys", filter, this.#parts.logger));
+    return this.#registry.keys(this.#table, prefixOf("keys", filter));
   }
 
   /**
@@ -154,7 +154,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
    * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
    */
   entries(filter: KeyFilter = {}): [string, PresenceEntry<ReceivedValue<Schema, Value>>[]][] {
-    const prefix = prefixOf("entries", filter, this.#parts.logger);
+    const prefix = prefixOf("entries", filter);
     return this.keys({ prefix }).flatMap((key) => {
       const entries = this.get(key);
       return entries.length === 0 ? [] : [[key, entries]];
@@ -167,7 +167,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
    * @throws {@link GossipError} INVALID_OPTION if `prefix` is not a string.
    */
   watch(options: StateWatchOptions = {}): AsyncItems<PresenceEvent<ReceivedValue<Schema, Value>>> {
-    const prefix = prefixOf("watch", options, this.#parts.logger);
+    const prefix = prefixOf("watch", options);
     return new StateWatcher({
       signal: options.signal,
       open: this.#parts.watchers(),
@@ -200,12 +200,13 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
    * signal's reason.
    */
   ready(options: WaitOptions = {}): Promise<void> {
-    knownOptions("ready", options, WAIT_OPTIONS, this.#parts.logger);
-    const { registry, join } = this.#parts;
-    join.fitInto(options.timeoutMs, options.signal !== undefined);
-    return kept(
-      registry.confirmed(options, { isJoined: () => join.hasJoined(), spares: ONCE_SUPPLIED }),
-    );
+    return withKnownOptions("ready", options, WAIT_OPTIONS, () => {
+      const { registry, join } = this.#parts;
+      join.fitInto(options.timeoutMs, options.signal !== undefined);
+      return kept(
+        registry.confirmed(options, { isJoined: () => join.hasJoined(), spares: ONCE_SUPPLIED }),
+      );
+    });
   }
 
   get #registry() {

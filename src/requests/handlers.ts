@@ -8,10 +8,8 @@ import { thrownCode, thrownText } from "../base/core/thrown.js";
 import { inEmptyContext } from "../base/empty-context.js";
 import { knownOptions } from "../base/input/call-options.js";
 import { optionText } from "../base/input/wrong-input.js";
-import { warnOnce } from "../base/logger.js";
 import { isThenable, isTraced, traced } from "../base/traces.js";
 import { decodeHeaders, type MessageHeaders } from "../base/values/headers.js";
-import type { JsonUse } from "../base/values/json-loss.js";
 import {
   checkedValue,
   decodePayload,
@@ -94,7 +92,6 @@ type AnyHandler = (task: never, context: RunningRequest) => unknown;
 
 interface Handler {
   readonly definition: AnyDefinition;
-  readonly answerUse: JsonUse;
   readonly guard: OwnershipGuard;
   readonly run: AnyHandler;
 }
@@ -202,21 +199,19 @@ export class Handlers {
       const message = "a handler comes after its options: peer.handle(name, {}, handler)";
       throw new GossipError("INVALID_OPTION", message);
     }
-    const options = knownOptions("handle", given ?? {}, HANDLER_OPTIONS, this.#context.logger);
+    const options = knownOptions("handle", given ?? {}, HANDLER_OPTIONS);
     const definition = definitionOf(request, options);
     const { name } = definition;
     const concurrency = checkBound("concurrency", options.concurrency, 1);
     const maxWaiting = checkBound("maxWaiting", options.maxWaiting, 0);
     if (concurrency === Infinity && maxWaiting !== Infinity) {
-      const message = `handle ignores the option maxWaiting of "${name}": no request waits unless you set concurrency`;
-      warnOnce(this.#context.logger, message);
+      const message = `maxWaiting of "${name}" needs concurrency, without which no request waits: give both`;
+      throw new GossipError("INVALID_OPTION", message);
     }
     if (this.#handlers.has(name)) this.#checkReplacement(name);
     this.directory.announce(name);
     this.#core.incoming.addHandler(name, { concurrency, maxWaiting });
-    const subject = `the answer to "${name}"`;
-    const answerUse = { subject, schema: definition.answer, logger: this.#context.logger };
-    const handler = { definition, answerUse, guard, run };
+    const handler = { definition, guard, run };
     this.#handlers.set(name, handler);
     const remove = (): void => {
       if (this.#handlers.get(name) !== handler) return;
@@ -282,7 +277,7 @@ export class Handlers {
         failed("no-handler", "", `the member has no handler for "${name}"`),
       );
     }
-    const { definition, answerUse, guard } = handler;
+    const { definition, guard } = handler;
     const { schema, answer, codec, answerCodec = codec } = definition;
     let refusal = guard(ownership);
     let task: unknown = payload.data;
@@ -311,8 +306,7 @@ export class Handlers {
       if (isThenable(result)) result = await result;
       if (result instanceof BulkAnswer) return this.#end(serveId, result);
       const stripped = answer && (await this.#strippedAnswer(result, answer, answerCodec));
-      const sent =
-        stripped ?? payloadOf(result, this.#context.limits.maxPayloadBytes, answerCodec, answerUse);
+      const sent = stripped ?? payloadOf(result, this.#context.limits.maxPayloadBytes, answerCodec);
       outcome = { type: "answered", payload: sent };
     } catch (error) {
       outcome = failed("handler-failed", thrownCode(error) ?? "", thrownText(error));

@@ -238,15 +238,15 @@ export class Requests implements Feature {
    * @throws GossipError INVALID_VALUE or INVALID_OPTION.
    */
   prepare(request: string | AnyDefinition, value: unknown, options: SendOptions): PreparedRequest {
-    const { limits, logger } = this.#context;
+    const { limits } = this.#context;
     const definition = definitionOf(request, options);
-    const { name, schema, codec } = definition;
-    const use = { subject: `the request "${name}"`, schema, logger };
+    const { codec } = definition;
+
     return {
       definition,
       timeoutMs: checkTimeout(options.timeoutMs),
       headers: encodeHeaders(options.headers),
-      payload: payloadOf(value, limits.maxPayloadBytes, codec, use),
+      payload: payloadOf(value, limits.maxPayloadBytes, codec),
       signal: options.signal,
     };
   }

@@ -2,7 +2,6 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { optionText, typeText } from "../base/input/wrong-input.js";
-import { type Logger, warnOnce } from "../base/logger.js";
 import type { Member } from "../membership/core/table/member.js";
 import { type MemberFilter, memberPredicateOf } from "../membership/member-filter.js";
 import type { MemberMap } from "../membership/member-map.js";
@@ -208,7 +207,6 @@ export class Ownership {
 export function requestFilter(
   call: string,
   { key, where }: Pick<RequestOptions, "key" | "where">,
-  logger: Logger,
 ): string | undefined {
   if (where === undefined) return undefined;
   if (key !== undefined && typeof where === "string") {
@@ -216,8 +214,7 @@ export function requestFilter(
     return where;
   }
   const advice = 'give a key, and text such as "role=api", which the receiver can check';
-  warnOnce(logger, `${call} ignores the option where: ${advice}`);
-  return undefined;
+  throw new GossipError("INVALID_OPTION", `${call} cannot apply the option where: ${advice}`);
 }
 
 /** Maps each key to the address of its owner in the set. */

@@ -125,12 +125,10 @@ export class Shards<State = unknown> implements AsyncDisposable {
   /** @internal */
   constructor(groups: ShardGroups, name: string, options: ShardsOptions<State>) {
     const names = ["count", "open", "close", "merge", "oneAtATime", "timeoutMs", "onError"];
-    const { logger } = groups.context;
     const { count, open, close, merge, oneAtATime } = knownOptions(
       "shards",
       options ?? ({} as never),
       names,
-      logger,
     );
     this.#group = groups.groupOf("shards", name);
     if (!isShardCount(count)) {
@@ -293,14 +291,14 @@ export class Shards<State = unknown> implements AsyncDisposable {
     value: unknown,
     options: ShardRequestOptions<Result>,
   ): Promise<AnswerOf<Result>> {
-    const { requests, logger } = this.#groups.context;
+    const { requests } = this.#groups.context;
     const shard = this.shardOf(key);
     if (key.length > MAX_OWNERSHIP_TEXT_LENGTH || !key.isWellFormed()) {
       const message = `a key must be well-formed text of at most ${MAX_OWNERSHIP_TEXT_LENGTH} characters`;
       throw new GossipError("INVALID_OPTION", message);
     }
     this.#groups.context.join.fitInto(options.timeoutMs, options.signal !== undefined);
-    const known = knownOptions("shards.request", options, REQUEST_OPTIONS, logger);
+    const known = knownOptions("shards.request", options, REQUEST_OPTIONS);
     const prepared = requests.prepare(this.#named(request), value, known);
     return (await this.#caller.request(key, shard, prepared, known.idempotent)) as AnswerOf<Result>;
   }

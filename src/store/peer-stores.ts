@@ -87,7 +87,7 @@ export class PeerStores implements Feature {
   ): Store<Schema, Value> {
     const { shards, logger } = this.#context;
     const subject = groupText(shards.groupOf("store", name));
-    const options = knownOptions("store", given ?? {}, STORE_OPTIONS, logger);
+    const options = knownOptions("store", given ?? {}, STORE_OPTIONS);
     const { hold = true, onError } = options;
     const values = new StoreValues(subject, options as ValueOptions<Schema, unknown>, logger);
     const earlier = this.members.get(name);
@@ -96,8 +96,13 @@ export class PeerStores implements Feature {
       throw invalidOption(`hold must be true or false, not ${optionText(hold)}`);
     if (onError !== undefined) checkFunction("onError", onError);
     const isHolding = hold && !this.#context.isOneOff;
-    if (options.journal === true && isHolding && this.#context.storeFolder === undefined)
-      warnOnce(logger, `${subject} has no journal, because its peer has no dataDir`);
+    if (options.journal === true && isHolding && this.#context.storeFolder === undefined) {
+      const fault = `${subject} has no journal, because its peer has no dataDir`;
+      // The same code may run on a laptop or in a test without a directory.
+      if (this.#context.isServiceEnding())
+        throw invalidOption(`${fault}: set GOSSIP_DATA_DIR, or remove journal`);
+      warnOnce(logger, fault);
+    }
     if (earlier?.role === "caller" && isHolding)
       warnOnce(
         logger,

@@ -2,7 +2,6 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { optionText } from "../base/input/wrong-input.js";
-import { type Logger, warnOnce } from "../base/logger.js";
 import type { StoreRules } from "./core/context/store-context.js";
 import { MAX_TIMEOUT_MS } from "./core/copy/receipts.js";
 import { MAX_TTL_MS } from "./core/model/store-frames.js";
@@ -96,14 +95,14 @@ export function lifetimeOf(ttlMs: number): number {
   );
 }
 
-/** Warns if `ttlMs` looks like a timestamp, such as `Date.now() + 60_000`, which would keep a key for decades. */
-export function warnOfTimestamp(logger: Logger, ttlMs: number): void {
+/** Throws if `ttlMs` looks like a timestamp, such as `Date.now() + 60_000`, which would keep a key for decades. */
+export function refuseTimestamp(ttlMs: number): void {
   // Skip reading the clock for ordinary lifetimes.
   if (ttlMs < YEAR_MS) return;
   const aheadMs = ttlMs - Date.now();
   if (aheadMs < -TIMESTAMP_RANGE_MS.before || aheadMs > TIMESTAMP_RANGE_MS.after) return;
-  const message = `ttlMs is ${ttlMs}, which looks like a timestamp and keeps a key for ${Math.round(ttlMs / YEAR_MS)} years: give a duration, such as expiresAt - Date.now()`;
-  warnOnce(logger, message, "a timestamp as ttlMs");
+  const message = `ttlMs is ${ttlMs}, which looks like a timestamp and would keep a key for ${Math.round(ttlMs / YEAR_MS)} years: give a duration, such as expiresAt - Date.now()`;
+  throw invalidOption(message);
 }
 
 /**

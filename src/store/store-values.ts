@@ -4,7 +4,6 @@ import { isUint8Array } from "node:util/types";
 import { GossipError } from "../base/core/errors.js";
 import { ENCODINGS } from "../base/core/payload.js";
 import type { KindLogger } from "../base/logger.js";
-import type { JsonUse } from "../base/values/json-loss.js";
 import { jsonOf } from "../base/values/json-loss.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import { type Decoded, StateValues, ValuesContext } from "../base/values/state-values.js";
@@ -20,7 +19,7 @@ const NOT_ASCII = /[\u0080-\uffff]/;
  * other value as JSON.
  */
 export class StoreValues {
-  readonly #use: JsonUse;
+  readonly #subject: string;
   readonly #checked: StateValues<unknown> | undefined;
 
   constructor(
@@ -28,7 +27,7 @@ export class StoreValues {
     options: ValueOptions<StandardSchema | undefined, unknown>,
     logger: KindLogger,
   ) {
-    this.#use = { subject, schema: undefined, logger };
+    this.#subject = subject;
     if (options.schema === undefined && options.codec === undefined) return;
     const context = new ValuesContext({ limits: { maxPayloadBytes: Infinity }, logger });
     this.#checked = new StateValues(context, subject, options);
@@ -42,7 +41,7 @@ export class StoreValues {
   encode(value: unknown): string {
     const text = this.#textOf(value);
     if (text.length <= 1 + MAX_VALUE_BYTES) return text;
-    const message = `the value has ${text.length - 1} bytes, and ${this.#use.subject} takes ${MAX_VALUE_BYTES}: split it, or keep it in a database`;
+    const message = `the value has ${text.length - 1} bytes, and ${this.#subject} takes ${MAX_VALUE_BYTES}: split it, or keep it in a database`;
     throw new GossipError("INVALID_VALUE", message);
   }
 
@@ -69,18 +68,18 @@ export class StoreValues {
       const json = NOT_ASCII.test(data) ? Buffer.from(data, "latin1").toString() : data;
       return { type: "set", value: JSON.parse(json) };
     } catch (cause) {
-      return { type: "invalid", error: unreadable(this.#use.subject, cause) };
+      return { type: "invalid", error: unreadable(this.#subject, cause) };
     }
   }
 
   #textOf(value: unknown): string {
     if (value === undefined) {
-      const message = `${this.#use.subject} cannot hold undefined: delete the key`;
+      const message = `${this.#subject} cannot hold undefined: delete the key`;
       throw new GossipError("INVALID_VALUE", message);
     }
     if (this.#checked !== undefined) return latin1Of(this.#checked.encode(value));
     if (isUint8Array(value)) return BYTES_MARK + latin1Of(value);
-    const json = jsonOf(value, this.#use);
+    const json = jsonOf(value);
     return JSON_MARK + (NOT_ASCII.test(json) ? latin1Of(Buffer.from(json)) : json);
   }
 }

@@ -5,9 +5,13 @@ import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import { MAX_KEY_BYTES } from "../base/core/payload.js";
 import { keepContext } from "../base/empty-context.js";
-import { knownOptions, warnOfExtra } from "../base/input/call-options.js";
+import {
+  knownOptions,
+  notAnObject,
+  refuseExtra,
+  withKnownOptions,
+} from "../base/input/call-options.js";
 import { optionText, typeText } from "../base/input/wrong-input.js";
-import { warnOnce } from "../base/logger.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import { WAIT_OPTIONS } from "../base/time/waits.js";
 import { isThenable } from "../base/traces.js";
@@ -24,7 +28,7 @@ import { IMPOSSIBLE_KEY } from "./store-caller.js";
 import { textChange } from "./store-drafts.js";
 import type { Loaded } from "./store-loads.js";
 import type { StoreMember } from "./store-member.js";
-import { invalidOption, lifetimeOf, warnOfTimestamp } from "./store-options.js";
+import { invalidOption, lifetimeOf, refuseTimestamp } from "./store-options.js";
 import type {
   GetOrSetOptions,
   LifetimeOptions,
@@ -83,9 +87,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    */
   get(key: string): Promise<ReceivedValue<Schema, Value> | undefined>;
   get(key: string, extra?: unknown): Promise<ReceivedValue<Schema, Value> | undefined> {
-    warnOfExtra("store.get", key, extra, this.#member.logger);
     return this.#member.caller.call(
-      () => this.#operation("get", key),
+      () => this.#plainOperation("get", key, extra),
       ({ value }) => this.#decode(key, value),
     );
   }
@@ -234,9 +237,9 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     options: StoreSetOptions = {},
     extra?: unknown,
   ): Promise<boolean> {
-    warnOfExtra("store.set", key, extra, this.#member.logger);
     return this.#member.caller.call(() => {
       const { ttlMs, ifVersion } = this.#known("set", options, ["ttlMs", "ifVersion"]);
+      refuseExtra("store.set", key, extra);
       if (ifVersion !== undefined) checkVersion("ifVersion", ifVersion);
       return this.#operation("set", key, this.#values.encode(value), ttlMs, ifVersion);
     }, isDone);
@@ -330,14 +333,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     options?: Pick<StoreSetOptions, "ifVersion">,
   ): Promise<boolean> {
     return this.#member.caller.call(() => {
-      // Options that are not an object cause a warning, not an error, because `touch` ignored its third argument in
-      // release 0.3.0.
-      const { ifVersion } = knownOptions(
-        "store.touch",
-        options ?? {},
-        ["ifVersion"],
-        this.#member.logger,
-      );
+      const { ifVersion } = knownOptions("store.touch", options ?? {}, ["ifVersion"]);
       if (ifVersion !== undefined) checkVersion("ifVersion", ifVersion);
       return this.#operation("touch", key, undefined, ttlMs, ifVersion);
     }, isDone);
@@ -354,14 +350,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    */
   delete(key: string): Promise<boolean>;
   delete(key: string, options?: unknown): Promise<boolean> {
-    warnOfExtra("store.delete", key, options, this.#member.logger);
-    // Warn only about an options object: `keys.forEach(store.delete)` passes an index as the second argument, which is
-    // harmless.
-    if (typeof options === "object" && Object.keys(options ?? {}).length > 0) {
-      const warning = "store.delete ignores its options: to delete only one version, use deleteIf";
-      warnOnce(this.#member.logger, warning);
-    }
-    return this.#member.caller.call(() => this.#operation("delete", key), isDone);
+    return this.#member.caller.call(() => this.#plainOperation("delete", key, options), isDone);
   }
 
   /**
@@ -391,9 +380,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    */
   take(key: string): Promise<ReceivedValue<Schema, Value> | undefined>;
   take(key: string, extra?: unknown): Promise<ReceivedValue<Schema, Value> | undefined> {
-    warnOfExtra("store.take", key, extra, this.#member.logger);
     return this.#member.caller.call(
-      () => this.#operation("take", key),
+      () => this.#plainOperation("take", key, extra),
       ({ value }) => this.#decode(key, value),
     );
   }
@@ -406,11 +394,12 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    */
   clear(options: KeyFilter = {}): Promise<void> {
     const clear = async (): Promise<void> => {
-      // Reject unknown options. If a misspelt `prefix` option were ignored, the call would delete every key.
+      // A misspelt or unset prefix must not delete every key, even if its value is undefined.
       const names = typeof options === "object" && options !== null ? Object.keys(options) : [];
-      const other = names.find((name) => name !== "prefix");
-      if (other !== undefined)
-        throw invalidOption(`store.clear has no option ${other}: give prefix`);
+      if (names.length > 0 && this.#known("clear", options, ["prefix"]).prefix === undefined)
+        throw invalidOption(
+          "the prefix of store.clear is undefined: give a string, or no options to delete every key",
+        );
       const prefix = this.#prefixOf("clear", options);
       if (prefix === undefined) return;
       // An earlier update may write after its shard has been cleared, so queue a delete behind it.
@@ -462,7 +451,9 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    * @throws {@link GossipError} NOT_READY as described above; STOPPED. Whatever the signal was aborted with.
    */
   ready(options: WaitOptions = {}): Promise<void> {
-    return kept(this.#member.ready(this.#known("ready", options, WAIT_OPTIONS)));
+    return withKnownOptions("store.ready", options, WAIT_OPTIONS, () =>
+      kept(this.#member.ready(options)),
+    );
   }
 
   #operation(
@@ -480,9 +471,19 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     return keyOperation(this.#member, name, key, value, lifetimeMs, ifVersion);
   }
 
+  /** The operation of a call that takes only a key. */
+  #plainOperation(name: "get" | "take" | "delete", key: string, extra: unknown): Operation {
+    refuseExtra(`store.${name}`, key, extra);
+    if (typeof extra === "object" && Object.keys(extra ?? {}).length > 0) {
+      const advice = name === "delete" ? "to delete only one version, use deleteIf" : "remove them";
+      throw invalidOption(`store.${name} takes no options: ${advice}`);
+    }
+    return this.#operation(name, key);
+  }
+
   #lifetimeOf(ttlMs: number): number {
     const lifetimeMs = lifetimeOf(ttlMs);
-    warnOfTimestamp(this.#member.logger, lifetimeMs);
+    refuseTimestamp(lifetimeMs);
     return lifetimeMs;
   }
 
@@ -497,7 +498,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     if (prefix === "") return prefix;
     if (isImpossibleKey(prefix)) return undefined;
     checkName(prefix, "a prefix", MAX_KEY_BYTES);
-    return plainPrefix(prefix, this.#member.logger);
+    return plainPrefix(prefix);
   }
 
   #known<Options extends object>(
@@ -506,10 +507,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     names: readonly string[],
   ): Options {
     if (typeof options === "object" && options !== null)
-      return knownOptions(`store.${call}`, options, names, this.#member.logger);
-    throw invalidOption(
-      `the options of store.${call} must be an object with ${names.join(" or ")}, not ${typeText(options)}`,
-    );
+      return knownOptions(`store.${call}`, options, names);
+    throw notAnObject(`store.${call}`, options, names);
   }
 
   #decode(key: string, text: string | undefined): ReceivedValue<Schema, Value> | undefined {

@@ -140,7 +140,7 @@ export class PeerTopics implements Feature {
     pattern: string,
     options: PatternOptions<Schema, Value>,
   ): Subscription<ReceivedValue<Schema, Value>> {
-    knownOptions("subscribe", options, ["schema", "codec", "from", "signal"], this.#context.logger);
+    knownOptions("subscribe", options, ["schema", "codec", "from", "signal"]);
     checkSchema(options.schema);
     checkCodec(options.codec);
     checkName(pattern, "a pattern");
@@ -244,8 +244,8 @@ export class PeerTopics implements Feature {
   }
 
   async #ready(options: WaitOptions, reader: SubscriberQueue | undefined): Promise<Confirmation> {
-    const { registry, join, logger, environment } = this.#context;
-    knownOptions("ready", options, WAIT_OPTIONS, logger);
+    const { registry, join, environment } = this.#context;
+    knownOptions("ready", options, WAIT_OPTIONS);
     // Also wait for the join to finish. A peer that is still joining does not yet know all the members that must
     // confirm the subscription.
     await registry.confirmed(options, { isJoined: () => !join.isLearning });

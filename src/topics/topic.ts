@@ -6,11 +6,10 @@ import { GossipError } from "../base/core/errors.js";
 import { knownOptions } from "../base/input/call-options.js";
 import { isRefusal, quotingError, warnOfRefusal } from "../base/input/refusals.js";
 import { optionText } from "../base/input/wrong-input.js";
-import { type Logger, warnOnce } from "../base/logger.js";
+import type { Logger } from "../base/logger.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import { isTraced, traced } from "../base/traces.js";
 import { encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
-import type { JsonUse } from "../base/values/json-loss.js";
 import {
   borrowedPayloadOf,
   type Codec,
@@ -92,24 +91,21 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
   readonly name: string;
   readonly #parts: TopicParts;
   readonly #schema: StandardSchema | undefined;
-  readonly #use: JsonUse;
   readonly #codec: Codec | undefined;
   readonly #retention: Retention | undefined;
 
   /** @internal */
   constructor(parts: TopicParts, name: string, options: TopicOptions<Schema, Value>) {
-    const { logger } = parts;
-    const { schema, codec, retain } = knownOptions("topic", options, TOPIC_OPTIONS, logger);
+    const { schema, codec, retain } = knownOptions("topic", options, TOPIC_OPTIONS);
     checkName(name, "the name of a topic");
-    warnOfWildcard(logger, name);
+    refuseWildcard(name);
     checkSchema(schema);
     checkCodec(codec);
     this.#parts = parts;
     this.name = name;
     this.#schema = schema;
     this.#codec = codec;
-    this.#retention = retentionOf(logger, retain);
-    this.#use = { subject: `the topic "${name}"`, schema, logger };
+    this.#retention = retentionOf(retain);
   }
 
   /**
@@ -127,7 +123,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
    * to wait instead); STOPPED.
    */
   publish(value: PublishedValue<Schema, Value>, options: PublishOptions = NO_OPTIONS): string {
-    knownOptions("publish", options, PUBLISH_OPTIONS, this.#parts.logger);
+    knownOptions("publish", options, PUBLISH_OPTIONS);
     return this.#submit("publish", value, options ?? NO_OPTIONS);
   }
 
@@ -141,7 +137,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
    */
   send(value: PublishedValue<Schema, Value>, options: SendOptions = NO_OPTIONS): Promise<string> {
     try {
-      knownOptions("send", options, SEND_OPTIONS, this.#parts.logger);
+      knownOptions("send", options, SEND_OPTIONS);
       return this.#submit("send", value, options ?? NO_OPTIONS);
     } catch (error) {
       if (!isRefusal(error)) return Promise.reject(error);
@@ -167,7 +163,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
    */
   subscribe(options: SubscriptionOptions = {}): Subscription<ReceivedValue<Schema, Value>> {
     const settings = {
-      ...knownOptions("subscribe", options, ["from", "signal"], this.#parts.logger),
+      ...knownOptions("subscribe", options, ["from", "signal"]),
       schema: this.#schema,
       codec: this.#codec,
     };
@@ -213,7 +209,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
       }
       if (value.length <= maxPayloadBytes) return { encoding: "bytes", payload: value, headers };
     }
-    const sent = borrowedPayloadOf(value, maxPayloadBytes, this.#codec, this.#use);
+    const sent = borrowedPayloadOf(value, maxPayloadBytes, this.#codec);
     // Validate the value as subscribers will receive it. For example, JSON turns a date into a string.
     if (this.#schema !== undefined) checkValue(decodePayload(sent, this.#codec), this.#schema);
     return { encoding: sent.encoding, payload: sent.data, headers };
@@ -233,11 +229,11 @@ function checkValue(value: unknown, schema: StandardSchema): void {
   throw quotingError(summary, `${summary}: ${issuesText(result.issues)}`);
 }
 
-function retentionOf(logger: Logger, given: TopicOptions["retain"] = true): Retention | undefined {
+function retentionOf(given: TopicOptions["retain"] = true): Retention | undefined {
   if (typeof given === "boolean") return given ? DEFAULT_RETENTION : undefined;
   if (typeof given !== "object" || given === null)
     throw invalid(`retain must be false, or { messages, bytes, forMs }, not ${optionText(given)}`);
-  const known = knownOptions("a topic's retain", given, Object.keys(DEFAULT_RETENTION), logger);
+  const known = knownOptions("a topic's retain", given, Object.keys(DEFAULT_RETENTION));
   for (const [name, value] of Object.entries(known)) {
     if (value === undefined || (Number.isSafeInteger(value) && value >= 0)) continue;
     throw invalid(`retain.${name} is ${optionText(value)}: give a whole number, 0 or more`);
@@ -258,12 +254,9 @@ function invalidValue(message: string): GossipError {
   return new GossipError("INVALID_VALUE", message);
 }
 
-/**
- * Warns if a topic name looks like a pattern. Such a name is valid and matches only itself, but the application
- * probably expects it to match other topics.
- */
-function warnOfWildcard(logger: Logger, name: string): void {
-  if (!name.includes("*") && name !== ">" && !name.endsWith(".>")) return;
-  const message = `topic(${JSON.stringify(name)}) is the one topic of exactly that name, and expands no wildcard: to read many topics, call peer.subscribe with a pattern such as "room.*"`;
-  warnOnce(logger, message, "a wildcard in a topic's name");
+/** Refuses a name that is written like a pattern, because the application expects it to match other topics. */
+function refuseWildcard(name: string): void {
+  if (!/\*$|(^|\.)(\*\.|>$)/.test(name)) return;
+  const message = `topic(${JSON.stringify(name)}) expands no wildcard: to read many topics, call peer.subscribe with a pattern such as "room.*"`;
+  throw new GossipError("INVALID_OPTION", message);
 }

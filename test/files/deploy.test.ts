@@ -156,7 +156,10 @@ describe("deploy/kubernetes.yaml", () => {
 
   test("deploy/kubernetes.yaml starts the agent with valid settings, on the ports that the manifest declares", async () => {
     const config = join(testFolder(), "gossip.yaml");
-    writeFileSync(config, find("ConfigMap").data?.["gossip.yaml"] ?? "");
+    const keys = join(testFolder(), "keys");
+    writeFileSync(keys, Buffer.alloc(32, 1).toString("base64"), { mode: 0o440 });
+    const mounted = `${container.volumeMounts[1].mountPath}/keys`;
+    writeFileSync(config, find("ConfigMap").data["gossip.yaml"].replace(mounted, keys));
     const [mount] = container.volumeMounts;
     const env = Object.fromEntries(
       container.env.flatMap(({ name, value }) => {

@@ -1,11 +1,14 @@
 // Tests legacy peers that are known by several addresses, and the forwarding of unknown fields in their records.
 
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
+import { allowNoKeys } from "../support/no-keys.js";
 import { forEachFailureDetection, namesSeenBy, startPeer } from "../support/peers.js";
 import { testEach } from "../support/test-sets.js";
 import { MixedCluster } from "./mixed-cluster.js";
 import { OriginalPeer } from "./original-peer.js";
+
+beforeEach(allowNoKeys);
 
 forEachFailureDetection(() => {
   testEach({ quick: [["localhost", "127.0.0.1:0"]], slow: [["127.0.0.1", "[::]:0"]] })(

@@ -6,9 +6,8 @@ import { SET_UPS } from "./set-ups.js";
 export const RELEASE_PLANS: readonly string[] = [
   "dns: check, pipeline, bad-release, scale 5, scale 2, check, scale 3, drain-each, check, crash, replace, check",
   // The next two plans order their steps differently, because two clusters that replace all their pods at the same time
-  // would starve each other of CPU. After `vanish`, a new pod beside the survivor has no keys for three minutes, so it
-  // would not wait for a successor. The first plan deletes all pods in that time: requests may fail, but no session may
-  // be lost. The second plan waits first, so no request may fail.
+  // would starve each other of CPU. After `vanish`, a new pod beside the survivor has no keys for three minutes. The
+  // first plan deletes all pods in that time, and the second plan waits first.
   "dns: crowd, vanish, pull 25, kubectl delete pods --all --wait=false, scale 1, drain",
   "k8s: scale 1, pull 25, drain, scale 3, crowd, vanish, wait 180, delete-all",
   "run: crash, check, pull 25, delete-all, check",

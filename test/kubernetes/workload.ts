@@ -22,6 +22,7 @@ export async function apply(objects): Promise<void> {
   const keys = newKey();
   const secrets = [
     secret("shop", { SESSION_SECRET: newKey(), GOSSIP_KEYS: keys }),
+    secret("gossip-keys", { keys }),
     secret("store-agents", { token: newKey(), keys }),
   ];
   const list = { apiVersion: "v1", kind: "List", items: [...secrets, ...objects] };

@@ -101,7 +101,8 @@ describe("the images", { tags: "release" }, () => {
     expect(await buildah("run", "--isolation=chroot", container, "gossip", "--help")).toContain(
       "agent",
     );
-    await using agent = await start(container, "GOSSIP_ADVERTISE=127.0.0.1:7946");
+    const keys = `GOSSIP_KEYS=${Buffer.alloc(32, 1).toString("base64")}`;
+    await using agent = await start(container, "GOSSIP_ADVERTISE=127.0.0.1:7946", keys);
     await expect.poll(() => agent.stdout + agent.stderr).toContain("127.0.0.1:7946");
     await terminate(agent.pid);
     expect(await agent.ended).toMatchObject({ code: 0 });

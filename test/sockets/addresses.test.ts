@@ -1,9 +1,12 @@
 // Tests the addresses that a peer listens on, advertises, and is known by.
 
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { hasIpv6Loopback, portOf } from "../support/hosts.js";
+import { allowNoKeys } from "../support/no-keys.js";
 import { expectAllSeeAll, forEachFailureDetection, startPeer } from "../support/peers.js";
+
+beforeEach(allowNoKeys);
 
 /** The IPv6 loopback host as a one-element list, or an empty list if this machine has no IPv6 loopback address. */
 const ipv6Hosts = hasIpv6Loopback() ? ["[::1]"] : [];

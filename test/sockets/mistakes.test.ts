@@ -1,4 +1,4 @@
-// Checks that common mistakes cause a warning, such as arguments in the style of Redis clients, or strings from
+// Checks that common mistakes are refused, such as arguments in the style of Redis clients, or strings from
 // `process.env` in place of numbers.
 
 import { json, Peer } from "gossip";
@@ -35,7 +35,7 @@ async function setUp() {
   };
 }
 
-/** Incorrect API calls. Each key is a substring of the warning that the call must cause. */
+/** Incorrect API calls. Each key is a substring of the warning or error that the call must cause. */
 type Mistakes = Record<string, (parts: Awaited<ReturnType<typeof setUp>>) => unknown>;
 
 const REFUSED: Mistakes = {
@@ -65,21 +65,21 @@ const REFUSED: Mistakes = {
   "a shard was refused: a key": ({ peer }) => peer.shards("carts", { count: 1 }).request(42, "job"),
 };
 
-const ACCEPTED: Mistakes = {
+const THROWN: Mistakes = {
   "store.get calls no callback": ({ store }) => store.get("key", nothing),
-  "it takes one key": ({ store }) => store.delete("key", SECRET),
-  "EX: give ttlMs, in milliseconds": ({ store }) => store.set("key", 1, { EX: 60 }),
+  "store.delete takes one key": ({ store }) => store.delete("key", SECRET),
+  "EX: give ttlMs": ({ store }) => store.set("key", 1, { EX: 60 }),
   "has no key that is a number": ({ map }) => map.get(42),
   "a prefix is not a pattern": ({ map }) => map.keys({ prefix: "user:*" }),
-  "presence.set ignores a further string": ({ presence }) => presence.set("key", 1, "EX", 60),
-  "publish ignores a string": ({ topic }) => topic.publish(1, SECRET),
-  "subscribe ignores a function": ({ topic }) => topic.subscribe(nothing),
+  "presence.set takes one key": ({ presence }) => presence.set("key", 1, "EX", 60),
+  "publish must be an object": ({ topic }) => topic.publish(1, SECRET),
+  "it calls no callback": ({ topic }) => topic.subscribe(nothing),
   "timeoutMs of request is a string": ({ peer }) =>
     peer.request(peer, "job", 1, { timeoutMs: "60000" }),
-  '"false" counts as true': ({ peer }) => peer.requestAny("job", 1, { idempotent: "false" }),
-  'topic("room.*") is the one topic': ({ peer }) => peer.topic("room.*").subscribe(),
-  'topic("room.>") is the one topic': ({ peer }) => peer.topic("room.>").subscribe(),
-  'topic("room:*") is the one topic': ({ peer }) => peer.topic("room:*").subscribe(),
+  "give true or false": ({ peer }) => peer.requestAny("job", 1, { idempotent: "false" }),
+  'topic("room.*") expands no wildcard': ({ peer }) => peer.topic("room.*").subscribe(),
+  'topic("room.>") expands no wildcard': ({ peer }) => peer.topic("room.>").subscribe(),
+  'topic("room:*") expands no wildcard': ({ peer }) => peer.topic("room:*").subscribe(),
   "looks like a timestamp": ({ store }) => store.set("key", 1, { ttlMs: Date.now() + 60_000 }),
   "give a duration": ({ store }) => store.touch("key", Date.now()),
   "such as expiresAt - Date.now()": ({ peer }) => peer.store("dated", { ttlMs: Date.now() }),
@@ -98,13 +98,12 @@ test.each(Object.entries(REFUSED))(
   },
 );
 
-test.each(Object.entries(ACCEPTED))(
-  "an API call with a likely mistake still succeeds, and logs only one warning when it is repeated (expected text: %s)",
+test.each(Object.entries(THROWN))(
+  "an API call with a likely mistake is refused without revealing the caller's data (expected text: %s)",
   async (text, call) => {
-    const parts = await setUp();
-    await Promise.all([call(parts), call(parts)]);
-    expect(parts.warnings).toEqual([expect.stringContaining(text)]);
-    expect(parts.warnings[0]).not.toContain(SECRET);
+    const { message } = await errorOf(setUp().then(call));
+    expect(message).toContain(text);
+    expect(message).not.toContain(SECRET);
   },
 );
 

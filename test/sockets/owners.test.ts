@@ -346,7 +346,7 @@ test("a member with an ownerId owns the same keys after it restarts at another a
   expect(placements[1]).toEqual(placements[0]);
 });
 
-test("key ownership methods consider only the members that match a `where` string, and requestOwner() ignores a `where` function", async () => {
+test("key ownership methods consider only the members that match a `where` string, and requestOwner() refuses a `where` function", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   b.update({ metadata: { role: "store" } });
   b.handle("name", {}, () => "b");
@@ -356,8 +356,9 @@ test("key ownership methods consider only the members that match a `where` strin
   expect([a.owner(key, { where })?.address, a.isOwner(key, { where })]).toEqual([b.address, false]);
   expect((await a.moves({ keys: [key], where }).next()).value?.to).toBe(b.address);
   const unsendable = { where: () => false } as never;
-  a.handle("name", {}, () => "a");
-  expect(await a.requestOwner(key, "name", undefined, unsendable)).toBe("a");
+  expect(await errorCodeOf(a.requestOwner(key, "name", undefined, unsendable))).toBe(
+    "INVALID_OPTION",
+  );
 });
 
 test("a key's owner serves a request even if the sender's view of the owners (peer.epoch) differs, unless the request sets the epoch option", async () => {

@@ -10,6 +10,7 @@ import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { hasIpv6Loopback, portOf, startSilentHost, unusedAddress } from "../support/hosts.js";
+import { allowNoKeys } from "../support/no-keys.js";
 import {
   addressesSeenBy,
   errorCodeOf,
@@ -142,6 +143,7 @@ forEachFailureDetection((kind) => {
   });
 
   test("a seed given by an alternative address of a peer is not listed as a separate member", async () => {
+    allowNoKeys();
     const [address, other] = hasIpv6Loopback() ? ["[::]:0", "[::1]"] : ["0.0.0.0:0", "127.0.0.2"];
     const peer0 = await startPeer({ name: "peer0", address, advertiseAddress: "127.0.0.1:0" });
     const peer1 = await startPeer({ name: "peer1" });

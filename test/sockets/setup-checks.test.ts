@@ -4,12 +4,19 @@ import session from "express-session";
 import { optionsFromEnv } from "gossip";
 import { sessionStore } from "gossip/express-session";
 import { expect, test, vi } from "vitest";
+import { gossip } from "../support/command.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
+import { allowNoKeys } from "../support/no-keys.js";
 import { startPeer } from "../support/peers.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 
-const PRODUCTION = { NODE_ENV: "production", GOSSIP_LISTEN: "127.0.0.1:0" };
+const PRODUCTION = {
+  NODE_ENV: "production",
+  GOSSIP_LISTEN: "127.0.0.1:0",
+  GOSSIP_SEEDS: "127.0.0.1:1",
+  GOSSIP_ALONE_AFTER: "0s",
+};
 
 async function start(variables = {}, options = {}) {
   const logger = new RecordingLogger();
@@ -21,16 +28,30 @@ async function start(variables = {}, options = {}) {
   return { peer, warnings: () => logger.messages.filter((line) => line.startsWith("check ")) };
 }
 
-test("a peer on loopback warns at once in production, unless it has seeds or a dataDir, or ignores the check", async () => {
-  const quiet = [
-    await start({ NODE_ENV: "test" }),
-    await start({}, { dataDir: testFolder() }),
-    await start({}, { seeds: ["127.0.0.1:1"] }),
-    await start({ GOSSIP_IGNORE_CHECKS: "no-keys, no-seeds" }),
-  ];
-  expect(quiet.flatMap(({ warnings }) => warnings()).join()).not.toContain("no-seeds");
-  const { warnings } = await start();
-  expect(warnings()[0]).toMatch(/^check no-seeds: .*loopback.*GOSSIP_SEEDS/);
+test("in production, a peer without seeds or a dataDir does not start, unless it ignores the check", async () => {
+  await expect(start({ GOSSIP_SEEDS: "" })).rejects.toThrow(/GOSSIP_SEEDS.*GOSSIP_DATA_DIR/);
+  await start({ GOSSIP_SEEDS: "", NODE_ENV: "test" });
+  await start({ GOSSIP_SEEDS: "" }, { dataDir: testFolder() });
+  await start({ GOSSIP_SEEDS: "" }, { seeds: ["127.0.0.1:1"] });
+  await start({ GOSSIP_SEEDS: "", GOSSIP_IGNORE_CHECKS: "no-keys, no-seeds" });
+});
+
+test("beyond loopback, a peer without keys does not start, unless it ignores the check", async () => {
+  const options = { address: "0.0.0.0:0", advertiseAddress: "127.0.0.1:0" };
+  await expect(startPeer(options)).rejects.toThrow(/GOSSIP_KEYS.*GOSSIP_IGNORE_CHECKS=no-keys/);
+  await startPeer({ ...options, keys: [Buffer.alloc(32, 7).toString("base64")] });
+  allowNoKeys();
+  await startPeer(options);
+});
+
+test.each([
+  [["run", "--", "true"], { GOSSIP_LISTEN: "127.0.0.1:0" }, 0],
+  [["run", "--", "true"], { NODE_ENV: "production" }, 2],
+  [["run", "--", "true"], { GOSSIP_LISTEN: "0.0.0.0:0", GOSSIP_IGNORE_CHECKS: "no-keys" }, 2],
+  [["agent", "--store", "carts"], { NODE_ENV: "production" }, 2],
+  [["agent"], { NODE_ENV: "production" }, 0],
+])("without seeds, gossip %j with %j ends with %i", async ([command, ...words], env, code) => {
+  expect(await gossip([command, "--check", ...words], { env })).toMatchObject({ code });
 });
 
 test("a misspelt name in GOSSIP_IGNORE_CHECKS causes a warning", () => {
@@ -53,7 +74,7 @@ test.each([
 );
 
 test("the only holder warns once for each store without a backing store, and a one-off member neither counts nor runs checks", async () => {
-  const variables = { GOSSIP_IGNORE_CHECKS: "no-seeds,lost-signal" };
+  const variables = { GOSSIP_SEEDS: "", GOSSIP_IGNORE_CHECKS: "no-seeds,lost-signal" };
   const { peer, warnings } = await start(variables);
   const script = await start(variables, { oneOff: true, seeds: [peer.address] });
   expect(script.peer.runtime.checks.report().isChecked).toBe(false);

@@ -1,14 +1,16 @@
-// Checks that the API methods listed here warn about an option that they ignore, even if another method accepts that
+// Checks that the API methods listed here refuse an option that they do not know, even if another method accepts that
 // option.
 
 import { createServer } from "node:http";
 import { defineRequest, type Peer } from "gossip";
 import { runCoordinator } from "gossip/cron";
+import { sessionStore } from "gossip/express-session";
 import { healthHandler, shutDown, shutDownOnSignal } from "gossip/http";
 import { peerMetrics } from "gossip/metrics";
+import { expressRateLimitStore } from "gossip/rate-limit";
 import { createAdapter } from "gossip/socket.io";
 import { gossipDispatcher } from "gossip/undici";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { startPeer } from "../support/peers.js";
 
 const nothing = () => {};
@@ -26,7 +28,7 @@ const CALLS: Record<string, (peer: Peer, options: object) => unknown> = {
   update: (peer, options) => peer.update({}, { seenBy: 0, ...options }),
   ready: (peer, options) => peer.ready(options),
   cordon: (peer, options) => peer.cordon("", options),
-  addSeed: (peer, options) => peer.addSeed(peer.address, options).catch(nothing),
+  addSeed: (peer, options) => peer.addSeed(peer.address, options),
   askLinks: (peer, options) => peer.askLinks(peer.address, options),
   handle: (peer, options) => peer.handle("name", options, nothing),
   request: (peer, options) => peer.request(peer.address, "echo", 1, options),
@@ -45,10 +47,7 @@ const CALLS: Record<string, (peer: Peer, options: object) => unknown> = {
   "shards.handle": (peer, options) =>
     peer.shards("name", { count: 1, open: nothing }).handle("name", options, nothing),
   "shards.request": (peer, options) =>
-    peer
-      .shards("name", { count: 1 })
-      .request("key", "name", 1, { timeoutMs: 1, ...options })
-      .catch(nothing),
+    peer.shards("name", { count: 1 }).request("key", "name", 1, { timeoutMs: 1, ...options }),
   singleton: (peer, options) => peer.singleton("name", nothing, options),
   presence: (peer, options) => peer.presence("name", options),
   "presence.entries": (peer, options) => peer.presence("name").entries(options),
@@ -60,48 +59,73 @@ const CALLS: Record<string, (peer: Peer, options: object) => unknown> = {
   "map.watch": (peer, options) => peer.map("name").watch(options),
   "map.ready": (peer, options) => peer.map("name").ready(options),
   peerMetrics,
+  store: (peer, options) => peer.store("name", options),
+  "store.set": (peer, options) => peer.store("name").set("key", 1, options),
+  "store.touch": (peer, options) => peer.store("name").touch("key", 1, options),
+  "store.clear": (peer, options) => peer.store("name").clear(options),
+  "store.ready": (peer, options) => peer.store("name").ready(options),
+  "a starting peer's store": (peer, options) =>
+    expressRateLimitStore(Promise.resolve(peer), options),
+  defineRequest: (_, options) => defineRequest("name", options),
   runCoordinator,
   healthHandler,
   createAdapter,
+  shutDownOnSignal,
   gossipDispatcher: (peer, options) => gossipDispatcher(peer, { port: 80, ...options }),
 };
 
-async function loggingPeer() {
-  const warnings: string[] = [];
-  const warn = (_: object, message: string) => warnings.push(message);
-  const peer = await startPeer({ logger: { debug: nothing, info: nothing, warn, error: warn } });
+async function errorOf(call) {
+  const peer = await startPeer();
   peer.handle("echo", {}, (task) => task);
-  return { peer, warnings };
+  return await (async () => call(peer))().then(nothing, (error) => error);
 }
 
-test.each(Object.entries(CALLS))(
-  "%s logs a warning when it is given an unknown option",
-  async (name, call) => {
-    const { peer, warnings } = await loggingPeer();
-    await call(peer, { port80: 1 });
-    const named = { isOwner: "owner", "map.set": "map" }[name] ?? name.split(".").at(-1);
-    expect(warnings.filter((each) => each.includes("port80"))).toEqual([
-      expect.stringContaining(`${named} ignores the option port80`),
-    ]);
-  },
-);
-
-test("maxWaiting without concurrency, and the option `where` in repeated request() calls, each cause one warning", async () => {
-  const { peer, warnings } = await loggingPeer();
-  peer.handle("job", { maxWaiting: 1 }, nothing);
-  for (const where of ["a=b", "c=d"]) await peer.request(peer.address, "job", 1, { where });
-  expect(warnings).toEqual([
-    expect.stringMatching(/maxWaiting of "job".*concurrency/),
-    expect.stringContaining("request ignores the option where"),
-  ]);
+test.each(Object.entries(CALLS))("%s refuses an unknown option", async (_, call) => {
+  expect(await errorOf((peer) => call(peer, { port80: 1 }))).toMatchObject({
+    code: "INVALID_OPTION",
+    message: expect.stringContaining("has no option port80"),
+  });
 });
 
-test("without a logger, a misspelt option causes one process warning that suggests the right name", () => {
-  const emit = vi.spyOn(process, "emitWarning").mockReturnValue();
-  onTestFinished(() => emit.mockRestore());
-  for (const name of ["a", "b"]) defineRequest(name, { shema: 1 });
-  const message = "defineRequest ignores the option shema: is it schema?";
-  expect(emit.mock.calls).toEqual([[message, "GossipWarning"]]);
+test.each([
+  ["a misspelt option", "is it schema?", () => defineRequest("a", { shema: 1 })],
+  [
+    "maxWaiting alone",
+    "needs concurrency",
+    (peer) => peer.handle("job", { maxWaiting: 1 }, nothing),
+  ],
+  [
+    "where without a key",
+    "give a key",
+    (peer) => peer.request(peer.address, "echo", 1, { where: "a=b" }),
+  ],
+  ["a timeout as text", "give a number", (peer) => peer.ready({ timeoutMs: "5" })],
+  ["a wildcard as a topic", "peer.subscribe", (peer) => peer.topic("room.*")],
+  ["a number as a map's key", "give a string", (peer) => peer.map("name").get(1)],
+  ["a prefix for sessions", "give name", (peer) => sessionStore(peer, { prefix: "shop:" })],
+])("%s is refused with the advice: %s", async (_, advice, call) => {
+  expect((await errorOf(call))?.message).toContain(advice);
+});
+
+test.each([
+  ["NX", "ifVersion: 0", (store) => store.set("key", 2, { NX: true })],
+  ["XX", "ifVersion", (store) => store.set("key", 2, { XX: true })],
+  ["EX", "ttlMs", (store) => store.set("key", 2, { EX: 60 })],
+  ["PXAT", "ttlMs", (store) => store.set("key", 2, { PXAT: 60 })],
+  ["ttl", "ttlMs", (store) => store.set("key", 2, { ttl: 60 })],
+  ["the flags of ioredis", "give ttlMs", (store) => store.set("key", 2, "EX", 60)],
+  ["a timestamp as ttlMs", "a duration", (store) => store.set("key", 2, { ttlMs: Date.now() })],
+  ["a Set", "loses the Set at roles", (store) => store.set("key", { roles: new Set() })],
+  ["a version for delete", "deleteIf", (store) => store.delete("key", { ifVersion: 7 })],
+  ["a second key", "one key", (store) => store.delete("key", "other")],
+  ["a callback", "no callback", (store) => store.take("key", nothing)],
+  ["an unset prefix", "is undefined", (store) => store.clear({ prefix: undefined })],
+  ["a pattern as a prefix", "not a pattern", (store) => store.clear({ prefix: "k*" })],
+])("a store rejects %s, says %j, and changes nothing", async (_, advice, call) => {
+  const store = (await startPeer()).store("name");
+  await store.set("key", 1);
+  await expect(call(store)).rejects.toThrow(advice);
+  expect(await store.get("key")).toBe(1);
 });
 
 test("shutDownOnSignal() and shutDown() refuse an HTTP server in place of their options", async () => {

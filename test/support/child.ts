@@ -74,7 +74,8 @@ export class Child<Message = unknown> implements AsyncDisposable {
     const [program = "", ...args] = [...prefix, ...command];
     const child = spawn(program, args, {
       ...options,
-      env: { ...process.env, ...env },
+      // Nothing outside a test's namespaces can reach them, so their peers need no keys.
+      env: { ...process.env, ...(namespace && { GOSSIP_IGNORE_CHECKS: "no-keys" }), ...env },
       stdio: stdio === undefined ? "pipe" : [...stdio],
       killSignal: "SIGKILL",
       serialization: "advanced",

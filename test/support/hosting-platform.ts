@@ -40,7 +40,7 @@ export class Platform extends LoadBalancer {
       PORT: `${port}`,
       SECRET: "a secret",
       GOSSIP_LISTEN: address,
-      // In production, a peer on loopback with neither seeds nor a `dataDir` logs a warning, so the first replica uses
+      // In production, a peer on loopback with neither seeds nor a `dataDir` does not start, so the first replica uses
       // its own address as its seed.
       GOSSIP_SEEDS: this.serving.map((replica) => replica.address).join() || address,
       ...this.release.env,

@@ -2,13 +2,14 @@
 // fixed time window. Limiters with different settings use different keys.
 
 import { kept } from "../../base/callbacks.js";
+import { GossipError } from "../../base/core/errors.js";
 import { optionText } from "../../base/input/wrong-input.js";
-import { warnOnce } from "../../base/logger.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import type { Store } from "../../store/store.js";
 import { checkOption } from "../common/option-checks.js";
 import {
+  isPromise,
   onceResolved,
   type PeerOrPromise,
   started,
@@ -27,7 +28,7 @@ import { RecentBlocks } from "./recent-blocks.js";
 export interface RateLimitOptions extends Omit<StoreAdapterOptions, "ttlMs"> {
   /**
    * Limiters with the same prefix share their counters. Without a prefix, a limiter's keys are derived from its
-   * settings, such as its window, and may also depend on which other limiters use the same peer.
+   * settings, such as its window.
    */
   readonly prefix?: string | undefined;
   /**
@@ -36,18 +37,6 @@ export interface RateLimitOptions extends Omit<StoreAdapterOptions, "ttlMs"> {
    * counts exactly.
    */
   readonly tolerance?: number | undefined;
-}
-
-/** The state shared by all rate limiters of one peer that use the same store and the same key prefix. */
-interface Group {
-  readonly firstRule: string;
-  hasOtherRules: boolean;
-  unknownRuleCount: number;
-  /**
-   * The key suffix of the first rate limiter registered with this store and prefix, and of later limiters with the same
-   * settings. It is fixed on first use, so that creating another limiter later does not reset any counter.
-   */
-  firstSuffix?: string;
 }
 
 /**
@@ -60,18 +49,17 @@ interface LocalState {
   readonly blocks: RecentBlocks;
 }
 
-const COLLISION_WARNING =
-  "rate limiters without a prefix collide, so their keys depend on the limiters of this process, " +
-  "and a process with other limiters counts separately: give each limiter's store a prefix";
+const COLLISION =
+  "two rate limiters with the same windowMs and limit but different rules would share their counters: give each limiter's store a prefix";
 
-const groupsByPeer = new WeakMap<Peer, Map<string, Group>>();
+/** The rule of each limiter without a prefix, by its store and its keys. */
+const rulesByPeer = new WeakMap<Peer, Map<string, string>>();
 const localCountsByPeer = new WeakMap<Peer, Map<string, LocalCounts>>();
 
 /** Fixed-window hit counters in a store. */
 export class Counters {
   readonly store: Store;
-  readonly #peer: Promise<Peer>;
-  readonly #hasPrefix: boolean;
+  readonly #given: PeerOrPromise;
   readonly #tolerance: number;
   /**
    * The state for counting hits locally. It is set after the peer has started, and only if the `tolerance` option is
@@ -79,12 +67,11 @@ export class Counters {
    */
   #local: LocalState | undefined;
 
-  constructor(peer: PeerOrPromise, { prefix, tolerance = 0, ...options }: RateLimitOptions) {
+  constructor(peer: PeerOrPromise, { prefix: _, tolerance = 0, ...options }: RateLimitOptions) {
     const isShare = typeof tolerance === "number" && tolerance >= 0 && tolerance <= 1;
     checkOption("tolerance", isShare, `a number from 0 to 1, not ${optionText(tolerance)}`);
     this.store = openStore(peer, DEFAULT_STORES.rateLimits, options);
-    this.#peer = started(peer);
-    this.#hasPrefix = prefix !== undefined;
+    this.#given = peer;
     this.#tolerance = tolerance;
     const onStarted = (running: Peer): void => {
       this.#local = {
@@ -94,39 +81,32 @@ export class Counters {
         blocks: new RecentBlocks(running.environment, (key) => this.read(key)),
       };
     };
-    if (tolerance > 0) void kept(this.#peer.then(onStarted));
+    if (tolerance > 0) void kept(started(peer).then(onStarted));
   }
 
   /**
-   * Registers a rate limiter, and provides the suffix to append to its key prefix. The suffix keeps limiters apart that
-   * have the same prefix but different settings. Without such a collision it is empty, so a single limiter uses the
-   * same keys as in version 0.3.0. Limiters with unknown settings are told apart by their order of registration.
+   * Reserves the keys of a limiter that has no prefix of its own. The result runs the limiter's calls. A limiter whose
+   * settings are unknown shares its keys with no other limiter.
+   *
+   * @throws GossipError INVALID_OPTION if a limiter with other settings has the keys. If the peer is still starting,
+   * the calls reject with that error instead.
    */
-  register(prefix: string, settings: readonly unknown[] | "unknown"): WithValue<string> {
-    const name = `${this.store.name} ${prefix}`;
-    const registered = this.#peer.then((peer) => {
-      const groups = groupsByPeer.get(peer) ?? new Map<string, Group>();
-      const rule = ruleOf(
-        settings === "unknown" ? [groups.get(name)?.unknownRuleCount ?? 0] : settings,
-      );
-      const group = groups.get(name) ?? {
-        firstRule: rule,
-        hasOtherRules: false,
-        unknownRuleCount: 0,
-      };
-      groupsByPeer.set(peer, groups.set(name, group));
-      if (settings === "unknown") group.unknownRuleCount += 1;
-      group.hasOtherRules ||= rule !== group.firstRule;
-      if (group.hasOtherRules && !this.#hasPrefix) warnOnce(peer.logger, COLLISION_WARNING);
-      return { rule, group };
-    });
-    void kept(registered);
-    return onceResolved(async () => {
-      const { rule, group } = await registered;
-      if (rule !== group.firstRule) return `~${rule}`;
-      group.firstSuffix ??= group.hasOtherRules ? `~${rule}` : "";
-      return group.firstSuffix;
-    });
+  reserve(keys: string, settings: readonly unknown[] | "unknown"): WithValue<void> {
+    const name = `${this.store.name} ${keys}`;
+    const reserve = (peer: Peer): void => {
+      const rules = rulesByPeer.get(peer) ?? new Map<string, string>();
+      const rule = settings === "unknown" ? settings : ruleOf(settings);
+      const isTaken = rules.has(name) && (rules.get(name) !== rule || rule === "unknown");
+      // After a hot reload, the earlier limiter is gone.
+      if (isTaken && !new AdapterHost(peer).expectsReloads)
+        throw new GossipError("INVALID_OPTION", COLLISION);
+      rulesByPeer.set(peer, rules.set(name, rule));
+    };
+    const peer = this.#given;
+    const reserved = isPromise(peer)
+      ? kept(started(peer).then(reserve))
+      : Promise.resolve(reserve(peer));
+    return onceResolved(() => reserved);
   }
 
   async read(key: string): Promise<Hits> {

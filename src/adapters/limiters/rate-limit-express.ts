@@ -7,8 +7,8 @@ import type { Hits } from "./core/hit-tally.js";
 import { Counters, type RateLimitOptions, ruleOf } from "./counters.js";
 
 /**
- * The express-rate-limit options that determine which requests a limiter counts. Limiters without a prefix get separate
- * counters if they differ in these options.
+ * The express-rate-limit options that determine which requests a limiter counts. Limiters without a prefix must not
+ * share counters if they differ in these options.
  */
 const RULE = [
   "keyGenerator",
@@ -73,17 +73,11 @@ export function expressRateLimitStore(
     report("a rate limiter did not take hits back", error);
   let windowMs = 60_000;
   let limit: number | undefined;
-  let withSuffix: WithValue<string> = (call) => call("");
+  let whenReserved: WithValue<void> = (call) => call();
   const withKey = <Result>(
     key: string,
     call: (stored: string) => Promise<Result>,
-  ): Promise<Result> =>
-    withSuffix((suffix) => {
-      // Append the key suffix to the public `prefix`. express-rate-limit compares the prefixes of its limiters, and
-      // would otherwise report that a request is counted twice.
-      if (suffix !== "" && !store.prefix.endsWith(suffix)) store.prefix += suffix;
-      return call(`express:${store.prefix}:${key}`);
-    });
+  ): Promise<Result> => whenReserved(() => call(`express:${store.prefix}:${key}`));
   const infoOf = ({ current, ttl }: Hits): ExpressHits => ({
     totalHits: current,
     resetTime: new Date(Date.now() + ttl),
@@ -102,7 +96,13 @@ export function expressRateLimitStore(
       // A limit of 0 indicates express-slow-down, which does not pass its own options to the store. Its rule for
       // counting requests is therefore unknown.
       const rule = limiter.limit === 0 ? "unknown" : RULE.map((name) => Reflect.get(limiter, name));
-      withSuffix = counters.register(`express:${store.prefix}`, rule);
+      try {
+        whenReserved = counters.reserve(`express:${store.prefix}`, rule);
+      } catch (error) {
+        // express-rate-limit 8 only logs this error, and goes on using the store.
+        whenReserved = () => Promise.reject(error);
+        throw error;
+      }
     },
     async get(key) {
       const hits = await withKey(key, (stored) => counters.read(stored));

@@ -1,9 +1,9 @@
 // The store of @fastify/rate-limit.
 
-import type { PeerOrPromise, WithValue } from "../common/starting-peer.js";
+import type { PeerOrPromise } from "../common/starting-peer.js";
 import { callBack } from "../stores/store-keys.js";
 import type { Hits } from "./core/hit-tally.js";
-import { Counters, type RateLimitOptions } from "./counters.js";
+import { Counters, type RateLimitOptions, ruleOf } from "./counters.js";
 
 /**
  * The @fastify/rate-limit options that determine which requests a limiter counts, and for how long. They are hashed to
@@ -61,15 +61,16 @@ export function fastifyRateLimitStore(
     readonly #settings: FastifySettings;
     readonly #prefix: string;
     readonly #isExact: boolean;
-    readonly #withSuffix: WithValue<string>;
+    /** Keeps limiters with different settings apart, unless a route or the option `prefix` names the limiter. */
+    readonly #suffix: string;
 
     constructor(settings: FastifySettings = {}, routePrefix?: string) {
       this.#settings = settings;
       this.#isExact = needsExactCounts(settings);
       this.#prefix = routePrefix ?? `fastify:${options.prefix ?? ""}`;
-      const isShared = routePrefix === undefined && options.prefix !== undefined;
-      const rule = isShared ? [] : RULE.map((name) => Reflect.get(settings, name));
-      this.#withSuffix = counters.register(this.#prefix, rule);
+      const name = routePrefix === undefined ? options.prefix : settings.routeInfo?.url;
+      const rule = RULE.map((option) => Reflect.get(settings, option));
+      this.#suffix = name === undefined ? `~${ruleOf(rule)}` : "";
     }
 
     incr(key: string, callback: FastifyCallback, timeWindow?: number, max = Infinity): void {
@@ -93,8 +94,7 @@ export function fastifyRateLimitStore(
     }
 
     #call(key: string, callback: FastifyCallback, call: (stored: string) => Promise<Hits>): void {
-      const hits = this.#withSuffix((suffix) => call(`${this.#prefix}${suffix}:${key}`));
-      void callBack(hits, callback);
+      void callBack(call(`${this.#prefix}${this.#suffix}:${key}`), callback);
     }
 
     async #add(key: string, windowMs: number, max: number): Promise<Hits> {

@@ -182,13 +182,11 @@ test("an unsupported Redis command fails with an error that names its replacemen
   expect(Object.assign(client, { get: 1 }).get).toBe(1);
 });
 
-test("the pub/sub client warns when a published object would be sent as [object Object], but not for strings, buffers, arrays or null", async () => {
-  const { peer, client, after } = rig();
+test("the pub/sub client refuses an object that would be sent as [object Object], but not strings, buffers, arrays or null", async () => {
+  const { client, after } = rig();
   for (const value of [String({}), Buffer.from(String({})), [1], null])
     await after(client.publish("news", value));
-  expect(peer.logger.warn).not.toHaveBeenCalled();
-  await after(client.publish("news", {}));
-  expect(peer.logger.warn).toHaveBeenCalledWith({}, expect.stringContaining("JSON.stringify"));
+  await expect(client.publish("news", {})).rejects.toThrow("JSON.stringify");
 });
 
 test.each([

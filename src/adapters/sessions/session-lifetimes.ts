@@ -5,6 +5,9 @@ import type { StoreEntry } from "../../store/store-types.js";
 import type { HostObject } from "./host-types.js";
 import { takeStamp } from "./row-stamps.js";
 
+/** Twenty years. Applications set `maxAge` to a timestamp for a lasting cookie, and a store refuses such a lifetime. */
+const MAX_SESSION_MS = 20 * 365 * 86_400_000;
+
 /**
  * Lifetimes that differ by at most this much are treated as equal, because the session library computes them from the
  * current time.
@@ -27,7 +30,7 @@ export function maxAgeOf(session: unknown): number {
 /** Returns the milliseconds until the session's cookie expires, or undefined if it has no expiry. */
 export function ttlOf(session: unknown): number | undefined {
   const ttlMs = expiryOf(session) - Date.now();
-  return Number.isNaN(ttlMs) ? undefined : ttlMs;
+  return Number.isNaN(ttlMs) ? undefined : Math.min(ttlMs, MAX_SESSION_MS);
 }
 
 /**

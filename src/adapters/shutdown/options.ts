@@ -1,7 +1,6 @@
 // The options of a shutdown, and their validation.
 
 import { knownOptions } from "../../base/input/call-options.js";
-import { SILENT_LOGGER } from "../../base/logger.js";
 import { checkDuration, checkOption } from "../common/option-checks.js";
 import type { AnyServer } from "./server-closer.js";
 
@@ -42,7 +41,7 @@ export function checkOptions(name: string, options: ShutdownOptions): void {
     "{ servers: [server] }, and not the server",
   );
   const known = name === "shutDown" ? OPTIONS : [...OPTIONS, "signals"];
-  knownOptions(name, options, known, SILENT_LOGGER);
+  knownOptions(name, options, known);
   const { servers = [], noticeMs, timeoutMs, onDrain = () => {}, onShutdown = () => {} } = options;
   const areServers =
     Array.isArray(servers) &&

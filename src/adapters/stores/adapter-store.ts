@@ -4,12 +4,13 @@
 import { kept } from "../../base/callbacks.js";
 import { GossipError, type GossipErrorCode } from "../../base/core/errors.js";
 import { keepContext } from "../../base/empty-context.js";
+import { knownOptions } from "../../base/input/call-options.js";
 import { loggedText } from "../../base/input/refusals.js";
-import { warnOnce } from "../../base/logger.js";
 import type { KeyFilter } from "../../base/values/state-values.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import { Store } from "../../store/store.js";
+import { STORE_OPTIONS } from "../../store/store-options.js";
 import type { StoreOptions } from "../../store/store-types.js";
 import {
   checkPeer,
@@ -25,8 +26,7 @@ const REPORT_PERIOD_MS = 60_000;
 const USE_NAME = "give name, which selects a store with keys of its own";
 const USE_PEER = "remove it, because the peer replaces the Redis client";
 /**
- * Options of the common Redis stores and of connect-mongo that the adapters ignore. Each maps to the advice that is
- * logged if a user passes it.
+ * Options of the common Redis stores and of connect-mongo that the adapters refuse, each with the advice of its error.
  */
 const REDIS_OPTIONS = new Map([
   ["prefix", USE_NAME],
@@ -66,15 +66,14 @@ export function openStore(
   given: StoreAdapterOptions,
 ): Store {
   const chosen = Object.entries(given).filter(([, value]) => value !== undefined);
-  const own = chosen.filter(([option]) => !REDIS_OPTIONS.has(option));
-  const { name = "", ...options } = { ...defaults, ...Object.fromEntries(own) };
-  const open = (running: Peer): Store => {
-    for (const [option] of chosen) {
-      const advice = REDIS_OPTIONS.get(option);
-      if (advice) warnOnce(running.logger, `store ignores the option ${option}: ${advice}`);
-    }
-    return running.store(name, options);
-  };
+  for (const [option] of chosen) {
+    const advice = REDIS_OPTIONS.get(option);
+    if (advice) throw new GossipError("INVALID_OPTION", `store has no option ${option}: ${advice}`);
+  }
+  const { name = "", ...options } = { ...defaults, ...Object.fromEntries(chosen) };
+  // Check now, because the peer may start much later.
+  knownOptions("store", options, STORE_OPTIONS);
+  const open = (running: Peer): Store => running.store(name, options);
   if (!isPromise(peer)) return open(checkPeer(peer));
   const opening = started(peer).then(open);
   opening.catch((error) => reporter(peer, {})(`the store ${name} did not open`, error));

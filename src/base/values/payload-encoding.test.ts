@@ -1,21 +1,14 @@
 import { deserialize, serialize } from "node:v8";
 import { runInNewContext } from "node:vm";
-import * as v from "valibot";
-import { describe, expect, it, vi } from "vitest";
-import { SILENT_LOGGER } from "../logger.js";
+import { describe, expect, it } from "vitest";
 import { decodeHeaders, encodeHeaders } from "./headers.js";
 import { checkCodec, decodePayload, jsonIn, payloadOf } from "./payload-encoding.js";
-import type { StandardSchema } from "./standard-schema.js";
 
 const LIMIT = 1_000;
 const invalid = (code: string, text: string) =>
   expect.objectContaining({ code, message: expect.stringContaining(text) });
 
-function sender(schema: StandardSchema | undefined) {
-  const warn = vi.fn();
-  const use = { subject: "the test", schema, logger: { ...SILENT_LOGGER, warn } };
-  return { warn, send: (value: unknown) => decodePayload(payloadOf(value, LIMIT, undefined, use)) };
-}
+const send = (value: unknown) => decodePayload(payloadOf(value, LIMIT));
 
 describe("JSON", () => {
   it.each([
@@ -34,41 +27,12 @@ describe("JSON", () => {
     ["number Infinity", 1 / 0],
     ["invalid Date", new Date("never")],
   ])(
-    "encoding a payload fails if JSON would lose a %s that the schema does not strip, and the error gives the value's path",
+    "encoding a payload fails if JSON would lose a %s, and the error gives the value's path",
     (kind, value) => {
-      const { send } = sender(v.unknown());
-      expect(() => send(value)).toThrow(invalid("INVALID_VALUE", `loses the ${kind} in the test`));
+      expect(() => send(value)).toThrow(invalid("INVALID_VALUE", `loses the ${kind}`));
       expect(() => send({ rows: [0, value] })).toThrow(`${kind} at rows.1`);
     },
   );
-
-  const error = Object.assign(new Error("full"), { code: "E_QUOTA" });
-  const code = v.object({ code: v.string() });
-  it.each([
-    ["there is no schema", undefined],
-    ["the schema strips the affected field", v.object({})],
-    ["the schema reads only the properties that JSON preserves", v.object({ error: code })],
-    ["the schema fills in a random value", v.object({ id: v.optional(v.number(), Math.random) })],
-    ["the schema is asynchronous", v.objectAsync({})],
-  ])(
-    "a value that JSON cannot fully preserve is still sent, with one warning, if %s",
-    (_, schema) => {
-      const { send, warn } = sender(schema);
-      for (const id of [1, 2])
-        expect(send({ error, n: id })).toEqual({ error: { ...error }, n: id });
-      expect(warn.mock.calls).toEqual([
-        [{}, expect.stringContaining("Error at error in the test")],
-      ]);
-    },
-  );
-
-  it("encoding a payload fails if JSON would lose data in a field that the schema renames, even after a loss in a field that the schema strips", () => {
-    const schema = v.pipe(
-      v.object({ b: v.unknown() }),
-      v.transform(({ b }) => ({ renamed: b })),
-    );
-    expect(() => sender(schema).send({ a: error, b: new Set([1]) })).toThrow("JSON loses");
-  });
 
   it("plain data, class instances and values with toJSON are encoded as payloads just as JSON.stringify would", () => {
     const value = {
@@ -78,7 +42,7 @@ describe("JSON", () => {
       absent: undefined,
       none: null,
     };
-    expect(sender(v.unknown()).send(value)).toEqual(JSON.parse(JSON.stringify(value)));
+    expect(send(value)).toEqual(JSON.parse(JSON.stringify(value)));
   });
 
   it("encoding a payload as JSON fails with INVALID_VALUE for a cycle, a bigint or a function", () => {

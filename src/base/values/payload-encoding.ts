@@ -6,7 +6,7 @@ import { GossipError } from "../core/errors.js";
 import { NO_PAYLOAD, type Payload } from "../core/payload.js";
 import { thrownText } from "../core/thrown.js";
 import { quotingError } from "../input/refusals.js";
-import { type JsonUse, jsonOf } from "./json-loss.js";
+import { jsonOf } from "./json-loss.js";
 import { issuesText, type StandardSchema, validate } from "./standard-schema.js";
 
 /**
@@ -52,13 +52,8 @@ export function checkCodec(codec: Codec | undefined, option = "codec"): void {
  *
  * @throws GossipError INVALID_VALUE if the value cannot be encoded, or is too long.
  */
-export function payloadOf(
-  value: unknown,
-  maxPayloadBytes: number,
-  codec?: Codec,
-  use?: JsonUse,
-): Payload {
-  const { encoding, data } = borrowedPayloadOf(value, maxPayloadBytes, codec, use);
+export function payloadOf(value: unknown, maxPayloadBytes: number, codec?: Codec): Payload {
+  const { encoding, data } = borrowedPayloadOf(value, maxPayloadBytes, codec);
   return encoding === "none" ? NO_PAYLOAD : { encoding, data: new Uint8Array(data) };
 }
 
@@ -75,7 +70,6 @@ export function borrowedPayloadOf(
   value: unknown,
   maxPayloadBytes: number,
   codec?: Codec,
-  use?: JsonUse,
 ): BorrowedPayload {
   if (value === undefined) return NO_PAYLOAD;
   // A value that uses the `json()` codec is marked as JSON, and not as opaque bytes like the output of other codecs.
@@ -83,7 +77,7 @@ export function borrowedPayloadOf(
   const bytes = codec === undefined ? value : !(IS_JSON in codec) && encoded(value, codec);
   const payload: BorrowedPayload = isUint8Array(bytes)
     ? { encoding: "bytes", data: bytes }
-    : jsonPayloadOf(jsonOf(value, use));
+    : jsonPayloadOf(jsonOf(value));
   if (payload.data.length <= maxPayloadBytes) return payload;
   const message = `the value has ${payload.data.length} bytes, and ${maxPayloadBytes} can be sent: send less, or raise limits.maxPayloadBytes of all peers`;
   throw new GossipError("INVALID_VALUE", message);

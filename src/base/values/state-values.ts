@@ -11,7 +11,7 @@ import { thrownText } from "../core/thrown.js";
 import { knownOptions } from "../input/call-options.js";
 import { quotingError } from "../input/refusals.js";
 import { typeText } from "../input/wrong-input.js";
-import { type KindLogger, type Logger, warnOnce } from "../logger.js";
+import type { KindLogger } from "../logger.js";
 import { isTooLong } from "../protobuf/utf8.js";
 import { borrowedPayloadOf, type Codec, checkCodec, decodePayload } from "./payload-encoding.js";
 import { checkSchema, issuesText, type StandardSchema, validate } from "./standard-schema.js";
@@ -83,9 +83,8 @@ export class StateValues<Value> {
     if (this.#isBytes && !isUint8Array(value)) {
       throw invalid(`${this.#what} takes a Uint8Array: give it a schema, or codec: json()`);
     }
-    const { maxPayloadBytes, logger } = this.#context;
-    const use = { subject: this.#what, schema: this.#schema, logger };
-    const payload = borrowedPayloadOf(value, maxPayloadBytes, this.#codec, use);
+    const { maxPayloadBytes } = this.#context;
+    const payload = borrowedPayloadOf(value, maxPayloadBytes, this.#codec);
     // Validate the value as readers will decode it, which may differ from the original: for example, JSON turns a date
     // into a string.
     this.#read(payload);
@@ -96,15 +95,12 @@ export class StateValues<Value> {
   }
 
   /**
-   * Warns if a read uses a key that is not a string, because such a read never finds anything. Undefined and null are
-   * accepted silently, since they usually stand for a missing id.
+   * Throws if a read uses a key that is not a string, because such a read never finds anything. Undefined and null are
+   * accepted, since they usually stand for a missing id.
    */
-  warnOfKeyType(key: unknown): void {
+  checkKeyType(key: unknown): void {
     if (typeof key === "string" || key === undefined || key === null) return;
-    warnOnce(
-      this.#context.logger,
-      `${this.#what} has no key that is ${typeText(key)}: give a string`,
-    );
+    throw invalid(`${this.#what} has no key that is ${typeText(key)}: give a string`);
   }
 
   /** Decodes a stored value, and counts and logs it if it is invalid. The result never shares memory with `stored`. */
@@ -170,23 +166,19 @@ export function isImpossibleKey(key: unknown): boolean {
  *
  * @throws GossipError INVALID_OPTION if the options are not an object, or the prefix is not a string.
  */
-export function prefixOf(
-  call: "keys" | "entries" | "watch",
-  options: KeyFilter,
-  logger: Logger,
-): string {
+export function prefixOf(call: "keys" | "entries" | "watch", options: KeyFilter): string {
   if (typeof options === "object" && options !== null) {
     const names = call === "watch" ? ["prefix", "signal"] : ["prefix"];
-    const { prefix = "" } = knownOptions(call, options, names, logger);
-    if (typeof prefix === "string") return plainPrefix(prefix, logger);
+    const { prefix = "" } = knownOptions(call, options, names);
+    if (typeof prefix === "string") return plainPrefix(prefix);
   }
   throw new GossipError("INVALID_OPTION", 'select keys with an object like { prefix: "user-" }');
 }
 
-/** Returns the prefix unchanged, and warns if it ends in `*` like a Redis glob pattern. */
-export function plainPrefix(prefix: string, logger: Logger): string {
+/** Returns the prefix unchanged, and throws if it ends in `*` like a Redis glob pattern. */
+export function plainPrefix(prefix: string): string {
   if (prefix.endsWith("*"))
-    warnOnce(logger, 'a prefix is not a pattern: its "*" matches only itself');
+    throw new GossipError("INVALID_OPTION", 'a prefix is not a pattern: remove its final "*"');
   return prefix;
 }
 

@@ -10,23 +10,25 @@ export interface CheckSettings {
   readonly isEnabled: boolean;
   /** Whether the peer only reports its failed checks when it is asked, and does not warn of them. */
   readonly isQuiet?: boolean;
+  /** Whether the peer needs seeds or a data directory. */
+  readonly isProduction?: boolean;
   readonly ignored: readonly string[];
 }
 
 /**
- * The settings for each listen address that `optionsFromEnv` has returned in production. They are recorded here instead
- * of as a marker on the options object, because applications copy and compare that object.
+ * The settings for each listen address that `optionsFromEnv` has returned. They are recorded here instead of as a marker
+ * on the options object, because applications copy and compare that object.
  */
 const settingsByAddress = new Map<string, CheckSettings>();
 
-/** Enables the checks for the peers that will listen on `address`. */
-export function enableChecks(
+/** Sets the checks for the peers that will listen on `address`. */
+export function setChecks(
   address: string,
   variables: Variables,
-  { isQuiet = false } = {},
+  settings: Omit<CheckSettings, "ignored">,
 ): void {
   const ignored = ignoredIn(variables);
-  settingsByAddress.set(address, { isEnabled: true, isQuiet, ignored });
+  settingsByAddress.set(address, { ...settings, ignored });
   for (const name of ignored.filter((each) => !CHECK_NAMES.includes(each))) {
     const message = `GOSSIP_IGNORE_CHECKS: "${name}" is none of ${CHECK_NAMES.join(", ")}`;
     process.emitWarning(message, "GossipWarning");
@@ -34,7 +36,8 @@ export function enableChecks(
 }
 
 export function checkSettingsOf(address: string): CheckSettings {
-  return settingsByAddress.get(address) ?? { isEnabled: false, ignored: ignoredIn(process.env) };
+  const { ignored = [], ...settings } = settingsByAddress.get(address) ?? { isEnabled: false };
+  return { ...settings, ignored: [...ignored, ...ignoredIn(process.env)] };
 }
 
 function ignoredIn(variables: Variables): string[] {

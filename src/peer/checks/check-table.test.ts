@@ -2,14 +2,10 @@ import { expect, test } from "vitest";
 import { failedChecks } from "./check-table.js";
 
 const STORE = { name: "auth", hasKeys: true, hasOtherHolder: true };
-const REPLICA = { isEncrypted: true, hasSeeds: true, hasMetMember: true, stores: [STORE] };
-const UNSEEDED = { hasSeeds: false, hasMetMember: false };
+const REPLICA = { stores: [STORE] };
 const onlyHolder = (store = {}) => ({ stores: [{ ...STORE, hasOtherHolder: false, ...store }] });
 
 test.each([
-  ["no-keys", 0, "GOSSIP_KEYS", { isEncrypted: false }],
-  ["no-seeds", 10_000, "GOSSIP_SEEDS", UNSEEDED],
-  ["no-seeds", 0, "GOSSIP_LISTEN", { ...UNSEEDED, isOnLoopback: true }],
   ["no-backup", 60_000, "at the start", onlyHolder()],
   ["no-backup", 60_000, "second replica", { ...onlyHolder(), isAlone: true }],
   ["lost-signal", 0, "node directly", { launcher: "npm" }],
@@ -20,9 +16,7 @@ test.each([
 });
 
 test.each([
-  ["a peer without keys on loopback", { isEncrypted: false, isOnLoopback: true }],
-  ["a first member that others have joined", { hasSeeds: false }],
-  ["a single process with a disk", { ...UNSEEDED, ...onlyHolder(), hasDataDir: true }],
+  ["a single process with a disk", { ...onlyHolder(), hasDataDir: true }],
   ["the only holder of an empty store", onlyHolder({ hasKeys: false })],
   ["the only holder of a cache", onlyHolder({ isEvicting: true })],
 ])("%s passes every check", (_, facts) => {

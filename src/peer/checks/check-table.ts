@@ -11,12 +11,9 @@ export interface HeldStore {
 
 /** What the checks know about a peer and its process at one moment. */
 export interface SetupFacts {
-  readonly isOnLoopback: boolean;
-  readonly isEncrypted: boolean;
   readonly hasSeeds: boolean;
   readonly hasDataDir: boolean;
   readonly isAlone: boolean;
-  readonly hasMetMember: boolean;
   /** The name of process 1, if it is a package manager or a shell that has started this process. */
   readonly launcher: string | undefined;
   readonly stores: readonly HeldStore[];
@@ -36,35 +33,6 @@ export interface FailedCheck extends Mistake {
 }
 
 const CHECKS: Record<string, (facts: SetupFacts) => Iterable<Mistake>> = {
-  *"no-keys"({ isOnLoopback, isEncrypted }) {
-    if (isOnLoopback || isEncrypted) return;
-    yield {
-      problem:
-        "this peer listens beyond loopback with neither keys nor certificates, so anyone who reaches its port can join, and read and change the stores",
-      remedy:
-        'set GOSSIP_KEYS at all members to the same output of "gossip keys generate", or use certificates',
-    };
-  },
-
-  *"no-seeds"({ hasSeeds, hasDataDir, isOnLoopback, hasMetMember }) {
-    if (hasSeeds || hasDataDir) return;
-    if (isOnLoopback) {
-      yield {
-        problem:
-          "this peer runs in production on loopback, with neither seeds nor a dataDir, so it shares nothing with replicas on other machines or in other containers, and a restart of all its processes empties the stores",
-        remedy: "set GOSSIP_LISTEN and GOSSIP_SEEDS, or GOSSIP_DATA_DIR for a single process",
-      };
-    } else if (!hasMetMember) {
-      yield {
-        toleratedMs: 10_000,
-        problem:
-          "this peer is alone, with neither seeds nor a dataDir, so each replica is a cluster of its own, and a restart empties its stores",
-        remedy:
-          "set GOSSIP_SEEDS to the replicas' DNS name or addresses, or GOSSIP_DATA_DIR for a single process",
-      };
-    }
-  },
-
   *"no-backup"({ stores, hasDataDir, isAlone }) {
     if (hasDataDir) return;
     for (const { name, hasKeys, hasOtherHolder, hasBacking, isEvicting } of stores) {
@@ -90,12 +58,18 @@ const CHECKS: Record<string, (facts: SetupFacts) => Iterable<Mistake>> = {
   },
 };
 
+// These two checks refuse the start.
+export const NO_KEYS = "no-keys";
+export const NO_SEEDS = "no-seeds";
+
 // Only `gossip doctor` and `gossip check` run the next three checks. A peer never logs warnings for them.
 export const SHARED_MACHINE = "shared-machine";
 export const ONE_MACHINE = "one-machine";
 export const NO_SUCCESSOR_WAIT = "no-successor-wait";
 
 export const CHECK_NAMES: readonly string[] = [
+  NO_KEYS,
+  NO_SEEDS,
   ...Object.keys(CHECKS),
   SHARED_MACHINE,
   ONE_MACHINE,

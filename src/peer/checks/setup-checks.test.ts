@@ -36,11 +36,7 @@ function checksOf({
 }
 
 test.each([
-  ["keys", [], {}],
-  ["certificates", [], { options: { keys: undefined, tls: {} } }],
-  ["neither keys nor certificates", ["no-keys"], { options: { keys: undefined } }],
-  ["a mistake, during its shutdown", [], { options: { keys: undefined }, isShuttingDown: true }],
-  ["no seeds", ["no-seeds"], { hasSeeds: false }],
+  ["a mistake, during its shutdown", [], { store: {}, isShuttingDown: true }],
   ["a store's only copy", ["no-backup"], { store: {} }],
   ["a cache's only copy", [], { store: { rules: { whenFull: "evict" } } }],
   ["a second holder", [], { store: { directory: { holders: new Set([OWN, "other:1"]) } } }],

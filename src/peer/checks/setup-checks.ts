@@ -1,6 +1,5 @@
 // Runs the checks of the set-up on a running peer, and warns once of each mistake. It changes nothing about the peer.
 
-import { isLoopback, parseListenAddress } from "../../base/core/members/address.js";
 import { warnOnce } from "../../base/logger.js";
 import { printable } from "../../base/printable-text.js";
 import type { Clock } from "../../base/time/clock.js";
@@ -162,12 +161,9 @@ export class SetupChecks {
     const { options } = setup;
     const { others } = members;
     return {
-      isOnLoopback: isLoopback(parseListenAddress(options.address)?.host ?? ""),
-      isEncrypted: (options.keys ?? options.tls) !== undefined,
       hasSeeds,
       hasDataDir: options.dataDir !== undefined,
       isAlone: others !== "present",
-      hasMetMember: others !== "none",
       launcher: this.#launcher,
       stores: this.#heldStores(),
     };

@@ -73,32 +73,38 @@ test.each([
 
 describe("probable mistakes in environment variables", () => {
   test.each([
-    [{ GOSSIP_METADATA: "zone=eu role=web" }, /all after zone= is one value/],
-    [{ GOSSIP_METADATA: "zone=eu;role=web" }, /all after zone= is one value/],
     [{ GOSSIP_KEY: KEY }, /^GOSSIP_KEY is not a setting: is it GOSSIP_KEYS\?$/],
-    [{ GOSSIP_ENCRYPTION_KEY: KEY, GOSSIP_SERVICE_HOST: "10.0.0.1" }, /is it GOSSIP_KEYS\?$/],
     [{ GOSSIP_DATADIR: "data", GOSSIP_PORT: "tcp://10.0.0.1:7946" }, /is it GOSSIP_DATA_DIR\?$/],
     [{ GOSSIP_MIN_MEMBER: "2" }, /is it GOSSIP_MIN_MEMBERS\?$/],
+    [{ GOSSIP_PING_PERIOD_MS: "500" }, /is it GOSSIP_PING_PERIOD\?$/],
+    [{ gossip_keys: KEY }, /is it GOSSIP_KEYS\?$/],
+    [{ "\ufeffGOSSIP_KEYS": KEY }, /GOSSIP_KEYS, but.*byte-order mark/],
+    [{ "\ufeff# Secrets\nGOSSIP_KEYS": KEY }, /GOSSIP_KEYS, but.*byte-order mark/],
+    [{ "\u00ef\u00bb\u00bfGOSSIP_KEYS": KEY }, /GOSSIP_KEYS, but.*U\+00EF/],
+    [{ "GOS\u200bSIP_KE\u00adYS": KEY }, /GOSSIP_KEYS, but.*U\+200B/],
+    [{ "GOSSIP_KEYS ": KEY }, /GOSSIP_KEYS, but.*U\+0020/],
+    [{ "\u00a0GOSSIP_TLS_CA": "ca.pem" }, /GOSSIP_TLS_CA, but.*U\+00A0/],
+    [{ "export GOSSIP_SEEDS": "a" }, /GOSSIP_SEEDS, but.*U\+0020/],
+    [{ "\rGOSSIP_DEV": "true" }, /GOSSIP_DEV, but.*U\+000D/],
+    [{ '"GOSSIP_KEYS"': KEY }, /GOSSIP_KEYS, but.*U\+0022/],
+    [{ "GOSSIP-KEYS": KEY }, /GOSSIP_KEYS, but.*U\+002D/],
+    [{ [`GOSSIP_KEYS: ${KEY.slice(0, -1)}`]: "" }, /^(?!.*BwcH).*GOSSIP_KEYS/],
+    [{ "\ufeffGOSSIP_NAME": "a", "\ufeffPORT": "1", "MY_GOSSIP_KEYS ": KEY }, /GOSSIP_NAME/],
+    [{ GOSSIP_DEV: "maybe" }, /true or false/],
+  ])("optionsFromEnv refuses a misspelt variable (case %#)", (variables, text) => {
+    expect(() => optionsFromEnv(variables)).toThrow(text);
+  });
+
+  test.each([
+    [{ GOSSIP_METADATA: "zone=eu role=web" }, /all after zone= is one value/],
+    [{ GOSSIP_METADATA: "zone=eu;role=web" }, /all after zone= is one value/],
+    [{ GOSSIP_ENCRYPTION_KEY: KEY, GOSSIP_SERVICE_HOST: "10.0.0.1" }, /is it GOSSIP_KEYS\?$/],
     [{ GOSSIP_CLUSTER_NAME: "shop" }, /is it GOSSIP_CLUSTER\?$/],
     [{ GOSSIP_PORT: "7947" }, /is it GOSSIP_LISTEN\?$/],
     [{ GOSSIP_KEYFILE: "/run/keys" }, /is it GOSSIP_KEYS_FILE\?$/],
     [{ GOSSIP_ADVERTISE_ADDRESS: "10.0.0.1:7946" }, /is it GOSSIP_ADVERTISE\?$/],
-    [{ GOSSIP_PING_PERIOD_MS: "500" }, /is it GOSSIP_PING_PERIOD\?$/],
-    [{ gossip_keys: KEY }, /is it GOSSIP_KEYS\?$/],
-    [{ "\ufeffGOSSIP_KEYS": KEY }, /GOSSIP_KEYS is ignored.*byte-order mark/],
-    [{ "\ufeff# Secrets\nGOSSIP_KEYS": KEY }, /GOSSIP_KEYS is ignored.*byte-order mark/],
-    [{ "\u00ef\u00bb\u00bfGOSSIP_KEYS": KEY }, /GOSSIP_KEYS is ignored.*U\+00EF/],
-    [{ "GOS\u200bSIP_KE\u00adYS": KEY }, /GOSSIP_KEYS is ignored.*U\+200B/],
-    [{ "GOSSIP_KEYS ": KEY }, /GOSSIP_KEYS is ignored.*U\+0020/],
-    [{ "\u00a0GOSSIP_TLS_CA": "ca.pem" }, /GOSSIP_TLS_CA is ignored.*U\+00A0/],
-    [{ "export GOSSIP_SEEDS": "a" }, /GOSSIP_SEEDS is ignored.*U\+0020/],
-    [{ "\rGOSSIP_DEV": "true" }, /GOSSIP_DEV is ignored.*U\+000D/],
-    [{ '"GOSSIP_KEYS"': KEY }, /GOSSIP_KEYS is ignored.*U\+0022/],
-    [{ "GOSSIP-KEYS": KEY }, /GOSSIP_KEYS is ignored.*U\+002D/],
-    [{ [`GOSSIP_KEYS: ${KEY.slice(0, -1)}`]: "" }, /^(?!.*BwcH).*GOSSIP_KEYS is ignored/],
-    [{ "\ufeffGOSSIP_NAME": "a", "\ufeffPORT": "1", "MY_GOSSIP_KEYS ": KEY }, /GOSSIP_NAME is/],
   ])(
-    "optionsFromEnv emits one warning for a misspelt variable name or malformed GOSSIP_METADATA (case %#)",
+    "optionsFromEnv emits one warning for a name that hints at a setting, or doubtful GOSSIP_METADATA (case %#)",
     (variables, text) => {
       const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
       onTestFinished(() => warn.mockRestore());

@@ -1,8 +1,9 @@
 // Reads a peer's options from environment variables.
 
 import * as v from "valibot";
+import { GossipError } from "../../base/core/errors.js";
 import { metadataHints, unquoted } from "../../base/input/typed-text.js";
-import { enableChecks } from "../checks/check-settings.js";
+import { setChecks } from "../checks/check-settings.js";
 import type { PeerOptions } from "../options/options.js";
 import { projectDataDir } from "../storage/project-folders.js";
 import { givenVariable, optionsOfSettings, PEER_SETTINGS } from "./peer-settings.js";
@@ -13,7 +14,7 @@ import {
   type Variables,
   variableOf,
 } from "./setting-types.js";
-import { hasStrayCharacters, strayCharacterHints } from "./stray-characters.js";
+import { hasStrayCharacters, refuseStrayCharacters } from "./stray-characters.js";
 
 /**
  * Patterns of mistaken variable names, each with the setting that was probably meant. The list covers only mistakes
@@ -35,9 +36,8 @@ const IN_PRODUCTION =
 
 /**
  * Reads the options of {@link Peer.start} from the same `GOSSIP_` variables as `gossip agent`, such as `GOSSIP_LISTEN`,
- * `GOSSIP_SEEDS` and `GOSSIP_KEYS`. It ignores the variables that concern only the agent. A probable mistake, such as a
- * misspelt name, causes a process warning. `GOSSIP_DEV=true` sets `dev`, and defaults to a free port and a data
- * directory inside the project. With `NODE_ENV=production`, the peer checks its set-up and warns of mistakes, except
+ * `GOSSIP_SEEDS` and `GOSSIP_KEYS`. It ignores the variables that concern only the agent. A misspelt name is refused. `GOSSIP_DEV=true` sets `dev`, and defaults to a free port and a data
+ * directory inside the project. With `NODE_ENV=production`, the peer checks its set-up, except
  * for the checks named in `GOSSIP_IGNORE_CHECKS`. The variables are listed under docs/reference/command.md#settings.
  *
  * ```ts
@@ -51,7 +51,7 @@ const IN_PRODUCTION =
 export function optionsFromEnv(
   variables: Readonly<Record<string, string | undefined>> = process.env,
 ): PeerOptions {
-  for (const hint of strayCharacterHints(variables)) process.emitWarning(hint, "GossipWarning");
+  refuseStrayCharacters(variables);
   const settings: Record<string, unknown> = {};
   for (const [key, setting] of Object.entries<Setting<unknown>>(PEER_SETTINGS)) {
     const given = givenVariable(key, variables);
@@ -63,15 +63,12 @@ export function optionsFromEnv(
     // Kubernetes sets GOSSIP_PORT to a URL if there is a service named "gossip". That is not a user's mistake, so do
     // not warn.
     if (name === "GOSSIP_PORT" && value?.includes("://")) continue;
-    const key =
-      value && /^GOSSIP_/i.test(name) && !hasStrayCharacters(name) ? meantBy(name) : undefined;
-    if (key === undefined || key in settings) continue;
-    process.emitWarning(`${name} is not a setting: is it ${variableOf(key)}?`, "GossipWarning");
+    if (value && /^GOSSIP_/i.test(name) && !hasStrayCharacters(name)) checkName(name, settings);
   }
   const isProduction = variables["NODE_ENV"] === "production";
   if (!isDev(variables)) {
     const options = optionsOfSettings(settings);
-    if (isProduction) enableChecks(options.address, variables);
+    setChecks(options.address, variables, { isEnabled: isProduction, isProduction });
     return options;
   }
   if (isProduction) process.emitWarning(IN_PRODUCTION, "GossipWarning");
@@ -80,22 +77,29 @@ export function optionsFromEnv(
 }
 
 /**
- * Reads `GOSSIP_DEV`. An invalid value causes a warning instead of an error, for compatibility with releases that
- * ignored this variable.
+ * Reads `GOSSIP_DEV`.
+ *
+ * @throws GossipError INVALID_OPTION
  */
 export function isDev(variables: Variables): boolean {
   const result = v.safeParse(SWITCH_SCHEMA, unquoted(variables["GOSSIP_DEV"]?.trim() || "false"));
   if (result.success) return result.output;
-  process.emitWarning("GOSSIP_DEV is ignored: it must be true or false", "GossipWarning");
-  return false;
+  throw new GossipError("INVALID_OPTION", "GOSSIP_DEV must be true or false");
 }
 
-/** Returns the key of the setting that an unknown variable was probably meant to set. */
-function meantBy(name: string): string | undefined {
+/**
+ * Refuses a misspelt variable, unless the setting is also given by its right name. A name that only hints at a setting
+ * causes a warning, because it may be the application's own.
+ */
+function checkName(name: string, settings: Readonly<Record<string, unknown>>): void {
   const keys = Object.keys(PEER_SETTINGS);
-  if (keys.some((key) => variableOf(key) === name)) return undefined;
+  if (keys.some((key) => variableOf(key) === name)) return;
   const misspelt = keys.find((key) => stemOf(variableOf(key)) === stemOf(name));
-  return misspelt ?? MISTAKEN_NAMES.find(([pattern]) => pattern.test(name))?.[1];
+  const key = misspelt ?? MISTAKEN_NAMES.find(([pattern]) => pattern.test(name))?.[1];
+  if (key === undefined || key in settings) return;
+  const message = `${name} is not a setting: is it ${variableOf(key)}?`;
+  if (misspelt !== undefined) throw new GossipError("INVALID_OPTION", message);
+  process.emitWarning(message, "GossipWarning");
 }
 
 /**

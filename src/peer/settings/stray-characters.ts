@@ -1,6 +1,7 @@
-// Finds `GOSSIP_` environment variables that the library ignores because their names contain stray characters, such as
-// a byte-order mark from an editor or an env file.
+// Finds `GOSSIP_` environment variables whose names contain stray characters, such as a
+// byte-order mark from an editor or an env file.
 
+import { GossipError } from "../../base/core/errors.js";
 import type { Variables } from "./setting-types.js";
 
 /**
@@ -15,16 +16,21 @@ export function hasStrayCharacters(name: string): boolean {
 }
 
 /**
- * Returns a warning for each `GOSSIP_` variable with stray characters in its name. A warning never quotes the whole
- * name, because a malformed line in an env file may put a secret there.
+ * Refuses a `GOSSIP_` variable with stray characters in its name. The error never quotes the whole name, because a
+ * malformed line in an env file may put a secret there.
+ *
+ * @throws GossipError INVALID_OPTION
  */
-export function strayCharacterHints(variables: Variables): string[] {
-  return Object.keys(variables).flatMap((name) => {
+export function refuseStrayCharacters(variables: Variables): void {
+  for (const name of Object.keys(variables)) {
     const [, setting] = SETTING_NAME.exec(name.replace(INVISIBLE, "")) ?? [];
     const [stray] = /\W/u.exec(name) ?? [];
-    if (setting === undefined || stray === undefined) return [];
-    return `a variable that looks like GOSSIP_${setting} is ignored, because its name has ${characterText(stray)}`;
-  });
+    // A comment line of an env file may become a variable, and the right name may be given as well.
+    if (setting === undefined || stray === undefined || /#.*$/.test(name)) continue;
+    if (variables[`GOSSIP_${setting}`] !== undefined) continue;
+    const message = `the name of a variable looks like GOSSIP_${setting}, but has ${characterText(stray)}`;
+    throw new GossipError("INVALID_OPTION", message);
+  }
 }
 
 function characterText(character: string): string {

@@ -165,13 +165,18 @@ test("`gossip doctor` counts a failed check only with --strict, and only a one-o
   const [port] = await freePorts(1);
   const variables = {
     NODE_ENV: "production",
-    GOSSIP_LISTEN: `0.0.0.0:${port}`,
-    GOSSIP_ADVERTISE: "127.0.0.1",
+    GOSSIP_LISTEN: `127.0.0.1:${port}`,
     GOSSIP_DATA_DIR: testFolder(),
     GOSSIP_NAME: "single",
   };
   const peer = await startPeer(optionsFromEnv(variables));
   await peer.store("sessions").set("ada", 1);
+  const { checks } = peer.runtime;
+  const failedChecks = [
+    { check: "lost-signal", problem: "process 1 is npm", remedy: "start node" },
+  ];
+  const report = { ...checks.report(), failedChecks };
+  checks.report = () => report;
   const oneOff = await startPeer({ ...optionsFromEnv(variables), oneOff: true });
   await oneOff.store("sessions").get("ada");
   const [ordinary, plain, strict] = await Promise.all([
@@ -180,9 +185,9 @@ test("`gossip doctor` counts a failed check only with --strict, and only a one-o
     doctor(oneOff, "--strict"),
   ]);
   expect(ordinary.found).toContain("warning store single");
-  expect(plain.found.join()).not.toMatch(/no-keys|store/);
-  expect(plain.setup.notes[0]).toMatchObject({ severity: "note", check: "no-keys" });
+  expect(plain.found.join()).not.toMatch(/lost-signal|store/);
+  expect(plain.setup.notes[0]).toMatchObject({ severity: "note", check: "lost-signal" });
   expect(plain.setup.survivals).toEqual([{ store: "sessions", oneCrash: true, stopOfAll: true }]);
-  expect(strict.found).toContain("warning no-keys single");
+  expect(strict.found).toContain("warning lost-signal single");
   expect(strict.code).not.toBe(0);
 });

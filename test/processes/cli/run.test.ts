@@ -121,8 +121,13 @@ test("the command leaves no process running, whether its program ends or it is k
   needsLinux("/proc");
   const { stdout } = await gossip(["run", "sh", "-c", "sleep 600 & echo $!"], inDev());
   await hasEnded(Number(stdout));
-  const replica = launch(inDev(), run("sh", "-c", "sleep 600 & echo $!; wait"));
+  const replica = launch(
+    inDev(),
+    run("sh", "-c", 'sleep 600 & echo $!; exec "$@"', "sh", ...PROGRAM),
+  );
   const pid = Number(await replica.lines.next());
+  await replica.lines.next();
+  await replica.ask("PING");
   replica.kill("SIGKILL");
   await hasEnded(pid);
 });

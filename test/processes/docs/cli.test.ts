@@ -20,7 +20,7 @@ describe("docs/reference/command.md", () => {
     const path = join(folder, "gossip.yaml");
     writeFileSync(path, yaml);
     const ended = await gossip(["agent", "--config", path, "--check"], {
-      env: { GOSSIP_ADVERTISE: "10.0.0.1" },
+      env: { GOSSIP_ADVERTISE: "10.0.0.1", GOSSIP_KEYS: Buffer.alloc(32, 1).toString("base64") },
     });
     rmSync(folder, { recursive: true });
     expect(ended).toMatchObject({ code: 0, stderr: "" });

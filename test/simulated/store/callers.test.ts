@@ -29,7 +29,7 @@ test("a paused store caller that holds no shards delays a failover by less than 
   await run(countAll(store));
   expect(sim.nowMs - startMs).toBeLessThan(1_000);
   sim.resume(sim.peer(4));
-  const counts = await run(countAll(open(sim.peer(4))));
+  const counts = await run(countAll(open(sim.peer(4), { hold: true })));
   expect([counts.map(({ value }) => value), errors]).toEqual([KEYS.map(() => 3), []]);
 });
 

@@ -7,6 +7,7 @@ import type { Peer } from "gossip";
 import { registerGossipResolver } from "gossip/grpc";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { eventually } from "../../support/eventually.js";
+import { allowNoKeys } from "../../support/no-keys.js";
 import { startCluster, startPeer } from "../../support/peers.js";
 import { expectAvoidedThenRestored, isSick } from "./sick-member.js";
 
@@ -120,6 +121,7 @@ test("a gRPC channel with the gossip resolver ignores the http_proxy environment
   vi.stubEnv("http_proxy", `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
   onTestFinished(() => void vi.unstubAllEnvs());
   // Nothing listens at the first address, so the channel must fall back to the second.
+  allowNoKeys();
   const lookup = async () => ["127.0.0.77", "127.0.0.1"];
   const peer = await startPeer({ name: "named", lookup, address: "api.test:0" });
   await serveNames([peer]);

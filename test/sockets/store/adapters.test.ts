@@ -55,11 +55,6 @@ test.each([
     {
       windowMs: 2 * HOUR_MS,
       limit: 4,
-      keyGenerator: () => "ada",
-      skip: () => false,
-      skipFailedRequests: true,
-      skipSuccessfulRequests: true,
-      requestWasSuccessful: () => true,
     },
   ],
   [
@@ -87,45 +82,36 @@ test.each([
 );
 
 test.each([
-  ["Express", expressLimiter, [{}, { skipFailedRequests: true }, { skipSuccessfulRequests: true }]],
-  ["Fastify", fastifyLimiter, [{ max: 3 }, { max: 4 }, { max: 5 }]],
+  { keyGenerator: () => "ada" },
+  { skip: () => false },
+  { skipFailedRequests: true },
+  { skipSuccessfulRequests: true },
+  { requestWasSuccessful: () => true },
 ])(
-  "a peer logs one warning if several %s rate limiters have no prefix and could use the same store keys",
-  async (_, limiter, rules) => {
-    const logger = spyLogger();
-    const peer = await startPeer({ logger });
-    const warnings = () => logger.warn.mock.calls.filter(([, text]) => text.includes("prefix"));
-    for (const rule of rules)
-      await limiter(peer, { ...rule, routeInfo: {} }, { prefix: "login" })();
-    for (const rule of [rules[0], rules[0]]) await limiter(peer, rule)();
-    expect(warnings()).toHaveLength(0);
-    for (const rule of rules) await limiter(peer, rule)();
-    expect(warnings()).toHaveLength(1);
+  "an Express rate limiter that would share the keys of another rule is refused: %o",
+  async (rule) => {
+    const peer = await startPeer();
+    await expressLimiter(peer, {})();
+    expect(() => expressLimiter(peer, rule)).toThrow("give each limiter's store a prefix");
+    await expect(expressLimiter(Promise.resolve(peer), rule)()).rejects.toThrow("a prefix");
+    expect(await expressLimiter(peer, rule, { prefix: "login" })()).toBe(1);
   },
 );
 
-test.each([
-  ["Express", expressLimiter, [{}, { skipSuccessfulRequests: true }]],
-  ["Fastify", fastifyLimiter, [{ max: 3 }, { max: 100 }]],
-])(
-  "%s rate limiters with different settings keep separate counts regardless of their creation order, unless they are given the same prefix",
-  async (_, limiter, rules) => {
-    const [a, b] = await startCluster(2);
-    const apart = [
-      ...rules.map((rule) => limiter(a, rule)),
-      ...rules.toReversed().map((rule) => limiter(Promise.resolve(b), rule)),
-    ];
-    const shared = rules.map((rule) => limiter(a, rule, { prefix: "both" }));
-    const counts = [];
-    for (const hit of [apart[0], ...apart, ...shared]) counts.push(await hit());
-    expect(counts).toEqual([1, 2, 1, 2, 3, 1, 2]);
-  },
-);
+test("a Fastify rate limiter's counters do not depend on the other limiters of its process", async () => {
+  const [a, b] = await startCluster(2);
+  const [search, login] = [fastifyLimiter(a, { max: 100 }), fastifyLimiter(a, { max: 3 })];
+  const shared = [3, 100].map((max) => fastifyLimiter(a, { max }, { prefix: "both" }));
+  const counts = [];
+  for (const hit of [search, login, fastifyLimiter(b, { max: 3 }), ...shared])
+    counts.push(await hit());
+  expect(counts).toEqual([1, 1, 2, 1, 2]);
+});
 
-test("rate limiters whose store keys do not collide keep the keys that release 0.3.0 used", async () => {
+test("rate limiters keep their keys from release to release", async () => {
   const peer = await startPeer();
   await expressLimiter(peer, {})();
-  await fastifyLimiter(peer, { max: 3 })();
+  await fastifyLimiter(peer, { max: 3 }, { prefix: "all" })();
   await fastifyLimiter(peer, { max: 5, routeInfo: { method: "GET", url: "/a" } })();
   await nestThrottlerStorage(peer).increment("ada", HOUR_MS, 3, HOUR_MS, "default");
   const keys = [];
@@ -133,7 +119,7 @@ test("rate limiters whose store keys do not collide keep the keys that release 0
   expect(keys.sort()).toEqual([
     "express:TDnjfuLr:ada",
     "fastify::GET/a:ada",
-    "fastify::ada",
+    "fastify:all:ada",
     "nest::default:ada",
   ]);
 });
@@ -207,12 +193,11 @@ test("the session store's load() returns a session with the expiry of its last t
   expect(await store.ids()).toEqual(["id"]);
 });
 
-test("sessionStore() warns about the Redis store options prefix and ttl, and names the options to use instead", async () => {
-  const logger = spyLogger();
-  sessionStore(await startPeer({ logger }), { prefix: "shop:", ttl: 60 });
-  expect(logger.warn.mock.calls.join()).toMatch(
-    /prefix: give name.*ttl: give ttlMs, in milliseconds/,
-  );
+test("a session may have a timestamp as its maxAge, and values that JSON changes, as with Redis", async () => {
+  const sessions = sessionStore(await startPeer());
+  const cookie = { expires: new Date(2 * Date.now()) };
+  await sessions.set("ada", { cookie, flash: [new Error("failed")] });
+  expect(await sessions.get("ada")).toMatchObject({ flash: [{}] });
 });
 
 testEach({
@@ -240,10 +225,10 @@ testEach({
   },
 );
 
-test("two express-slow-down limiters keep separate counts, although they pass identical settings to the store adapter", async () => {
+test("a second express-slow-down limiter needs a prefix, because the adapter cannot see its rule", async () => {
   const peer = await startPeer();
-  const [one, other] = [0, 1].map(() => expressLimiter(peer, { limit: 0 }));
-  expect([await one(), await one(), await other()]).toEqual([1, 2, 1]);
+  expressLimiter(peer, { limit: 0 });
+  expect(() => expressLimiter(peer, { limit: 0 })).toThrow("a prefix");
 });
 
 test("the Nest throttler does not count a refused request if there is no block duration", async () => {

@@ -9,7 +9,7 @@ import {
   type FlagTexts,
   type GivenSettings,
   gatherSettings,
-  mistypedVariables,
+  refuseMistypedVariables,
 } from "./settings-precedence.js";
 
 export interface AgentFlags {
@@ -34,13 +34,13 @@ export async function readSettings(
   flags: AgentFlags,
   texts: FlagTexts,
 ): Promise<{ gathered: GivenSettings; config: ConfigSource | undefined }> {
+  refuseMistypedVariables(process.env);
   const path = flags.config ?? process.env["GOSSIP_CONFIG"];
   const allTexts: FlagTexts =
     flags.json === true ? new Map([...texts, ["logFormat", ["json"]]]) : texts;
   const gather = (): Promise<GivenSettings> => gatherSettings(allTexts, process.env, path);
   const gathered = await gather();
-  const hints = [...mistypedVariables(process.env), ...metadataHints(gathered.settings.metadata)];
-  for (const hint of hints) console.error(`gossip: ${hint}`);
+  for (const hint of metadataHints(gathered.settings.metadata)) console.error(`gossip: ${hint}`);
   return { gathered, config: path === undefined ? undefined : { path, gather } };
 }
 

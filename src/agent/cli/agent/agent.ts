@@ -1,6 +1,7 @@
 // `gossip agent`: runs one peer until it is stopped.
 
 import { Command } from "commander";
+import { setChecks } from "gossip/internal/peer.js";
 import { addHelp } from "../common/help.js";
 import { type AgentFlags, addAgentFlags, readSettings, showAndCheck } from "./agent-flags.js";
 import { withDevDefaults } from "./dev-agent.js";
@@ -19,7 +20,7 @@ access to their stores. It ignores that variable with NODE_ENV=production, --lis
 --admin-allow-host, --seed, --store, --redis, --data-dir or --config.
 
 GOSSIP_KEYS or --keys-file encrypts the links between peers, but not the admin port; gossip keys generate
-makes a key.
+makes a key. Beyond loopback, an agent needs keys or certificates.
 
 With --tls-ca, --tls-cert and --tls-key all peers have to have a certificate, and the admin port speaks
 TLS too; gossip certs makes some. Actions through an admin port that listens elsewhere than on loopback
@@ -39,7 +40,10 @@ export function agentCommand(): Command {
     examples: [
       ["gossip agent --name a", "the first peer, on this machine only"],
       ["gossip agent --listen 127.0.0.1:0 --seed 127.0.0.1:7946 --admin none", "a second one"],
-      ["gossip agent --listen 0.0.0.0:7946 --seed 10.0.0.5", "for other machines"],
+      [
+        "gossip agent --listen 0.0.0.0:7946 --seed 10.0.0.5",
+        "for other machines, with GOSSIP_KEYS",
+      ],
       ["gossip agent --store carts --data-dir /var/lib/gossip", "holds a store, with a journal"],
       ["gossip agent --redis 127.0.0.1:6379", "serves Redis clients"],
       ["gossip agent --config /etc/gossip.yaml --check", "is the file right?"],
@@ -53,6 +57,10 @@ export function agentCommand(): Command {
 async function agent(flags: AgentFlags, texts: FlagTexts): Promise<void> {
   const { config, gathered } = await readSettings(flags, texts);
   const given = config === undefined ? withDevDefaults(gathered, process.env) : gathered;
+  const { listen, redis, stores } = given.settings;
+  const holdsKeys = redis !== undefined || Object.keys(stores).length > 0;
+  const isProduction = holdsKeys && process.env["NODE_ENV"] === "production";
+  setChecks(listen, process.env, { isEnabled: false, isProduction });
   if (flags.check === true) return await showAndCheck(given, flags);
   // Loaded lazily, so that client commands start without loading the peer.
   const { runAgent } = await import("./agent-run.js");

@@ -1,6 +1,6 @@
 // Checks an agent's settings without starting it, for `--check`.
 
-import { checkStart, Peer } from "gossip/internal/peer.js";
+import { checkStart, Peer, setChecks } from "gossip/internal/peer.js";
 import { resolveAdminOptions } from "../../admin/common/options.js";
 import { adminOptionsOf } from "./agent-parts.js";
 import { redisOptionsOf } from "./agent-redis.js";
@@ -20,7 +20,9 @@ export async function checkAgent(settings: FullSettings): Promise<void> {
   // Start a temporary peer to validate the configured handlers and topics, because only a running peer enforces all the
   // rules on their names and their number.
   const { limits, failureDetection } = options;
-  const peer = await Peer.start({ address: "127.0.0.1:0", limits, failureDetection });
+  const address = "127.0.0.1:0";
+  setChecks(address, {}, { isEnabled: false });
+  const peer = await Peer.start({ address, limits, failureDetection });
   try {
     for (const name of handlers) peer.handle(name, {}, () => {});
     for (const key of listeners) peer.topic(topicOf(key) ?? key).subscribe();

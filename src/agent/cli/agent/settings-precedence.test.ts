@@ -1,11 +1,16 @@
 import { expect, test } from "vitest";
-import { mistypedVariables } from "./settings-precedence.js";
+import { refuseMistypedVariables } from "./settings-precedence.js";
 
-test.each(["\ufeffGOSSIP_KEYS", "GOSSIP_KEYS ", "export GOSSIP_KEYS", "GOSSIP_\u200bKEYS"])(
-  "an agent prints one hint that it ignores the environment variable %j, whose name has stray characters",
+test.each(["\ufeffGOSSIP_KEYS", "export GOSSIP_KEYS", "GOSSIP_\u200bKEYS", "GOSSIP_KEY"])(
+  "an agent refuses the variable %j, unless GOSSIP_KEYS is set too",
   (name) => {
-    expect(mistypedVariables({ [name]: "secret", GOSSIP_NAME: "a" })).toEqual([
-      expect.stringContaining("GOSSIP_KEYS is ignored"),
-    ]);
+    expect(() => refuseMistypedVariables({ [name]: "secret" })).toThrow("GOSSIP_KEYS");
+    refuseMistypedVariables({ [name]: "secret", GOSSIP_KEYS: "secret" });
   },
 );
+
+test("an agent accepts the variables that Kubernetes sets for a service named gossip", () => {
+  const names = ["PORT", "SERVICE_HOST", "SERVICE_PORT", "PORT_7946_TCP", "PORT_7946_TCP_ADDR"];
+  const variables = Object.fromEntries(names.map((name) => [`GOSSIP_${name}`, "1"]));
+  expect(() => refuseMistypedVariables(variables)).not.toThrow();
+});

@@ -8,8 +8,8 @@ import {
   hasStrayCharacters,
   mostLike,
   parseSetting,
+  refuseStrayCharacters,
   resolveOptions,
-  strayCharacterHints,
   type Variables,
   variableOf,
 } from "gossip/internal/peer.js";
@@ -87,8 +87,9 @@ export function flagTextsOf(command: Command): FlagTexts {
   return texts;
 }
 
-/** Returns a hint for each unknown environment variable whose name resembles that of a setting. */
-export function mistypedVariables(variables: Variables): string[] {
+/** Refuses an unknown environment variable whose name resembles that of a setting, unless that variable is set too. */
+export function refuseMistypedVariables(variables: Variables): void {
+  refuseStrayCharacters(variables);
   const known = [
     ...SETTING_KEYS.map(variableOf),
     "GOSSIP_CONFIG",
@@ -100,12 +101,11 @@ export function mistypedVariables(variables: Variables): string[] {
   const others = Object.keys(variables).filter(
     (name) => name.startsWith(PREFIX) && !known.includes(name),
   );
-  const misspelt = others.flatMap((name) => {
-    if (hasStrayCharacters(name)) return [];
+  for (const name of others.filter((each) => variables[each] && !hasStrayCharacters(each))) {
     const likely = mostLike(name.slice(PREFIX.length), names);
-    return likely === undefined ? [] : [`${name} is not a setting: is it ${PREFIX}${likely}?`];
-  });
-  return [...strayCharacterHints(variables), ...misspelt];
+    if (likely !== undefined && !variables[`${PREFIX}${likely}`])
+      throw usage(`${name} is not a setting: is it ${PREFIX}${likely}?`);
+  }
 }
 
 /** Merges and validates all settings. Rejects with a usage error that names the flag, variable or line at fault. */

@@ -17,8 +17,8 @@ test.each([
   [[], false],
   [["store"], true],
   [["version", "version"], true],
-  [["no-keys"], true],
-  [["no-keys", "no-keys", "store"], false],
+  [["no-checks"], true],
+  [["no-checks", "no-checks", "store"], false],
   [["crash-loop", "store"], false],
 ])("with the findings %j at two members, gossip check waits: %s", (checks, waits) => {
   expect(maySettle({ findings: named(...checks), members: 2 })).toBe(waits);

@@ -15,7 +15,7 @@ import { showFindings, showSurvival } from "../output/diagnosis-text.js";
 const EXAMINATION_MS = 60_000;
 const PAUSE_MS = 500;
 /** The checks whose result depends only on how a process was started. */
-const FIXED_AT_START = ["no-keys", "no-seeds", "lost-signal", "no-checks", NO_SUCCESSOR_WAIT];
+const FIXED_AT_START = ["lost-signal", "no-checks", NO_SUCCESSOR_WAIT];
 
 export function checkCommand(): Command {
   const command = joiningCommand("check", 60_000, "how long to wait for a deploy to settle")

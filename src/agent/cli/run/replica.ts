@@ -1,7 +1,6 @@
 // The program of `gossip run`, as its agent sees it: it starts once the keys are ready, and again after a failure.
 
 import {
-  enableChecks,
   monotonicMs,
   Peer,
   type PeerOptions,
@@ -55,7 +54,6 @@ export class Replica implements Program {
   async startPeer(given: PeerOptions): Promise<Peer> {
     const { isDev, isTrial } = this.#setup;
     const options = { ...given, dev: isDev };
-    if (!isDev) enableChecks(options.address, process.env, { isQuiet: isTrial });
     try {
       return await Peer.start(options);
     } catch (error) {

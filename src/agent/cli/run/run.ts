@@ -1,7 +1,13 @@
 // `gossip run`: an agent with a Redis port, which also starts one program.
 
 import { Command } from "commander";
-import { GossipError, isDev, projectDataDir } from "gossip/internal/peer.js";
+import {
+  GossipError,
+  isDev,
+  isOnLoopback,
+  projectDataDir,
+  setChecks,
+} from "gossip/internal/peer.js";
 import {
   type AgentFlags,
   addAgentFlags,
@@ -72,9 +78,17 @@ async function run(words: readonly string[], flags: RunFlags, self: Command): Pr
   const isProduction = process.env["NODE_ENV"] === "production";
   const dev = !isProduction && isDev(process.env);
   const given = withRunDefaults(gathered, dev);
+  const isTrial = !isProduction && !DEPLOYMENT_KEYS.some((key) => given.origins.has(key));
+  const { listen } = given.settings;
+  // The program need not be Node's, so listening beyond loopback counts as production too.
+  const checks = {
+    isEnabled: true,
+    isQuiet: isTrial,
+    isProduction: isProduction || !isOnLoopback(listen),
+  };
+  if (!dev) setChecks(listen, process.env, checks);
   if (flags.check === true) return await showAndCheck(given, flags);
   if (!words[0]) throw usage("name the program to run, as in gossip run -- node server.js");
-  const isTrial = !isProduction && !DEPLOYMENT_KEYS.some((key) => given.origins.has(key));
   // A replica without settings falls back to a free port, so the peer on the default port may be another project's.
   if (isTrial && given.settings.oneOff)
     throw usage(
