@@ -183,14 +183,14 @@ export default {
       to: { path: "^dashboard/" },
     },
     {
-      name: "library-bundles-only-valibot",
+      name: "library-bundles-little",
       comment:
         "The build bundles every development dependency that the source imports. The agent may have " +
         "any; the library has to stay quick to import.",
       severity: "error",
       from: { path: "^src/(?!agent/)", pathNot: tests },
       to: {
-        pathNot: "(^|/)node_modules/valibot/",
+        pathNot: "(^|/)node_modules/(valibot|leven)/",
         dependencyTypes: ["npm-dev", "npm-no-pkg", "npm-unknown"],
         // An optional peer dependency is a development dependency too, to be there for the tests.
         dependencyTypesNot: ["npm-peer"],

@@ -1,8 +1,7 @@
 // Calls functions that the application supplies, and catches and counts their exceptions and rejections.
 
-import { thrownText } from "./core/thrown.js";
+import { loggedText, thrownText } from "./core/thrown.js";
 import { keepContext } from "./empty-context.js";
-import { loggedText } from "./input/refusals.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
 import { printable } from "./printable-text.js";
 

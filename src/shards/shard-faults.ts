@@ -3,7 +3,7 @@
 
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
 import { shownStoreName } from "../base/core/store-names.js";
-import { loggedText } from "../base/input/refusals.js";
+import { loggedText } from "../base/core/thrown.js";
 import type { Environment } from "../transport/host/environment.js";
 import type { GroupId } from "./core/shard-entries.js";
 

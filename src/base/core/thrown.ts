@@ -55,3 +55,15 @@ function attempt<T>(ask: () => T): T | undefined {
     return undefined;
   }
 }
+
+const SUMMARIES = new WeakMap<object, string>();
+
+/** Has `summary` logged in place of an error's message, which may quote an application's value. */
+export function logAs(error: Error, summary: string): void {
+  SUMMARIES.set(error, summary);
+}
+
+/** The text of an error for a log line or an error report, without an application's value. */
+export function loggedText(thrown: unknown): string {
+  return SUMMARIES.get(Object(thrown)) ?? thrownText(thrown);
+}

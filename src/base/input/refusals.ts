@@ -2,8 +2,10 @@
 // marked as handled, so without the warning, a call that nobody awaits would fail silently.
 
 import { GossipError, type GossipErrorCode, type GossipErrorOptions } from "../core/errors.js";
-import { thrownText } from "../core/thrown.js";
+import { logAs, loggedText } from "../core/thrown.js";
 import { type Logger, warnOnce } from "../logger.js";
+
+export { loggedText };
 
 const REFUSAL_CODES: readonly GossipErrorCode[] = [
   "INVALID_OPTION",
@@ -12,12 +14,6 @@ const REFUSAL_CODES: readonly GossipErrorCode[] = [
   "MAP_FULL",
   "STORE_FULL",
 ];
-
-/**
- * Maps an error whose message may quote an application value to a summary without the value. The summary is logged in
- * place of the message.
- */
-const SUMMARIES = new WeakMap<GossipError, string>();
 
 /**
  * Creates an INVALID_VALUE error whose message comes from a schema, a codec or JSON, and so may quote the value. Only
@@ -29,13 +25,8 @@ export function quotingError(
   options?: GossipErrorOptions,
 ): GossipError {
   const error = new GossipError("INVALID_VALUE", message, options);
-  SUMMARIES.set(error, `${summary} (the call's error has the details)`);
+  logAs(error, `${summary} (the call's error has the details)`);
   return error;
-}
-
-/** The text of an error for a log line or an error report, without an application's value. */
-export function loggedText(error: unknown): string {
-  return SUMMARIES.get(error as GossipError) ?? thrownText(error);
 }
 
 export function isRefusal(error: unknown): error is GossipError {
