@@ -3,7 +3,7 @@
 import { EventEmitter } from "node:events";
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
-import { thrownText } from "../base/core/thrown.js";
+import { loggedText } from "../base/core/thrown.js";
 import { isRefusal, warnOfRefusal } from "../base/input/refusals.js";
 import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
 import { setImmediate } from "../base/platform-timers.js";
@@ -445,7 +445,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
       const { logger } = peer;
       if (logger === SILENT_LOGGER) {
         if (isRefusal(error)) warnOfRefusal(logger, what, error);
-        else warnOnce(logger, `${what} failed: ${thrownText(error)}`, what);
+        else warnOnce(logger, `${what} failed: ${loggedText(error)}`, what);
       }
       return peer.callOut(what, () => Promise.reject(error));
     });

@@ -3,9 +3,9 @@
 
 import { kept } from "../../base/callbacks.js";
 import { GossipError, type GossipErrorCode } from "../../base/core/errors.js";
+import { loggedText } from "../../base/core/thrown.js";
 import { keepContext } from "../../base/empty-context.js";
 import { knownOptions } from "../../base/input/call-options.js";
-import { loggedText } from "../../base/input/refusals.js";
 import type { KeyFilter } from "../../base/values/state-values.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";

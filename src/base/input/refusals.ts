@@ -5,8 +5,6 @@ import { GossipError, type GossipErrorCode, type GossipErrorOptions } from "../c
 import { logAs, loggedText } from "../core/thrown.js";
 import { type Logger, warnOnce } from "../logger.js";
 
-export { loggedText };
-
 const REFUSAL_CODES: readonly GossipErrorCode[] = [
   "INVALID_OPTION",
   "INVALID_ADDRESS",
