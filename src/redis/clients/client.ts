@@ -24,6 +24,8 @@ import type { Transaction } from "./transaction.js";
 
 const BEFORE_PASSWORD = new Set(["auth", "hello", "quit", "reset"]);
 const SUBSCRIBING = /^[ps]?(un)?subscribe$/;
+/** This many changes of a client's subscriptions may overlap. */
+const MAX_CHANGES = 4_096;
 const WHILE_LISTENING = new Set(["ping", "quit", "reset"]);
 const NEVER_QUEUED = new Set(["multi", "exec", "discard", "watch", "quit", "reset"]);
 /** Clients probe for these newer commands, and expect Redis 7.0's error. That error does not count as a refusal. */
@@ -50,6 +52,8 @@ export class Client {
   #isHeld = false;
   /** A command that runs once the earlier ones have been answered. */
   #next: (() => Reply | Promise<Reply>) | undefined;
+  /** A request that waits until the changes of the subscriptions have been confirmed. */
+  #afterChanges: Words | Refusal | undefined;
 
   constructor(services: SharedServices<Client>, output: ClientOutput) {
     this.services = services;
@@ -69,12 +73,12 @@ export class Client {
 
   /** Whether {@link accept} may be called. */
   get isReady(): boolean {
-    return !this.#isHeld && !this.queue.isFull;
+    return !this.#isHeld && !this.queue.isFull && this.#afterChanges === undefined;
   }
 
   /** Whether every accepted command has been answered. */
   get isIdle(): boolean {
-    return !this.#isHeld && this.queue.isEmpty;
+    return !this.#isHeld && this.queue.isEmpty && !this.#subscriptions?.pendingCount;
   }
 
   /** The memory that the unanswered commands and a transaction hold. */
@@ -83,7 +87,9 @@ export class Client {
   }
 
   get subscriptions(): Subscriptions {
-    this.#subscriptions ??= new Subscriptions(this.services.channels, this);
+    this.#subscriptions ??= new Subscriptions(this.services.channels, this, () =>
+      this.#onConfirmed(),
+    );
     return this.#subscriptions;
   }
 
@@ -97,6 +103,11 @@ export class Client {
   }
 
   accept(request: Words | Refusal): void {
+    const changeCount = this.#subscriptions?.pendingCount ?? 0;
+    if (changeCount > 0 && (changeCount >= MAX_CHANGES || !namesChannels(request))) {
+      this.#afterChanges = request;
+      return;
+    }
     this.lastCommand = "NULL";
     try {
       if (request instanceof Refusal) throw request;
@@ -145,6 +156,7 @@ export class Client {
   abandon(): void {
     if (this.#next !== undefined || !this.queue.isEmpty) this.#isHeld = false;
     this.#next = undefined;
+    this.#afterChanges = undefined;
     this.transaction = undefined;
     this.queue.clear();
     this.queue.unblock(NOTHING);
@@ -153,6 +165,13 @@ export class Client {
   end(): void {
     this.services.clients.delete(this.id);
     this.reset().catch(() => {});
+  }
+
+  #onConfirmed(): void {
+    const request = this.#afterChanges;
+    this.#afterChanges = undefined;
+    if (request !== undefined) this.accept(request);
+    this.output.onProgress();
   }
 
   #onProgress(): void {
@@ -219,6 +238,12 @@ export class Client {
     const reason = error.message.replace(/^ERR /, "");
     this.reply(new ErrorReply(`EXECABORT Transaction discarded because of: ${reason}`));
   }
+}
+
+/** Whether a request changes subscriptions, and does not depend on the earlier changes. */
+function namesChannels(request: Words | Refusal): boolean {
+  if (request instanceof Refusal) return false;
+  return request.length > 1 && SUBSCRIBING.test(request[0]?.toLowerCase() ?? "");
 }
 
 function failUnknown(words: Words, name: string, containers: ReadonlySet<string>): never {

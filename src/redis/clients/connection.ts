@@ -13,6 +13,7 @@ import type { ClientOutput, SharedServices } from "./services.js";
 
 /** No command starts while this many bytes of replies are unsent. */
 const MAX_UNSENT_BYTES = 1_048_576;
+const JOINED_BYTES = 65_536;
 /** How far the input is read ahead of the commands. */
 const READ_AHEAD_BYTES = 256 * 1_024;
 
@@ -116,7 +117,7 @@ export class Connection implements ClientOutput {
     if (typeof frame === "string") {
       this.write(frame);
       // Many messages can arrive in one turn, so their memory must count before it ends.
-      if (this.#output.length > MAX_UNSENT_BYTES / 16) this.#flush();
+      if (this.#output.length > JOINED_BYTES) this.#flush();
       return;
     }
     this.#flush();
@@ -141,7 +142,10 @@ export class Connection implements ClientOutput {
 
   #flush(): void {
     if (this.#output === "") return;
-    if (this.#socket.writable) this.#socket.write(this.#output, "latin1");
+    // The socket would keep a text as the many small pieces that it was joined from, at several times its size.
+    const socket = this.#socket;
+    const chunk = socket.writableLength > 0 ? Buffer.from(this.#output, "latin1") : this.#output;
+    if (socket.writable) socket.write(chunk, "latin1");
     this.#output = "";
     this.#countBytes();
   }
@@ -149,7 +153,8 @@ export class Connection implements ClientOutput {
   #advance(): void {
     if (this.#stage === "ended") return;
     const [socket, client] = [this.#socket, this.#client];
-    this.#flush();
+    // Each waiting write takes memory of its own, so short ones are joined until the socket has drained.
+    if (!socket.writableNeedDrain || this.#output.length > JOINED_BYTES) this.#flush();
     client.queue.resume();
     const isStarved = this.#acceptCommands();
     if (this.isEnding && client.queue.isBlocked) {

@@ -1,4 +1,7 @@
 // The channels and patterns of one client.
+//
+// A change takes effect at its place in the primary's order, and is confirmed once all members count it. Changes
+// overlap, because some clients, such as Celery, subscribe to many results without waiting for a confirmation.
 
 import {
   type Channels,
@@ -7,9 +10,10 @@ import {
   type Listener,
   type SharedFrame,
 } from "../cluster/channels.js";
+import { failureOf } from "../cluster/primary-link.js";
 import { checkPattern } from "../core/commands/collections.js";
 import { detached } from "../core/packing.js";
-import { encodeReply, NOTHING, type Protocol, type Reply } from "../core/replies.js";
+import { encodeReply, type Protocol, Refusal } from "../core/replies.js";
 
 const PREFIXES = { channels: "", patterns: "p", sharded: "s" } as const;
 
@@ -19,8 +23,14 @@ interface Owner {
   readonly output: { push(frame: string | SharedFrame): void; destroy(): void };
   readonly services: {
     readonly follower: { catchUp(): Promise<void> };
-    readonly figures: { warnOnce(message: string): void };
+    readonly figures: { warnOnce(message: string): void; onRefusal(refusal: Refusal): void };
   };
+}
+
+/** A change's replies, and then the messages that have arrived before the next change. */
+interface Section {
+  readonly frames: (string | SharedFrame)[];
+  isConfirmed: boolean;
 }
 
 export class Subscriptions implements Listener {
@@ -29,14 +39,17 @@ export class Subscriptions implements Listener {
     patterns: new Set(),
     sharded: new Set(),
   };
+  /** The number of changes whose replies have not been sent. */
+  pendingCount = 0;
   readonly #channels: Channels;
   readonly #client: Owner;
-  /** The messages that have arrived while a subscription was not yet confirmed to the client. */
-  #early: (string | SharedFrame)[] | undefined;
+  readonly #onConfirmed: () => void;
+  readonly #unsent: Section[] = [];
 
-  constructor(channels: Channels, client: Owner) {
+  constructor(channels: Channels, client: Owner, onConfirmed: () => void) {
     this.#channels = channels;
     this.#client = client;
+    this.#onConfirmed = onConfirmed;
   }
 
   get protocol(): Protocol {
@@ -49,8 +62,9 @@ export class Subscriptions implements Listener {
   }
 
   push(frame: string | SharedFrame): void {
-    if (this.#early === undefined) this.#client.output.push(frame);
-    else this.#early.push(frame);
+    const section = this.#unsent.at(-1);
+    if (section === undefined) this.#client.output.push(frame);
+    else section.frames.push(frame);
   }
 
   onMissed(): void {
@@ -60,73 +74,83 @@ export class Subscriptions implements Listener {
     this.#client.output.destroy();
   }
 
-  /**
-   * The client gets no message from before this call, and every message from the moment at which any member counts the
-   * subscription.
-   */
-  async subscribe(kind: Kind, names: readonly string[]): Promise<Reply> {
-    if (kind === "patterns") for (const name of names) checkPattern(name);
-    const channels = this.#channels;
-    const added = [...new Set(names)].filter((name) => !this.names[kind].has(name));
-    const early: (string | SharedFrame)[] = [];
-    channels.pendingCount += 1;
-    try {
-      await this.#client.services.follower.catchUp();
-      this.#early = early;
-      for (const name of added) channels.add(this, kind, name);
-      await channels.announce(kind, added, 1).catch((error) => this.#undo(kind, added, error));
-      for (const name of names) {
+  subscribe(kind: Kind, names: readonly string[]): void {
+    this.#change(kind, names, (failure) => {
+      if (failure !== undefined) throw failure;
+      if (kind === "patterns") for (const name of names) checkPattern(name);
+      return names.map((name) => {
         this.names[kind].add(detached(name));
-        this.#confirm(kind, "subscribe", name);
-      }
-    } finally {
-      channels.pendingCount -= 1;
-      this.#early = undefined;
-      for (const frame of early) this.push(frame);
-    }
-    return NOTHING;
+        this.#channels.add(this, kind, name);
+        return this.#confirmation(kind, "subscribe", name);
+      });
+    });
   }
 
-  /** Confirms the end of the subscriptions after the messages that were published before. */
-  async unsubscribe(kind: Kind, given: readonly string[]): Promise<Reply> {
+  /** It succeeds even without a primary. */
+  unsubscribe(kind: Kind, given: readonly string[]): void {
     const names = given.length > 0 ? given : [...this.names[kind]];
-    await this.#end(
-      kind,
-      [...new Set(names)].filter((name) => this.names[kind].has(name)),
-    );
-    for (const name of names.length > 0 ? names : [null]) {
-      if (name !== null) this.names[kind].delete(name);
-      this.#confirm(kind, "unsubscribe", name);
-    }
-    return NOTHING;
+    this.#change(kind, names, () => {
+      if (names.length === 0) return [this.#confirmation(kind, "unsubscribe", null)];
+      return names.map((name) => {
+        this.#remove(kind, name);
+        return this.#confirmation(kind, "unsubscribe", name);
+      });
+    });
   }
 
   async close(): Promise<void> {
-    const ends = KINDS.map((kind) => this.#end(kind, [...this.names[kind]]));
-    for (const kind of KINDS) this.names[kind].clear();
-    await Promise.all(ends);
+    const ends = KINDS.filter((kind) => this.names[kind].size > 0).map((kind) => {
+      const names = [...this.names[kind]];
+      for (const name of names) this.#remove(kind, name);
+      return this.#channels.announce(kind, names);
+    });
+    await Promise.allSettled(ends);
   }
 
-  async #end(kind: Kind, names: readonly string[]): Promise<void> {
-    if (names.length === 0) return;
+  /** Calls `apply` after the earlier messages have been delivered, and after the earlier changes. */
+  #change(kind: Kind, names: readonly string[], apply: (failure: unknown) => string[]): void {
+    const { services, output } = this.#client;
+    const begin = (failure?: unknown): void => {
+      this.#channels.pendingCount -= 1;
+      const section = { frames: this.#repliesOf(() => apply(failure)), isConfirmed: false };
+      this.#unsent.push(section);
+      void this.#channels
+        .announce(kind, names)
+        .catch(() => output.destroy())
+        .then(() => this.#confirm(section));
+    };
+    this.pendingCount += 1;
+    this.#channels.pendingCount += 1;
+    services.follower.catchUp().then(() => begin(), begin);
+  }
+
+  #repliesOf(apply: () => string[]): string[] {
     try {
-      await this.#channels.announce(kind, names, -1);
-      await this.#client.services.follower.catchUp();
-    } catch {
-      // The subscription ends all the same.
+      return apply();
+    } catch (error) {
+      if (error instanceof Refusal) this.#client.services.figures.onRefusal(error);
+      return [encodeReply(failureOf(error), this.protocol)];
     }
-    for (const name of names) this.#channels.remove(this, kind, name);
   }
 
-  async #undo(kind: Kind, names: readonly string[], error: unknown): Promise<never> {
-    await this.#end(kind, names);
-    throw error;
+  #confirm(section: Section): void {
+    section.isConfirmed = true;
+    while (this.#unsent[0]?.isConfirmed) {
+      for (const frame of this.#unsent.shift()?.frames ?? []) this.#client.output.push(frame);
+      this.pendingCount -= 1;
+    }
+    this.#onConfirmed();
   }
 
-  #confirm(kind: Kind, action: string, name: string | null): void {
+  #remove(kind: Kind, name: string): void {
+    this.names[kind].delete(name);
+    this.#channels.remove(this, kind, name);
+  }
+
+  #confirmation(kind: Kind, action: string, name: string | null): string {
     const { channels, patterns, sharded } = this.names;
     const count = kind === "sharded" ? sharded.size : channels.size + patterns.size;
     const items = [PREFIXES[kind] + action, name, count];
-    this.#client.output.push(encodeReply({ type: "push", items }, this.protocol));
+    return encodeReply({ type: "push", items }, this.protocol);
   }
 }

@@ -50,8 +50,6 @@ export class SharedFrame {
 
 interface Audience {
   readonly listeners: Set<Listener>;
-  /** The number of subscriptions that the other members should count. */
-  count: number;
   readonly test: ((channel: string) => boolean) | undefined;
 }
 
@@ -116,7 +114,7 @@ export class Channels {
     const audiences = this.#audiences[kind];
     const known = audiences.get(name);
     const test = kind === "patterns" && known === undefined ? globTest(name) : undefined;
-    const audience = known ?? { listeners: new Set(), count: 0, test };
+    const audience = known ?? { listeners: new Set(), test };
     audience.listeners.add(listener);
     if (known === undefined) audiences.set(detached(name), audience);
   }
@@ -127,13 +125,12 @@ export class Channels {
     if (audience?.listeners.size === 0) this.#audiences[kind].delete(name);
   }
 
-  /** Changes the number of subscriptions of each name, which must have a listener, and waits until all members know. */
-  announce(kind: Kind, names: readonly string[], change: 1 | -1): Promise<void> {
+  /** Tells all members how many listeners each name has now, and waits until they know. */
+  announce(kind: Kind, names: readonly string[]): Promise<void> {
     const counts = new Map<string, number>();
     for (const name of names) {
-      const audience = this.#audiences[kind].get(name) as Audience;
-      audience.count += change;
-      counts.set(detached(hubKeyOf(kind, name)), audience.count);
+      const count = this.#audiences[kind].get(name)?.listeners.size ?? 0;
+      counts.set(detached(hubKeyOf(kind, name)), count);
     }
     return this.#hub.setCounts(
       this.#subscriber,

@@ -6,7 +6,7 @@ import type { Question } from "../cluster/agent-roster.js";
 import type { Kind } from "../cluster/channels.js";
 import { UNIT } from "../core/batch-format.js";
 import { patternTest } from "../core/commands/collections.js";
-import { fail, type Reply } from "../core/replies.js";
+import { fail, NOTHING, type Reply } from "../core/replies.js";
 import { type AgentCommands, inTurn, type Services } from "./agent-command.js";
 
 type Command = AgentCommands[string];
@@ -18,10 +18,10 @@ export function answerMessageQuestions({ roster, channels }: Services): void {
 }
 
 function subscribing(kind: Kind): Command {
-  return inTurn(-2, async (client, names) => {
-    const reply = await client.subscriptions.subscribe(kind, names);
-    await warnOfSilence(client, names);
-    return reply;
+  return inTurn(-2, (client, names) => {
+    void warnOfSilence(client, names);
+    client.subscriptions.subscribe(kind, names);
+    return NOTHING;
   });
 }
 
@@ -38,7 +38,10 @@ async function warnOfSilence({ services }: Client, names: Words): Promise<void> 
 }
 
 function unsubscribing(kind: Kind): Command {
-  return inTurn(-1, (client, names) => client.subscriptions.unsubscribe(kind, names));
+  return inTurn(-1, (client, names) => {
+    client.subscriptions.unsubscribe(kind, names);
+    return NOTHING;
+  });
 }
 
 async function namesOf({ roster, channels }: Services, kind: Kind): Promise<string[]> {

@@ -121,6 +121,22 @@ test.each([
   },
 );
 
+test("subscriptions that are not awaited take effect before a task that was sent after them is answered", async () => {
+  const { sim, run, connect, primary } = await startAgents(3);
+  const [member] = otherThan(sim, primary());
+  const [listener, producer, worker] = [connect(member), connect(member), connect(primary())];
+  const changes = range(100).flatMap((task) => [`SUBSCRIBE ${task}`, `UNSUBSCRIBE ${task - 1}`]);
+  const confirmed = listener.call(...changes, "PING");
+  await run(producer.call("LPUSH tasks 99").then(() => worker.call("PUBLISH 99 done")));
+  const replies = await run(confirmed);
+  expect(replies.slice(-2)).toEqual([
+    ["*", "$unsubscribe", "$98", ":1"],
+    ["*", "$pong", "$"],
+  ]);
+  await sim.runForAsync(100);
+  expect(listener.pushed).toEqual(["99 done"]);
+});
+
 test("a key's expiry is announced once and on time, also by the next primary", async () => {
   const { sim, run, connect, primary } = await startAgents(3, { notifications: "Ex" });
   const holder = primary();
