@@ -230,3 +230,16 @@ test("inline commands are split as in Redis", async () => {
     expect(await pair[0].next(), line).toEqual(await pair[1].next());
   }
 });
+
+test("COMMAND gives each command's arity and the positions of its keys", async () => {
+  const pair = await (await startBoth(2)).connect();
+  const [ours, theirs] = await Promise.all(
+    pair.map(async (client) => {
+      const [, ...entries] = await client.call("COMMAND", "INFO", ...COMMANDS.keys());
+      return entries.map((entry) =>
+        [entry.length, entry[1], entry[2], ...entry.slice(4, 7)].join(),
+      );
+    }),
+  );
+  expect(ours).toEqual(theirs);
+});

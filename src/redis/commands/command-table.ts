@@ -11,16 +11,18 @@ import type { Reply } from "../core/replies.js";
 import { type AgentCommand, type AgentCommands, atOnce } from "./agent-command.js";
 import { CLIENT_COMMANDS } from "./clients.js";
 import { CONNECTION_COMMANDS } from "./connection.js";
+import { descriptionOf } from "./descriptions.js";
 import { MESSAGE_COMMANDS } from "./messages.js";
 import { SERVER_COMMANDS } from "./server.js";
 import { TRANSACTION_COMMANDS } from "./transactions.js";
 
-/** Describes commands only by their names and arities. */
 function describe(names: Words): Reply {
   return (names.length > 0 ? names : NAMES).map((given) => {
     const name = given.toLowerCase();
-    const arity = COMMANDS.get(name)?.arity ?? (CONTAINERS.has(name) ? -2 : undefined);
-    return arity === undefined ? null : [name, arity, { type: "set", items: [] }, 0, 0, 0];
+    const command = COMMANDS.get(name) ?? (CONTAINERS.has(name) ? { name, arity: -2 } : undefined);
+    const subcommands = [...COMMANDS.values()].filter((each) => each.name.startsWith(`${name}|`));
+    const described = subcommands.map((each) => descriptionOf(each));
+    return command === undefined ? null : descriptionOf(command, described);
   });
 }
 
