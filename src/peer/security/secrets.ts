@@ -18,6 +18,7 @@ const SHARED_KEY = /[\w+/-]{43}=/g;
  * or an absolute path that is shorter than any token.
  */
 const PATH = /^(?:.{1,255}\.[a-z]{2,5}|\/.{0,14})$/;
+const URL_CREDENTIALS = /(?<=:\/\/).*(?=@)/;
 /**
  * The size limit for a file that holds certificates, keys or a token. It is generous, since such files are only a few
  * kilobytes long.
@@ -26,7 +27,7 @@ const MAX_FILE_BYTES = 1_048_576;
 
 /** Returns `text`, the printed value of `option`, with anything that may be a secret replaced by "[hidden]". */
 export function shownValue(option: string, text: string): string {
-  if (!SECRET_OPTION.test(option)) return withoutPrivateKey(text);
+  if (!SECRET_OPTION.test(option)) return withoutPrivateKey(text).replace(URL_CREDENTIALS, HIDDEN);
   return /^(?:null|undefined|true|false|Object|Array|"")$/.test(text) ? text : HIDDEN;
 }
 

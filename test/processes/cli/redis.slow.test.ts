@@ -73,3 +73,17 @@ test("an agent reads the password and store options from its config, and exits i
   agent.signal("SIGTERM");
   expect(await agent.ended()).toBe(0);
 });
+
+test.each([
+  ["a switch as the address", "none", "secret", /or be left out/],
+  ["a URL as the address", "redis://:secret@127.0.0.1:6379", "secret", /:\/\/\[hidden\]@127/],
+  ["a second line in the password file", "127.0.0.1:0", "secret\nolder\n", /more than one line/],
+])("%s is refused, and no password is printed", async (_, address, password, message) => {
+  const file = join(testFolder(), "password");
+  writeFileSync(file, password);
+  const flags = ["--redis", address, "--redis-password-file", file];
+  const { code, stderr } = await gossip(["agent", "--check", ...flags]);
+  expect(code).not.toBe(0);
+  expect(stderr).toMatch(message);
+  expect(stderr).not.toContain("secret");
+});

@@ -3,6 +3,7 @@
 import { GossipError, kept, type Peer } from "gossip/internal/peer.js";
 import type { RedisOptions } from "gossip/internal/redis.js";
 import type { Logger as PinoLogger } from "pino";
+import { CommandFailed } from "../common/command-failed.js";
 import { readText } from "../common/file-text.js";
 import type { FullSettings } from "./agent-settings.js";
 
@@ -21,12 +22,19 @@ export async function redisOptionsOf(settings: FullSettings): Promise<RedisOptio
   const { redis: address, redisPasswordFile: path } = settings;
   if (address === undefined) return undefined;
   const { checkRedisOptions, REDIS_STORE } = await import("gossip/internal/redis.js");
-  const text = path && (await readText(path, "name a file with the password in it"));
+  const password = path && (await readPassword(path));
   const store = settings.stores[REDIS_STORE];
   const notifications = settings.redisNotifications;
-  const options = { address, password: text?.trim(), store, notifications, enginePath: LUA_ENGINE };
+  const options = { address, password, store, notifications, enginePath: LUA_ENGINE };
   checkRedisOptions(options);
   return options;
+}
+
+async function readPassword(path: string): Promise<string> {
+  const password = (await readText(path, "name a file with the password in it")).trim();
+  if (/[\r\n]/.test(password))
+    throw new CommandFailed(`${path} has more than one line: leave only the password in it`);
+  return password;
 }
 
 /** Fails if the port is taken. Call it before the peer starts, so that no member sees a peer that cannot serve. */

@@ -26,6 +26,7 @@ import { LOG_FORMATS, LOG_LEVELS } from "./log-choices.js";
 import { STORES_SETTING } from "./store-settings.js";
 
 const DEFAULT_REDIS_PORT = 6379;
+const SWITCH_AS_HOST = /^(none|off|false|no|on|true|yes):/i;
 
 const ADMIN = {
   clean: (address: string) =>
@@ -36,8 +37,9 @@ const ADMIN = {
 };
 const REDIS = {
   clean: (address: string) => typedAddress(address, DEFAULT_REDIS_PORT),
-  isRight: (address: string) => parseListenAddress(address) !== undefined,
-  message: "must be a host:port to listen on, like 127.0.0.1:6379",
+  isRight: (address: string) =>
+    !SWITCH_AS_HOST.test(address) && parseListenAddress(address) !== undefined,
+  message: "must be a host:port to listen on, like 127.0.0.1:6379, or be left out",
   hint: (address: string) => bracketsHint(address, DEFAULT_REDIS_PORT),
 };
 const HTTP = {
