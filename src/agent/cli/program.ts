@@ -31,6 +31,7 @@ import { versionCommand } from "./commands/version.js";
 import { addHelp } from "./common/help.js";
 import { rootCommand } from "./common/root-command.js";
 import { demoCommand } from "./demo/demo.js";
+import { redisCommand } from "./redis/redis.js";
 import { runCommand } from "./run/run.js";
 import { simulateCommand } from "./simulate/simulate.js";
 
@@ -51,7 +52,13 @@ export function program(): Command {
       readyCommand(),
     ],
     "Cluster commands:": [membersCommand(), forgetCommand(), ownerCommand(), shardsCommand()],
-    "Data commands:": [storesCommand(), storeCommand(), mapCommand(), presenceCommand()],
+    "Data commands:": [
+      storesCommand(),
+      storeCommand(),
+      redisCommand(),
+      mapCommand(),
+      presenceCommand(),
+    ],
     "Message commands:": [
       requestCommand(),
       requestAnyCommand(),

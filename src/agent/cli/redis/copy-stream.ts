@@ -1,0 +1,70 @@
+// Copies a Redis stream with its counters, groups, consumers and pending entries.
+
+import type { Redis } from "ioredis";
+
+const AT_ONCE = 200;
+
+type Word = Buffer | string;
+type Fields = ReadonlyMap<string, Word | null>;
+
+export async function copyStream(from: Redis, to: Redis, key: Buffer): Promise<void> {
+  // This creates a stream that may stay empty.
+  await to.call("XGROUP", "CREATE", key, "copy", "0", "MKSTREAM");
+  await to.call("XGROUP", "DESTROY", key, "copy");
+  const read = (start: string): Promise<unknown> =>
+    from.callBuffer("XRANGE", key, start, "+", "COUNT", AT_ONCE);
+  for await (const entries of pagesOf<[Buffer, Buffer[]]>(read))
+    await Promise.all(entries.map(([id, fields]) => to.call("XADD", [key, id, ...fields])));
+  const stream = fieldsOf(await from.callBuffer("XINFO", "STREAM", key));
+  await to.call("XSETID", [
+    key,
+    stream.get("last-generated-id") ?? "0-0",
+    ...optionOf("ENTRIESADDED", stream.get("entries-added")),
+    ...optionOf("MAXDELETEDID", stream.get("max-deleted-entry-id")),
+  ]);
+  for (const group of (await from.callBuffer("XINFO", "GROUPS", key)) as unknown[])
+    await copyGroup(from, to, key, fieldsOf(group));
+}
+
+/** XCLAIM drops a pending entry that has been deleted from the stream, as it would at the source. */
+async function copyGroup(from: Redis, to: Redis, key: Buffer, group: Fields): Promise<void> {
+  const name = group.get("name") ?? "";
+  const position = group.get("last-delivered-id") ?? "0";
+  const count = optionOf("ENTRIESREAD", group.get("entries-read"));
+  await to.call("XGROUP", ["CREATE", key, name, position, ...count]);
+  for (const consumer of (await from.callBuffer("XINFO", "CONSUMERS", key, name)) as unknown[])
+    await to.call("XGROUP", "CREATECONSUMER", key, name, fieldsOf(consumer).get("name") ?? "");
+  const read = (start: string): Promise<unknown> =>
+    from.callBuffer("XPENDING", key, name, start, "+", AT_ONCE);
+  for await (const pending of pagesOf<[Buffer, Buffer, Word, Word]>(read)) {
+    const claims = pending.map(([id, consumer, idleMs, deliveries]) => {
+      const options = ["IDLE", idleMs, "RETRYCOUNT", deliveries, "FORCE", "JUSTID"];
+      return to.call("XCLAIM", [key, name, consumer, "0", id, ...options]);
+    });
+    await Promise.all(claims);
+  }
+}
+
+/** Yields the pages of a range whose rows begin with an entry's id. */
+async function* pagesOf<Row extends readonly [Buffer, ...unknown[]]>(
+  read: (start: string) => Promise<unknown>,
+): AsyncGenerator<Row[]> {
+  for (let start = "-"; ; ) {
+    const rows = (await read(start)) as Row[];
+    yield rows;
+    if (rows.length < AT_ONCE) return;
+    start = `(${rows.at(-1)?.[0]}`;
+  }
+}
+
+function fieldsOf(reply: unknown): Fields {
+  const items = reply as (Word | null)[];
+  const fields = new Map<string, Word | null>();
+  for (let at = 0; at < items.length; at += 2) fields.set(String(items[at]), items[at + 1] ?? null);
+  return fields;
+}
+
+/** Servers before Redis 7.0 lack some fields. */
+function optionOf(name: string, value: Word | null | undefined): Word[] {
+  return value === null || value === undefined ? [] : [name, value];
+}
