@@ -259,6 +259,7 @@ export const SETTING_OF_OPTION: Readonly<Record<string, SettingKey>> = {
   minMembers: "minMembers",
   aloneAfterMs: "aloneAfter",
   gracePeriodMs: "gracePeriod",
+  successorWaitMs: "successorWait",
   ownerId: "ownerId",
   memoryLimitBytes: "memoryLimitBytes",
   limits: "limits",
