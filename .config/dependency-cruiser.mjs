@@ -39,6 +39,8 @@ const ORDER = {
 const FOR_ADAPTERS = [
   // The internal interface to a peer.
   "peer/adapter-host",
+  // The schedule of a shutdown, to which the adapters add their servers.
+  "peer/(shutdown|process-end)",
   // Modules that declare the public API.
   "peer/(peer|shared-peer|options/options|members/list-watchers|discovery/kubernetes-pods)",
   "membership/(member-filter|member-map|core/table/member|core/table/availability)",

@@ -50,7 +50,7 @@ const STAND_IN_WITNESSES = WITNESSES + 2;
  */
 export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}): RunCoordinator {
   refusePromise("runCoordinator", peer);
-  const { where } = withWhere("runCoordinator", options, ["where"], peer.logger);
+  const { where } = withWhere("runCoordinator", options, ["where"]);
   const witness = Witness.of(peer);
   const lineOf = (job: string): string[] =>
     peer.owners(job, { count: STAND_IN_WITNESSES, where }).map(({ address }) => address);

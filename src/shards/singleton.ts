@@ -74,15 +74,13 @@ export function startSingleton(
   work: SingletonFunction,
   options: SingletonOptions,
 ): Singleton {
-  const { logger } = groups.context;
   const group = groups.groupOf("singleton", name);
   checkFunction("a singleton's second argument", work);
-  const { lease, timeoutMs = DEFAULT_TIMEOUT_MS } = knownOptions(
-    "singleton",
-    options,
-    ["lease", "timeoutMs", "onError"],
-    logger,
-  );
+  const { lease, timeoutMs = DEFAULT_TIMEOUT_MS } = knownOptions("singleton", options, [
+    "lease",
+    "timeoutMs",
+    "onError",
+  ]);
   if (lease !== undefined) checkedLease(lease);
   const { address, environment } = groups.context;
   const run = keepContext(work);

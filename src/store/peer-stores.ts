@@ -103,10 +103,9 @@ export class PeerStores implements Feature {
         throw invalidOption(`${fault}: set GOSSIP_DATA_DIR, or remove journal`);
       warnOnce(logger, fault);
     }
-    if (earlier?.role === "caller" && isHolding)
-      warnOnce(
-        logger,
-        `${subject} was opened with hold: false, and now without it, so this member becomes a holder: pass hold: false wherever this process opens the store`,
+    if (earlier?.role === "caller" && isHolding && options.hold === undefined)
+      throw invalidOption(
+        `${subject} was opened with hold: false: pass that wherever this process opens the store, or hold: true to become a holder`,
       );
     const member = earlier ?? this.table.add(name, shardCount);
     if (onError !== undefined) member.faults.setListener(onError);

@@ -37,7 +37,6 @@ export function knownOptions<Options extends object>(
   call: string,
   options: Options,
   names: readonly string[],
-  _logger?: unknown,
 ): Options {
   // A falsy value, such as the result of `condition && { … }`, is a legitimate way to pass no options.
   if (!options) return options;

@@ -219,16 +219,6 @@ test("a store's `clear` rejects a misspelt `prefix` option, and logs no addition
   expect(warnings.join()).not.toContain("ignores");
 });
 
-test("opening a store again without `hold: false` logs one warning that the member becomes a holder", () => {
-  const warnings = [];
-  const logger = { ...SILENT_LOGGER, warn: (_, message) => warnings.push(message) };
-  const { peer } = new Simulator({ seed: 1, peers: 1, options: { logger } }).peer(0);
-  for (const hold of [false, false]) peer.store("s", { hold });
-  expect(warnings).toEqual([]);
-  for (const hold of [undefined, true]) peer.store("s", { hold });
-  expect(warnings).toEqual([expect.stringContaining("so this member becomes a holder")]);
-});
-
 testEach({
   quick: [
     [2, 1],

@@ -23,10 +23,7 @@ test.each([
   },
 );
 
-test.each([
-  [[false, true], true],
-  [[false, false], false],
-  [[true, true], false],
-])("a store that is opened with hold %j warns that it becomes a holder: %s", (holds, warns) => {
-  expect(warningsOf(holds.map((hold) => ({ hold }))).includes("becomes a holder")).toBe(warns);
+test("a caller becomes a holder only if it opens the store again with hold: true", () => {
+  expect(() => warningsOf([{ hold: false }, {}])).toThrow("was opened with hold: false");
+  expect(warningsOf([{ hold: false }, { hold: false }, { hold: true }, {}])).not.toContain("hold");
 });
