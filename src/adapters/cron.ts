@@ -1,6 +1,7 @@
 // `gossip/cron`: runs each scheduled job on one member, with node-cron or a similar scheduler.
 
 import { type MemberFilter, withWhere } from "../membership/member-filter.js";
+import { AdapterHost } from "../peer/adapter-host.js";
 import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";
 import {
@@ -42,7 +43,7 @@ const STAND_IN_WITNESSES = WITNESSES + 2;
  * Returns a coordinator that runs each job on the member that owns the job's name. Before each execution, the owner
  * requests permission from the next two members in ownership order, so that no execution happens twice while the job
  * moves to another member. Those two members stand in for an owner that is still starting, or that evidently lacks
- * the job. In a network split, each side runs the job. An execution is lost if it is due while the job's
+ * the job. In a network split, only the larger side runs the job. An execution is lost if it is due while the job's
  * owner is dead. A job that must run exactly once needs a lock.
  *
  * @throws `GossipError` INVALID_OPTION with `failureDetection: "immediate"`, which does not support requests; STOPPED
@@ -55,41 +56,47 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
   const lineOf = (job: string): string[] =>
     peer.owners(job, { count: STAND_IN_WITNESSES, where }).map(({ address }) => address);
   const checks = new OwnerChecks(peer, (job) => lineOf(job)[0]);
+  const side = new AdapterHost(peer).voteOnJobs();
+  const claimRun = (key: string): boolean | Promise<boolean> => {
+    const job = jobOf(key);
+    const line = lineOf(job);
+    const [owner] = line;
+    if (owner === undefined) return false;
+    const isOwner = owner === peer.address;
+    if (!isOwner) checks.onSkipped(job, owner);
+    // A key without a due time does not identify one execution of the job, so it cannot be claimed.
+    if (job === key) return isOwner;
+    const run = Buffer.from(key);
+    const witnesses = line.slice(0, WITNESSES);
+    if (isOwner) {
+      // Stand-ins rely on the owner's own record, so it must not depend on a request, which fails under overload.
+      const claim = (): boolean | Promise<boolean> =>
+        witness?.grant(run, owner) !== false && claimAsOwner(peer, run, witnesses);
+      if (witness?.takeEarlyRun?.(job) !== true) return claim();
+      // A stand-in ran this job recently. If the stand-ins share this due time, they claim this run during the wait.
+      // Otherwise their earlier run replaces it. The owner skips the run in both cases, and claims it only to show
+      // the stand-ins that it has the job.
+      return staysOpen(peer, PROBED_WITHIN_MS)
+        .then((isOpen) => isOpen && claim())
+        .then(() => false);
+    }
+    const isNeeded = (): boolean => witness?.needsStandIn(run, owner) === true;
+    const mayStandIn = witnesses.includes(peer.address) && isNeeded();
+    const isOverdue = witness?.noteDue?.(run, owner, mayStandIn) ?? true;
+    if (!mayStandIn) return false;
+    return claimAsStandIn(peer, run, line, {
+      isNeeded,
+      isOverdue,
+      onOwnerLacksJob: () => checks.onOwnerLacksJob(job, owner),
+      onLeftToOwner: () =>
+        checks.onLeftToOwner(job, owner, () => witness?.awaitsOwner?.(run) ?? isNeeded()),
+    });
+  };
   return {
     shouldRun: (key) => {
-      const job = jobOf(key);
-      const line = lineOf(job);
-      const [owner] = line;
-      if (owner === undefined) return false;
-      const isOwner = owner === peer.address;
-      if (!isOwner) checks.onSkipped(job, owner);
-      // A key without a due time does not identify one execution of the job, so it cannot be claimed.
-      if (job === key) return isOwner;
-      const run = Buffer.from(key);
-      const witnesses = line.slice(0, WITNESSES);
-      if (isOwner) {
-        // Stand-ins rely on the owner's own record, so it must not depend on a request, which fails under overload.
-        const claim = (): boolean | Promise<boolean> =>
-          witness?.grant(run, owner) !== false && claimAsOwner(peer, run, witnesses);
-        if (witness?.takeEarlyRun?.(job) !== true) return claim();
-        // A stand-in ran this job recently. If the stand-ins share this due time, they claim this run during the wait.
-        // Otherwise their earlier run replaces it. The owner skips the run in both cases, and claims it only to show
-        // the stand-ins that it has the job.
-        return staysOpen(peer, PROBED_WITHIN_MS)
-          .then((isOpen) => isOpen && claim())
-          .then(() => false);
-      }
-      const isNeeded = (): boolean => witness?.needsStandIn(run, owner) === true;
-      const mayStandIn = witnesses.includes(peer.address) && isNeeded();
-      const isOverdue = witness?.noteDue?.(run, owner, mayStandIn) ?? true;
-      if (!mayStandIn) return false;
-      return claimAsStandIn(peer, run, line, {
-        isNeeded,
-        isOverdue,
-        onOwnerLacksJob: () => checks.onOwnerLacksJob(job, owner),
-        onLeftToOwner: () =>
-          checks.onLeftToOwner(job, owner, () => witness?.awaitsOwner?.(run) ?? isNeeded()),
-      });
+      const mayRun = side.goesOn && claimRun(key);
+      // A claim skips the witnesses that do not answer, so a split may have shown itself by the time it ends.
+      return typeof mayRun === "boolean" ? mayRun : mayRun.then((isWon) => isWon && side.goesOn);
     },
   };
 }

@@ -39,7 +39,10 @@ export type HealthHandler = (
   next?: () => void,
 ) => void;
 
-/** Returns whether the peer takes work: it is part of the cluster, ready, serving and not cordoned. */
+/**
+ * Returns whether the peer takes work: it is part of the cluster, ready, serving and not cordoned, and no split has
+ * stopped a store or a shard set that it uses.
+ */
 export function readinessOf(peer: Peer): Readiness {
   const { isJoined, isCutOff, stage, reason } = peer.health();
   // A peer that has lost contact with all other members stays ready, because it may be the only survivor. A peer that
@@ -48,6 +51,8 @@ export function readinessOf(peer: Peer): Readiness {
   const isSurvivor = isCutOff === true && (stage === "agreed" || new AdapterHost(peer).hasJoined);
   if (!isJoined && !isSurvivor)
     return { isReady: false, reason: reason ?? "it is not part of a cluster" };
+  const { splitFault } = new AdapterHost(peer);
+  if (splitFault !== undefined) return { isReady: false, reason: splitFault };
   const own = peer.members().get(peer.address);
   if (own === undefined || isTakingWork(own)) return { isReady: true };
   const state = own.phase === "ready" ? own.health : own.phase;

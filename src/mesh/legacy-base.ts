@@ -21,6 +21,7 @@ export const LEGACY_BASE: MeshBase = {
     statusOf: () => "legacy",
     generation: () => 0,
     generationOf: () => 0,
+    endedGenerationOf: () => 0,
     capabilitiesOf: () => 0,
     liveMembers: () => NO_MEMBERS,
     overlay: () => NO_MEMBERS,

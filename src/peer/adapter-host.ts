@@ -89,6 +89,16 @@ export class AdapterHost {
     this.#runtime.features.shards.report(error, onError);
   }
 
+  /** Why calls to a store or to shards fail at this peer, if it is on the smaller side of a split. */
+  get splitFault(): string | undefined {
+    return this.#runtime.features.shards.splits.whyUnready;
+  }
+
+  /** Counts this peer among the members that run scheduled jobs. Only the larger side of them goes on in a split. */
+  voteOnJobs(): { readonly goesOn: boolean } {
+    return this.#runtime.usable.shards.splits.vote("cron/jobs");
+  }
+
   registryTable(name: string): RegistryTable {
     const { registry } = this.#runtime.features;
     return {

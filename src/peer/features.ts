@@ -26,13 +26,14 @@ export interface FeatureHost
     Pick<HandlersContext, "refusalOf">,
     Pick<AnyRequestsContext, "members" | "waitFor">,
     Pick<PeerTopicsContext, "hasFormerMembers" | "hasFixedPort">,
-    Pick<GroupsContext, "stallMs" | "standing">,
+    Pick<GroupsContext, "stallMs" | "standing" | "whenSplit" | "isUnanswered">,
     Pick<
       StoresContext,
       | "storeFolder"
       | "memoryLimitBytes"
       | "metadataOf"
       | "hasMinMembersWithout"
+      | "hasBacking"
       | "isServiceEnding"
       | "noticeMs"
       | "isDev"

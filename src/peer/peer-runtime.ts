@@ -99,6 +99,7 @@ export class PeerRuntime {
    * key, because the other members have taken over its keys.
    */
   #isListed = true;
+  #isUnanswered = false;
   /** False until all seeds and seed sources given in the peer's options have been added. */
   #areSeedsAdded = false;
   #leaveStage: LeaveStage | undefined;
@@ -354,6 +355,9 @@ export class PeerRuntime {
       waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
       refusalOf: (claim) => this.ownership.refusalOf(address, claim),
       hasMinMembersWithout: (addresses) => this.ownership.hasMinMembersWithout(addresses),
+      whenSplit: options.whenSplit ?? "stop",
+      isUnanswered: () => this.#isUnanswered,
+      hasBacking: (store) => this.checks.backedStores.has(store),
       noticeMs: () => this.noticeMs,
       isServiceEnding: () => this.isShuttingDown || this.setup.isProduction === true,
       standing: () => ({
@@ -413,6 +417,7 @@ export class PeerRuntime {
         this.members.onChanged();
         this.updateAcks.onCoreChanged();
         this.#checkListed();
+        this.#checkAnswered();
         this.readiness.checkWake();
       },
       onMemberEvent: (event) => this.#onMemberEvent(event),
@@ -457,6 +462,12 @@ export class PeerRuntime {
         this.events.onEvent({ type: "member-updated", member });
       }
     });
+  }
+
+  #checkAnswered(): void {
+    if (this.engine.isUnanswered === this.#isUnanswered) return;
+    this.#isUnanswered = !this.#isUnanswered;
+    this.mesh.run((now) => this.features.shards.splits.review(now));
   }
 
   #checkListed(): void {

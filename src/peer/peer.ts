@@ -530,8 +530,8 @@ export class Peer extends PeerView implements AsyncDisposable {
 
   /**
    * Opens a set of shards, which spreads your own in-memory state over the cluster by key. Each shard is open at one of
-   * the members that pass the `open` option, and moves with its state when members join, leave or are cordoned. During
-   * a network split, both sides may open the same shard.
+   * the members that pass the `open` option, and moves with its state when members join, leave or are cordoned. In a
+   * network split, only the larger side serves.
    *
    * ```ts
    * const visits = peer.shards("visits", { count: 64, open: () => new Set<string>() });
@@ -547,8 +547,8 @@ export class Peer extends PeerView implements AsyncDisposable {
 
   /**
    * Runs `work` at one of the members that call this method with the same name. It keeps running there until that
-   * member fails, leaves or is cordoned, and then starts at another member. Without a lease, it runs on both sides of a
-   * network split.
+   * member fails, leaves or is cordoned, and then starts at another member. In a network split, it runs on the larger
+   * side. Without a lease, it may run on both sides for the first seconds.
    *
    * {@link Singleton.stop} withdraws only this member. To end the work everywhere, call it at every member.
    *

@@ -36,6 +36,8 @@ export class ShardCaller {
     this.#groups = groups;
     this.#group = group;
     this.#count = count;
+    groups.splits.called.add(group);
+    groups.splits.sideOf(group);
     this.#order = new KeyOrder(groups.context.environment);
   }
 
@@ -49,6 +51,7 @@ export class ShardCaller {
     const claim = { epoch: String(this.#count), keyHash: shard, key };
     const endsAtMs = environment.now() + prepared.timeoutMs;
     const order = this.#order;
+    if (this.#groups.splits.sideOf(this.#group).verdict === "outnumbered") this.#checkSide();
     this.#groups.onRequestStart();
     const ticket = order.take(key);
     const ask = async (address: string, leftMs: number, signal?: AbortSignal): Promise<unknown> => {
@@ -73,10 +76,24 @@ export class ShardCaller {
     try {
       const source = this.#sourceOf(shard, { endsAtMs, hasSignal: prepared.signal !== undefined });
       return await askOwner(source, { ...prepared, idempotent }, ask);
+    } catch (error) {
+      if (
+        error instanceof GossipError &&
+        (error.code === "NOT_OWNER" || error.reason === "timed-out")
+      )
+        this.#checkSide(error);
+      throw error;
     } finally {
       order.end(ticket);
       this.#groups.onRequestEnd();
     }
+  }
+
+  /** Throws if this member is on the smaller side of a split. `cause` is the error of a request that has timed out. */
+  #checkSide(cause?: GossipError): void {
+    const fault = this.#groups.splits.faultOf(this.#group);
+    if (fault !== undefined)
+      throw new GossipError(cause?.code ?? "NOT_OWNER", fault, { cause, reason: cause?.reason });
   }
 
   #sourceOf(shard: number, deadline: Deadline): OwnerSource {

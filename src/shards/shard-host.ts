@@ -1,6 +1,7 @@
 // Runs the protocol by which this peer claims and releases the shards of one shard set or singleton. It connects that
 // protocol to timers, to the application's callbacks and to the transfer of shard state.
 
+import { onAbort } from "../base/abort-listeners.js";
 import type { GossipError } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
 import { pause } from "../base/time/timeouts.js";
@@ -18,12 +19,14 @@ import type { ShardDirectory } from "./core/shard-directory.js";
 import type { GroupId, Origin } from "./core/shard-entries.js";
 import { CANDIDATES_TABLE } from "./core/shard-entries.js";
 import type { CloseReason, Parcel } from "./core/shard-slot.js";
+import type { SplitSide } from "./core/split-side.js";
 import { StepAside } from "./core/step-aside.js";
 import type { CutShutdowns } from "./cut-shutdowns.js";
 import type { FailedMembers } from "./failed-members.js";
 import { fetchParcel, type PieceRequest, pieceOf } from "./hand-over.js";
 import { OpenShards, type ShardLifecycle } from "./open-shards.js";
 import { groupText, ShardFaults } from "./shard-faults.js";
+import type { Splits } from "./splits.js";
 import { StallWatch } from "./stall-watch.js";
 
 const FETCH_RETRY_MS = 100;
@@ -45,6 +48,7 @@ export interface HostContext extends FeatureContext {
   readonly directory: ShardDirectory;
   readonly cutShutdowns: CutShutdowns;
   readonly failed: FailedMembers;
+  readonly splits: Splits;
   readonly requests: Requests;
   /** A stall shorter than this cannot make other members declare this peer failed. */
   readonly stallMs: number;
@@ -61,6 +65,8 @@ export interface HostedGroup<State> extends ShardLifecycle<State> {
    */
   readonly isInternal?: boolean;
   readonly placement?: Placement;
+  /** Whether an external lease keeps two sides of a split from running the group, so that neither needs to stop. */
+  readonly hasLease?: boolean;
   /**
    * Overrides {@link ShardHost.confirm}, which waits until other members have received this member's claims on the
    * group's shards. The override decides which members to wait for.
@@ -95,6 +101,9 @@ export class ShardHost<State = unknown> {
   readonly #placement: Placement | undefined;
   readonly #opensAlone: (() => boolean) | undefined;
   readonly #staysClosed: (() => boolean) | undefined;
+  /** This member's side of a split. Undefined if the group goes on at either side. */
+  readonly #side: SplitSide | undefined;
+  #goesOn = true;
   #stalledAtMs = Number.NEGATIVE_INFINITY;
   readonly #aside = new StepAside();
   readonly #runFailures = new RunFailures();
@@ -164,6 +173,14 @@ export class ShardHost<State = unknown> {
         this.faults.add("INVALID_OPTION", what);
       },
     });
+    if (hosted.hasLease !== true) {
+      this.#side = context.splits.sideOf(group);
+      this.#goesOn = this.#side.goesOn;
+      onAbort(
+        this.#stopped.signal,
+        context.splits.observe(group, () => this.#onSideChanged()),
+      );
+    }
     this.wake();
   }
 
@@ -208,11 +225,12 @@ export class ShardHost<State = unknown> {
 
   /**
    * Whether this process has stalled, and has not yet confirmed with the other members that it still holds its shards.
+   * The smaller side of a split counts as stalled too.
    */
   isStalled(now: number): boolean {
     if (now !== this.#checkedAtMs && this.#noteStall(now)) this.wake();
     this.#checkedAtMs = now;
-    return this.#claims.isStalled;
+    return !this.#goesOn || this.#claims.isStalled;
   }
 
   /**
@@ -220,7 +238,9 @@ export class ShardHost<State = unknown> {
    * immediately.
    */
   whenUnpaused(shard: number): Promise<void> | undefined {
-    return this.isPaused(shard) ? this.#until(() => !this.#claims.isPaused(shard)) : undefined;
+    return this.isPaused(shard)
+      ? this.#until(() => this.#goesOn && !this.#claims.isPaused(shard))
+      : undefined;
   }
 
   /**
@@ -386,6 +406,15 @@ export class ShardHost<State = unknown> {
     return this.#waits.until(isReached, { signal }, () => "");
   }
 
+  /** After a split, the other side may hold this member's shards, so its claims need confirming as after a stall. */
+  #onSideChanged(): void {
+    const goesOn = this.#side?.goesOn !== false;
+    if (goesOn && this.#goesOn) return;
+    if (goesOn) this.#claims.onStall();
+    this.#goesOn = goesOn;
+    this.onChanged(undefined);
+  }
+
   #standing(): Standing {
     const own = this.#context.standing();
     if (this.#staysClosed?.()) return { ...own, isJoined: false, weight: 0 };
@@ -401,7 +430,11 @@ export class ShardHost<State = unknown> {
     this.#stalls.onStep(now);
     if (this.#placement?.excluded.has(this.#context.address)) this.#aside.begin(now, QUIET_MS);
     const isBroken = now < this.#aside.untilMs;
-    this.#claims.update({ ...this.#standing(), isBroken }, now);
+    const standing = this.#standing();
+    const mayTakeOver = standing.mayTakeOver && this.#goesOn;
+    // A shard only pauses on the smaller side, and keeps its state. A singleton's function cannot pause.
+    const mustClose = this.faults.isSingleton && this.#side?.fault !== undefined;
+    this.#claims.update({ ...standing, isBroken, mayTakeOver, mustClose }, now);
     if (this.#stopped.signal.aborted) return;
     const tickAtMs = this.#claims.size > 0 ? this.#stalls.nextAtMs : Infinity;
     this.nextAtMs = Math.min(
@@ -419,9 +452,10 @@ export class ShardHost<State = unknown> {
    */
   #originOf(shard: number, now: number): Origin {
     const { mesh, failed, directory } = this.#context;
+    const hasOutweighed = this.#side?.hasOutweighed === true || failed.isMajority(now);
     return {
       atMs: Math.floor(mesh.context.membership.wallMs(now)),
-      isMajority: failed.isMajority(now) || directory.claimsOf(this.#group, shard).size > 1,
+      isMajority: hasOutweighed || directory.claimsOf(this.#group, shard).size > 1,
     };
   }
 

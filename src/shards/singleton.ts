@@ -46,8 +46,8 @@ export type SingletonFunction = (context: SingletonContext) => unknown;
 /** Options of {@link Peer.singleton}. */
 export interface SingletonOptions extends HoldingOptions {
   /**
-   * A lease store that prevents a second member from running the function during a network split. All members that
-   * start this singleton must use the same store. Default none.
+   * A lease store that prevents a second member from running the function, even for the first seconds of a network
+   * split. All members that start this singleton must use the same store. Default none.
    */
   readonly lease?: Lease | undefined;
 }
@@ -95,6 +95,7 @@ export function startSingleton(
       return runner;
     }),
     close: keepContext((closed) => closed.end()),
+    hasLease: lease !== undefined,
     onReplaced: () => {
       isReplaced = true;
     },

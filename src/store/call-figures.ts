@@ -9,13 +9,14 @@ import type { WaitReason } from "./core/model/wait-reason.js";
 import { WAIT_REASONS } from "./core/model/wait-reason.js";
 
 /** Why a call failed. Invalid input and errors thrown by a loader are application errors, and are not counted. */
-export type FailureReason = `timeout-${WaitReason | "load"}` | "full" | "out-of-memory";
+export type FailureReason = `timeout-${WaitReason | "load"}` | "full" | "out-of-memory" | "split";
 
 const FAILURE_REASONS: readonly FailureReason[] = [
   ...WAIT_REASONS.map((reason) => `timeout-${reason}` as const),
   "timeout-load",
   "full",
   "out-of-memory",
+  "split",
 ];
 
 /** Call statistics since the store was opened. */

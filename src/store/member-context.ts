@@ -8,7 +8,6 @@ import { MoveQueue } from "./core/holder/move-queue.js";
 import { BlockedMembers } from "./core/liveness/blocked-members.js";
 import { exclusionOf } from "./core/liveness/exclusion.js";
 import { MemoryGuard } from "./core/memory/memory-guard.js";
-import { CrashedHolders } from "./crashed-holders.js";
 import { type StoreMember, silenceMsOf } from "./store-member.js";
 import type { MemberContext, StoresContext } from "./stores-context.js";
 
@@ -29,7 +28,7 @@ export function newMemberContext(
     awaitedSince: (atMs) => awaitedSince(members, context, atMs),
     holdsWith: (address) => holdsWith(members, address),
   });
-  const crashedHolders = new CrashedHolders(context, (address, now) => {
+  context.shards.splits.crashes.listeners.add((address, now) => {
     for (const { core } of members.values()) core.holder?.succession.onCrashed(address, now);
   });
   return {
@@ -38,7 +37,6 @@ export function newMemberContext(
     guard,
     moveQueue: new MoveQueue(),
     blockedMembers,
-    crashedHolders,
     leasePrefetch: new LeasePrefetch(),
     hasUrgentMove: () => [...members.values()].some((member) => member.hasUrgentMove),
     exclusionIn: ({ candidates }) =>

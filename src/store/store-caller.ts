@@ -162,6 +162,7 @@ export class StoreCaller {
       const now = this.#context.environment.now();
       return this.#resolveOrYield(read(answerOf(0, "absent"), now), now);
     }
+    if (this.#store.side.verdict === "outnumbered") throw this.#split("not-sent");
     if (operation.name === "get") {
       const now = this.#context.environment.now();
       const answer = this.#store.core.calls.readAtOnce(operation, now);
@@ -245,12 +246,21 @@ export class StoreCaller {
   }
 
   #timedOut(operation: Operation, progress: WaitReason, now: number, conflicts = 0): GossipError {
+    if (this.#store.side.fault !== undefined) return this.#split("timed-out");
     const call = { store: this.#store, context: this.#context, operation, conflicts };
     const reason = timeoutReason(call, progress, now);
     const whole = operation.partOf ?? operation;
     if (!this.#timedOutCalls.has(whole)) this.figures.onFailed(`timeout-${reason}`);
     this.#timedOutCalls.add(whole);
     return timeoutError(call, reason);
+  }
+
+  #split(reason: "not-sent" | "timed-out"): GossipError {
+    const { subject, side } = this.#store;
+    this.figures.onFailed("split");
+    return new GossipError("REQUEST_FAILED", `${subject} has stopped here, because ${side.fault}`, {
+      reason,
+    });
   }
 
   #full(): GossipError {

@@ -6,6 +6,7 @@ import { thrownText } from "../base/core/thrown.js";
 import type { KindLogger } from "../base/logger.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import { Waits } from "../base/time/waits.js";
+import { INCIDENT_MS, type SplitSide } from "../shards/core/split-side.js";
 import { groupText } from "../shards/shard-faults.js";
 import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";
@@ -48,6 +49,7 @@ export class StoreMember implements StoreState {
   readonly loads: StoreLoads;
   readonly waits: Waits;
   readonly faults: StoreFaults;
+  readonly side: SplitSide;
   /**
    * This member's role in the store. A `holder` may hold shards. A `caller` only makes calls. An `heir` is a member
    * whose application has not opened the store: it only keeps shard copies until a holder takes them over.
@@ -74,7 +76,12 @@ export class StoreMember implements StoreState {
     this.#context = context;
     this.waits = new Waits(environment);
     this.faults = new StoreFaults(context, this.subject);
+    const { splits } = context.shards;
+    this.side = splits.sideOf(directory.group, HOLDERS_TABLE, this.name);
+    splits.observe(directory.group, () => this.core.holder?.onSideChanged());
     const host: StoreHost = {
+      side: this.side,
+      isCache: () => this.rules.whenFull === "evict" || context.hasBacking(this.name),
       mesh: mesh.context,
       directory,
       rules: this.rules,
@@ -95,7 +102,7 @@ export class StoreMember implements StoreState {
         registry.core.offers.some(
           ({ owner, generation }) => generation > mesh.context.membership.generationOf(owner),
         ),
-      checkCrash: (address, now) => context.crashedHolders.check(address, now),
+      checkCrash: (address, now) => splits.crashes.check(address, now),
       isStalled: (now) => this.#host?.isStalled(now) !== false,
       isPaused: (shard, now) =>
         this.core.handoff?.pausesHolder === true || this.#host?.isPaused(shard, now) !== false,
@@ -176,6 +183,8 @@ export class StoreMember implements StoreState {
   open(rules: StoreRules, isHolding: boolean): void {
     if (this.role === "holder") return;
     Object.assign(this.rules, rules);
+    this.#context.shards.splits.called.add(this.directory.group);
+    this.side.rememberMs = Math.max(INCIDENT_MS, rules.recoveryMs ?? 0);
     this.role = isHolding ? "holder" : "caller";
     this.#context.join.fitInto(rules.timeoutMs);
     if (rules.timeoutMs < SHORT_TIMEOUT_MS)

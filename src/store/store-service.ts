@@ -43,12 +43,11 @@ export class StoreService implements Service<StoreFrame> {
   readonly facts: ServiceFacts = {
     "link-ready": ({ link }) => {
       this.#context.blockedMembers.onLinkReady(link);
-      this.#context.crashedHolders.onLinkReady(link.address);
       this.#onLinkChanged(link);
     },
     "link-room": ({ link }) => this.#onLinkChanged(link),
     "link-over": ({ link }, now) => {
-      this.#context.crashedHolders.onLinkOver(link, this.#maySucceed(link.address), now);
+      this.#context.shards.splits.crashes.onLinkOver(link, this.#maySucceed(link.address), now);
       this.#context.blockedMembers.onLinkOver(link.address);
       this.#onLinkChanged(link);
     },
@@ -56,7 +55,6 @@ export class StoreService implements Service<StoreFrame> {
     // `minMembers`, in which case writes without a backup are forbidden.
     "member-dead": ({ address }, now) => {
       this.#context.blockedMembers.unwatch(address, now);
-      this.#context.crashedHolders.onDead(address, now);
       this.#onBlockedChanged();
       for (const { core } of this.#members.values()) core.holder?.onMemberChanged();
     },

@@ -65,6 +65,8 @@ function causeOf(call: TimedOutCall, reason: WaitReason, holder: string | undefi
     case "queue":
       return `the call waited behind earlier calls to its holder ${holder}. Check that member and its backups, make fewer calls at once, or raise timeoutMs`;
     case "transfer":
+      if (copies.every((address) => address === holder) && store.side.silent.length > 0)
+        return "the key's copies are at holders that do not answer, and it waits up to recoveryMs for them. If they are gone for good, run gossip forget for each";
       return `the holder ${holder} waited for the shard's copy from ${others}. Check those members, or raise timeoutMs`;
     case "journals":
       return "it waits for members to return with their journals. Start them, or lower recoveryMs";

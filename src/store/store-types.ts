@@ -42,7 +42,7 @@ export interface StoreOptions<
   /**
    * The size limit of the near cache, in which this member keeps values for repeated reads. A cached read is as
    * fresh as any other: it sees every acknowledged write, except in the incidents that docs/start/guarantees.md#stores
-   * lists, such as a network split. Default 8 MiB; 0 keeps none.
+   * lists. Default 8 MiB; 0 keeps none.
    */
   readonly nearCacheBytes?: number | undefined;
   /** How long a call waits for a holder and its backup. Default 15,000; at most 60,000. */
@@ -64,8 +64,7 @@ export interface LifetimeOptions {
 /** Options of {@link Store.set}. */
 export interface StoreSetOptions extends LifetimeOptions {
   /**
-   * Writes only if the key still has this version. With 0, writes only if the key is absent. In a network split a write
-   * may succeed on each side, even with `minMembers`. Default: any version.
+   * Writes only if the key still has this version. With 0, writes only if the key is absent. Default: any version.
    */
   readonly ifVersion?: number | undefined;
 }

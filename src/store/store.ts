@@ -354,8 +354,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * Deletes a key only if it still has the version that {@link entry} returned. Otherwise resolves with false. In a
-   * network split the delete may succeed on each side, even with `minMembers`.
+   * Deletes a key only if it still has the version that {@link entry} returned. Otherwise resolves with false.
    *
    * @throws {@link GossipError} INVALID_OPTION for an invalid version; the common errors of a {@link Store}.
    */
@@ -370,8 +369,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    * Deletes a key, and resolves with its value, or with undefined if the key is absent. If several callers take the
    * same key, only one gets the value.
    *
-   * In a network split one caller on each side may get the value, even with `minMembers`. A value that was already
-   * taken can also be returned again after a restart. That happens if a member with outdated shard copies on its disk
+   * A value that was already
+   * taken can be returned again after a restart. That happens if a member with outdated shard copies on its disk
    * starts more than ten seconds before the other members. To prevent it, set a `recoveryMs` that covers your slowest
    * start.
    *

@@ -13,7 +13,6 @@ import type { MoveQueue } from "./core/holder/move-queue.js";
 import type { BlockedMembers } from "./core/liveness/blocked-members.js";
 import type { Exclusion } from "./core/liveness/exclusion.js";
 import type { MemoryGuard } from "./core/memory/memory-guard.js";
-import type { CrashedHolders } from "./crashed-holders.js";
 import type { StoreFolder } from "./disk/store-folder.js";
 
 /**
@@ -27,7 +26,7 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
   readonly requests: Requests;
   readonly shards: Pick<
     ShardGroups,
-    "cutShutdowns" | "directory" | "groupOf" | "host" | "isLeaving" | "report"
+    "cutShutdowns" | "directory" | "groupOf" | "host" | "isLeaving" | "report" | "splits"
   >;
   readonly storeFolder: StoreFolder | undefined;
   readonly memoryLimitBytes: number | undefined;
@@ -44,6 +43,8 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
   /** How long this peer keeps running at least, once it has stopped taking work. */
   noticeMs(): number;
   hasMinMembersWithout(addresses: ReadonlySet<string>): boolean;
+  /** Whether an adapter reloads the store's lost keys from a backing store. */
+  hasBacking(store: string): boolean;
   metadataOf(address: string, key: string): string | undefined;
 }
 
@@ -57,7 +58,6 @@ export interface MemberContext extends StoresContext {
   readonly guard: MemoryGuard;
   readonly moveQueue: MoveQueue;
   readonly blockedMembers: BlockedMembers;
-  readonly crashedHolders: CrashedHolders;
   readonly leasePrefetch: LeasePrefetch;
   hasUrgentMove(): boolean;
   exclusionIn(directory: StoreDirectory): Exclusion;

@@ -112,6 +112,8 @@ const AGREEMENT_WITHIN_MS = 60_000;
 const AGREEMENT_PERIODS = 300;
 /** The number of quiet ping periods to wait before the cost of the idle cluster is checked. */
 const SETTLE_PERIODS = 50;
+/** The time in which a stopped store or shard set resumes, once its silent holders are forgotten. */
+const FORGOTTEN_MS = 3_000;
 const SEED_NAME = "seeds.test";
 const SEED_PORT = 7_946;
 const PROBE_TIMEOUT_MS = 500;
@@ -286,9 +288,22 @@ class RandomWorld {
     if (checkers.checkAgreement(withinMs) === undefined) return;
     checkers.checkAtRest();
     await this.#applications?.checkAtRest();
+    await this.#forgetVanished();
     await this.#stores?.checkAndStop();
     await this.#shards?.checkAndStop();
     playEpilogue(this.stage, forkRandom(this.#seed, "epilogue"));
+  }
+
+  /** Does what the error of an outnumbered member asks an operator to do, if too many hosts have vanished for good. */
+  async #forgetVanished(): Promise<void> {
+    const { sim } = this;
+    const stopped = sim.running.filter(
+      ({ peer }) => !peer.isEnding && peer.runtime.features.shards.splits.warnings.length > 0,
+    );
+    for (const { peer } of stopped)
+      for (const { address, status } of peer.details())
+        if (status === "failed") peer.forget(address);
+    if (stopped.length > 0) await this.#runFor(FORGOTTEN_MS);
   }
 
   /**

@@ -17,8 +17,8 @@ const never = () => new Promise(() => {});
  * Starts a cluster in which every peer holds shards of counters. `optionsOf` can override the shard options for each
  * peer.
  */
-async function counters(peers, optionsOf = (_sim, _index) => ({})) {
-  const sim = new Simulator({ seed: 1, peers });
+async function counters(peers, optionsOf = (_sim, _index) => ({}), options = {}) {
+  const sim = new Simulator({ seed: 1, peers, options });
   await sim.runForAsync(3_000);
   const errors = [];
   const sets = sim.peers.map(({ peer }, index) => {
@@ -56,9 +56,11 @@ async function split({ sim, add }) {
   await sim.runForAsync(15_000);
 }
 
+const bothSides = (optionsOf?) => counters(3, optionsOf, { whenSplit: "continue" });
+
 describe("after a split", () => {
   test("after a split heals, the larger side's copy of each shard wins, and the losing copies are reported as STATE_LOST", async () => {
-    const cluster = await counters(3);
+    const cluster = await bothSides();
     await cluster.add(0, 10);
     await split(cluster);
     expect(await cluster.add(0, 0)).toEqual([100, 110]);
@@ -66,7 +68,7 @@ describe("after a split", () => {
   });
 
   test("after a split heals, a shard's `merge` function receives the losing copy's state exactly once", async () => {
-    const cluster = await counters(3, (sim) => ({
+    const cluster = await bothSides((sim) => ({
       async merge(counts, lost) {
         await sleep(sim, 200);
         for (const [key, count] of Object.entries(decode(lost)))
@@ -85,7 +87,7 @@ describe("after a split", () => {
   ])(
     "after a split heals, a shard's `merge` function that %s is reported through onError, and the winning copy keeps its state",
     async (_, merge) => {
-      const cluster = await counters(3, () => ({ merge, timeoutMs: 2_000 }));
+      const cluster = await bothSides(() => ({ merge, timeoutMs: 2_000 }));
       await split(cluster);
       expect(await cluster.add(0, 0)).toEqual([100]);
       expect(cluster.errors[0].message).toContain("merge failed");

@@ -156,6 +156,12 @@ export class NodeView {
     return this.#parts.table.entries();
   }
 
+  /** The highest generation at this address that has left, was forgotten or has been succeeded, or 0. */
+  endedGenerationOf(address: string): number {
+    const { generation = 1, status } = this.#parts.table.get(address)?.record ?? {};
+    return status === "left" || status === "forgotten" ? generation : generation - 1;
+  }
+
   /** The record of a live member. */
   recordOf(address: string): MemberRecord | undefined {
     return this.#parts.table.live(address)?.record;
@@ -258,6 +264,11 @@ export class NodeView {
   /** Maps each warning about an unreachable member to that member's address. */
   unreachableByWarning(): Map<string, string> {
     return this.#parts.warnings.subjectsOf("member-unreachable");
+  }
+
+  /** Whether this peer hears from no member, although it still lists some. */
+  get isUnanswered(): boolean {
+    return this.#parts.detector.isUnanswered;
   }
 
   /** Lifeguard's score of our own health: 0 is good, 8 is worst. */

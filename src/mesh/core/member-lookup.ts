@@ -18,6 +18,8 @@ export interface Membership {
   generation(): number;
   /** A member's generation, or 0 if it is unknown. */
   generationOf(address: string): number;
+  /** The highest generation at this address that has left, was forgotten or has been succeeded, or 0. */
+  endedGenerationOf(address: string): number;
   /**
    * The optional protocol features that a member supports, as a sum of `CAPABILITIES` flags. Returns 0 for an address
    * that is not a live member of the native protocol.

@@ -46,6 +46,7 @@ export const OPERATIONS = {
   self: { kind: "cached", isProperty: true },
   isAlone: { kind: "cached", isProperty: true },
   whyUnlisted: { kind: "cached", isProperty: true },
+  isUnanswered: { kind: "cached", isProperty: true },
   isListComplete: { kind: "cached", isProperty: true },
   warnings: { kind: "read", isProperty: true },
   healthScore: { kind: "read", isProperty: true },
@@ -163,6 +164,11 @@ export abstract class Engine {
     }
     if (native === undefined || native.own.status === "live" || native.isLeaving) return undefined;
     return "the others have declared it failed several times lately: it comes back by itself, within minutes";
+  }
+
+  /** Whether this peer hears from no member, although it still lists some. */
+  get isUnanswered(): boolean {
+    return this.native?.isUnanswered === true;
   }
 
   /** Lifeguard's local health score: 0 is good, 8 is worst. */

@@ -214,6 +214,7 @@ export class NativeEngine extends Engine {
       address: this.address,
       generation: () => native.own.generation,
       generationOf: (address) => native.recordOf(address)?.generation ?? 0,
+      endedGenerationOf: (address) => native.endedGenerationOf(address),
       capabilitiesOf: (address) => native.capabilities.of(address),
       liveMembers: () => native.capabilities.live(),
       overlay: () => native.graph.overlay(),

@@ -156,6 +156,7 @@ export const OPTIONS_SCHEMA = v.strictObject({
   ownsKeys: v.optional(
     v.picklist(["always", "auto", "never"], 'must be "always", "auto" or "never"'),
   ),
+  whenSplit: v.optional(v.picklist(["stop", "continue"], 'must be "stop" or "continue"')),
   aloneAfterMs: milliseconds(0, MAX_TIMER_MS),
   gracePeriodMs: milliseconds(1_000, MAX_TIMER_MS),
   successorWaitMs: milliseconds(0, MAX_TIMER_MS),

@@ -170,6 +170,12 @@ export interface PeerOptions {
    */
   readonly minMembers?: number | undefined;
   /**
+   * What this peer's stores, shards, singletons and scheduled jobs do on the smaller side of a network split. With
+   * `"stop"`, the default, they serve nothing there. With `"continue"`, both sides go on, so reads can be stale and a
+   * token can be spent twice. Give all members the same value.
+   */
+  readonly whenSplit?: "stop" | "continue" | undefined;
+  /**
    * A stable name, such as the name of a StatefulSet's pod, that replaces the address in the placement of keys and
    * shards. A member that restarts with the same `ownerId` gets its keys back. 1 to 200 characters, unique in the
    * cluster. Default none.
@@ -266,6 +272,7 @@ export interface ResolvedOptions {
   readonly ready: ReadyMode | undefined;
   readonly health: HealthCheckOptions | undefined;
   readonly minMembers: number;
+  readonly whenSplit: PeerOptions["whenSplit"];
   readonly ownerId: string | undefined;
   readonly ownsKeys: OwnsKeys;
   readonly aloneAfterMs: number | undefined;
@@ -318,6 +325,7 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     ready: options.ready,
     health: options.health,
     minMembers: options.minMembers ?? 1,
+    whenSplit: options.whenSplit,
     ownerId: options.ownerId,
     ownsKeys: options.ownsKeys ?? "always",
     aloneAfterMs: options.aloneAfterMs,

@@ -187,6 +187,14 @@ export const PEER_SETTINGS = {
     flag: "--one-off",
     description: "run beside a replica with the same settings, on a free port, and take no work",
   }),
+  whenSplit: choice(
+    {
+      flag: "--when-split <mode>",
+      description:
+        "what stores, shards, singletons and jobs do on the smaller side of a split; continue allows stale reads",
+    },
+    ["stop", "continue"],
+  ),
   ownsKeys: choice(
     {
       flag: "--owns-keys <mode>",
@@ -270,6 +278,7 @@ export function optionsOfSettings(settings: PeerSettings): PeerOptions {
     gracePeriodMs: settings.gracePeriod,
     successorWaitMs: settings.successorWait,
     oneOff: settings.oneOff,
+    whenSplit: settings.whenSplit,
     ownerId: settings.ownerId,
     ownsKeys: settings.ownsKeys,
     memoryLimitBytes: settings.memoryLimitBytes,

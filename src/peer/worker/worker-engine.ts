@@ -214,6 +214,7 @@ export class WorkerEngine {
       statusOf: (address) => ask("statusOf", address),
       generation: () => ask("generation"),
       generationOf: (address) => ask("generationOf", address),
+      endedGenerationOf: (address) => ask("endedGenerationOf", address),
       capabilitiesOf: (address) => this.#capabilitiesOf(address),
       liveMembers: () => this.#liveMembers(),
       overlay: () => ask("overlay"),

@@ -195,12 +195,13 @@ export class WorkerHost {
    * events change nothing, and should not wake that thread.
    */
   #reportChange(): void {
-    const { fingerprint, listSize, whyUnlisted, isListComplete } = this.#engine;
+    const { fingerprint, listSize, whyUnlisted, isUnanswered, isListComplete } = this.#engine;
     const { membership } = this.#base;
     const state = [
       fingerprint,
       listSize,
       whyUnlisted,
+      isUnanswered,
       isListComplete,
       membership.neighbours(),
       membership.wallMs(0),

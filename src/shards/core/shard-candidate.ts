@@ -44,6 +44,8 @@ export interface Standing {
   readonly isListening?: boolean;
   /** Whether the member may open a shard with empty state, when no other member hands that shard over. */
   readonly mayTakeOver: boolean;
+  /** Whether the member must close the shards that it holds, because the other side of a split takes them over. */
+  readonly mustClose?: boolean;
   readonly id?: string | undefined;
   /** The member's relative weight in the distribution of shards. It is 0 while the member accepts no work. */
   readonly weight: number;

@@ -397,7 +397,8 @@ export class ShardClaims {
 
   #reconcileHeld(slot: Slot, now: number): void {
     const slots = this.#slots;
-    if (this.#candidate.isOutvoted) return slots.close(slot, "conflict", now);
+    if (this.#candidate.isOutvoted || this.#standing.mustClose === true)
+      return slots.close(slot, "conflict", now);
     if (this.#conflicts.settleHeld(slot, this.#wasStalled, now)) return;
     if (this.#hasNoSuccessor(slot.shard)) slots.close(slot, "stop", now);
     else if (slot.stage === "failed" && !slots.retryAtMs.has(slot.shard) && !this.isStalled)

@@ -121,6 +121,7 @@ function writeNotice(writer: ByteWriter, notice: Notice): void {
   if (notice.kind === "revoke") writeAll(writer, NOTICE.items, notice.hashes, items.writeHash);
   if (notice.kind === "uses") writeAll(writer, NOTICE.items, notice.keys, items.writeKey);
   if (notice.kind === "signal") writeAll(writer, NOTICE.items, [notice.text], items.writeValue);
+  if (notice.kind === "renew") writer.flag(NOTICE.allowsOwn, notice.isForOwn);
   if (notice.kind !== "lease") return;
   writer.flag(NOTICE.allowsCache, notice.allowsCache);
   writer.flag(NOTICE.allowsOwn, notice.allowsOwn);
@@ -149,6 +150,8 @@ function readNotice(kind: Notice["kind"], fields: NativeFields): Notice {
         allowsCache: fields.flag(NOTICE.allowsCache),
         allowsOwn: fields.flag(NOTICE.allowsOwn),
       };
+    case "renew":
+      return { kind, id, isForOwn: fields.flag(NOTICE.allowsOwn) };
     default:
       return { kind, id };
   }

@@ -315,7 +315,7 @@ export class StoreCore {
   }
 
   #onNotice(channel: Channel, notice: Notice, now: number): void {
-    if (notice.kind === "renew") this.holder?.renewals.onRequest(channel, notice.id, now);
+    if (notice.kind === "renew") this.holder?.renewals.onRequest(channel, notice, now);
     else if (notice.kind === "revoked") this.holder?.readers.onRevoked(channel, notice.id);
     else if (notice.kind === "uses") for (const key of notice.keys) this.#onUsed(key, now);
     else if (notice.kind === "signal") this.atomicUser?.onSignal(notice.text);

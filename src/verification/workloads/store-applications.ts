@@ -29,6 +29,8 @@ const MOST_CALLS = 300;
  * merged. Within this time after a paused member resumes, the other members list it again.
  */
 const HEALED_MS = 3_000;
+/** The longest time that members need to notice a split. A process that starts or ends meanwhile may tip the balance. */
+const NOTICED_MS = 15_000;
 const SETTLED_WITHIN_MS = 60_000;
 const LOOK_MS = 500;
 const KILLS: ReadonlySet<FaultKind> = new Set(["crash", "kill-host", "restart"]);
@@ -65,6 +67,8 @@ export class StoreApplications implements StepObserver {
   readonly #stamps = new WeakMap<object, { readonly round: number; readonly stamp: number }>();
   #splitAtMs = Number.NEGATIVE_INFINITY;
   #endedAtMs = Number.NEGATIVE_INFINITY;
+  /** Until this time both sides of a split may go on, because its sides do not count the same holders. */
+  #miscountUntilMs = Number.NEGATIVE_INFINITY;
   #hasWrongClocks = false;
   /**
    * The checker tolerates the loss of writes that began up to this time, because an incident occurred for which the
@@ -82,6 +86,7 @@ export class StoreApplications implements StepObserver {
 
   onStart(sim: SimPeer): void {
     if (sim.native === undefined || this.#isOver) return;
+    this.#allowMiscountFor(NOTICED_MS);
     const onError = (): void => {
       if (sim.isLeaving) this.#excuseUntil(this.#nowMs);
     };
@@ -95,6 +100,7 @@ export class StoreApplications implements StepObserver {
   onEnd(sim: SimPeer): void {
     const ended = this.#applications.get(sim);
     if (ended === undefined) return;
+    this.#allowMiscountFor(NOTICED_MS);
     this.#detectSplit();
     const isSafe =
       sim.isLeaving && !this.#killed.has(ended)
@@ -115,6 +121,8 @@ export class StoreApplications implements StepObserver {
 
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
     this.#hasWrongClocks ||= CLOCK_FAULTS.has(kind);
+    // A firewall that rejects looks like a crash.
+    if (kind === "refuse") this.#allowMiscountFor(Infinity);
     for (const application of this.#applications.values()) {
       if (!processes.includes(application.sim)) continue;
       if (KILLS.has(kind)) this.#killed.add(application);
@@ -249,6 +257,10 @@ export class StoreApplications implements StepObserver {
     return result;
   }
 
+  #allowMiscountFor(durationMs: number): void {
+    this.#miscountUntilMs = Math.max(this.#miscountUntilMs, this.#nowMs + durationMs);
+  }
+
   #excuseUntil(untilMs: number): void {
     this.#excusedUntilMs = Math.max(this.#excusedUntilMs, untilMs);
     for (const history of this.#histories.values()) history.onLoss();
@@ -291,12 +303,17 @@ export class StoreApplications implements StepObserver {
   }
 
   /**
-   * Sets `#splitAtMs` to the current time if the store is split. It counts as split if member A has shard copies, but
-   * is missing from the list of a member B that has shard copies or claims. A removal during or just after a stall of A
+   * Sets `#splitAtMs` to the current time if both sides of a split may go on. The store counts as split if member A has
+   * shard copies, but is missing from the list of a member B that has shard copies or claims. That excuses nothing
+   * among lasting members, unless B has opened a shard empty, of which A's side had both copies. A removal during or just after a stall of A
    * may be excused: see `stoodStillAtMs`.
    */
   #detectSplit(): void {
     const all = [...this.#applications.values()];
+    const mayBothGoOn =
+      this.#nowMs < this.#miscountUntilMs ||
+      this.#isSplitSince(this.#nowMs) ||
+      all.some(hasOpenedEmpty);
     for (const application of all) {
       const { sim, member, stoodStillAtMs } = application;
       this.onStep(sim);
@@ -308,7 +325,7 @@ export class StoreApplications implements StepObserver {
         continue;
       const overlooks = (other: Application): boolean =>
         hasShards(other) && !other.sim.peer.members().has(sim.address);
-      if (all.some(overlooks)) this.#splitAtMs = this.#nowMs;
+      if (mayBothGoOn && all.some(overlooks)) this.#splitAtMs = this.#nowMs;
     }
     // If both sides of a split increment the counter, one side's increments are lost.
     if (this.#splitAtMs === this.#nowMs) this.#histories.get(COUNTER)?.onLoss();
@@ -341,6 +358,10 @@ function hasShards({ member, sim }: Application): boolean {
   const isClaimed = (_: unknown, shard: number): boolean =>
     member.directory.claimOf(shard, sim.address) !== undefined;
   return member.core.copies.all.size > 0 || Array.from({ length: SHARD_COUNT }).some(isClaimed);
+}
+
+function hasOpenedEmpty({ member }: Application): boolean {
+  return (member.core.holder?.losses.shards ?? 0) > 0;
 }
 
 function isStalled({ host }: SimPeer): boolean {

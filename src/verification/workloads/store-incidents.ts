@@ -2,6 +2,7 @@
 // splits. Each incident starts from a settled store.
 
 import { randomIndex } from "../../base/core/random.js";
+import { INCIDENT_MS } from "../../shards/core/split-side.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { emptyUpdate, get, remove, set } from "./store-calls.js";
 import type { StoreCluster, StoreProcess } from "./store-cluster.js";
@@ -47,6 +48,16 @@ export async function age(cluster: StoreCluster, load: StoreLoad, byMs: number):
   // Give the holders time to sweep their expired tombstones.
   await cluster.run(6_000);
   if (byMs > LONGEST_PAUSE_MS) await age(cluster, load, byMs - LONGEST_PAUSE_MS);
+}
+
+/** Waits until the holders have forgotten the vanished hosts, which would otherwise add up with later losses. */
+export async function outlastSilence(cluster: StoreCluster, load: StoreLoad): Promise<void> {
+  const isRemembered = [...cluster.processes.values()].some(
+    ({ member }) => member.side.isUnsettled,
+  );
+  if (!isRemembered) return;
+  await age(cluster, load, INCIDENT_MS);
+  await load.check();
 }
 
 /**
@@ -170,8 +181,9 @@ export const resetLinks: Incident = async (cluster, load) => {
 };
 
 export const pause: Incident = async (cluster, load) => {
-  const [peer] = cluster.shuffled();
-  load.excuses = { timingOut: [peer] };
+  const [peer, ...others] = cluster.shuffled();
+  // The older of two holders cannot tell a pause from a split.
+  load.excuses = { timingOut: others.length === 1 ? [peer, ...others] : [peer] };
   await load.burst();
   cluster.sim.pause(peer);
   await cluster.run(cluster.random() * OUTAGE_MS);
@@ -211,26 +223,25 @@ export const pauseThroughDeploy: Incident = async (cluster, load) => {
   await dismiss(cluster, client.peer);
 };
 
-/**
- * Cuts one member off from all others. The store calls of the other members must still return correct, current results.
- */
+/** Cuts one member off from all others. Its calls may fail, but no result may be stale. */
 export const cutOff: Incident = async (cluster, load) => {
-  const [idle, ...others] = cluster.shuffled();
+  const [alone, ...others] = cluster.shuffled();
   // With only two members, the other member is isolated too, so its calls may time out.
-  load.excuses = { idle, timingOut: others.length === 1 ? others : [] };
-  await separate(cluster, load, [idle], others);
+  load.excuses = { timingOut: others.length === 1 ? [alone, ...others] : [alone] };
+  await separate(cluster, load, [alone], others);
 };
 
+/** Splits the members into two sides of any sizes. Calls may fail, but no result may be stale. */
 export const split: Incident = async (cluster, load) => {
   const peers = cluster.shuffled();
   const count = 1 + randomIndex(peers.length - 1, cluster.random);
-  load.excuses = { isSplit: true, timingOut: peers };
+  load.excuses = { timingOut: peers };
   await separate(cluster, load, peers.slice(0, count), peers.slice(count));
 };
 
 /**
- * A split with at least two holders on each side, so that both sides can write. It heals while the first attempts of
- * some writes still wait in the network, and after their retries have completed.
+ * A split with at least two holders on each side, so that each side could replicate writes. It heals while the first
+ * attempts of some writes still wait in the network.
  */
 export const shortSplit: Incident = async (cluster, load) => {
   const { sim, processes } = cluster;
@@ -243,7 +254,7 @@ export const shortSplit: Incident = async (cluster, load) => {
   const near = sim.running.filter((peer) => !far.includes(peer));
   const caller = processes.get(cluster.pick(near)) as StoreProcess;
   await cluster.run(CALM_MS + cluster.random() * 1_000);
-  load.excuses = { isSplit: true, timingOut: sim.running };
+  load.excuses = { timingOut: sim.running };
   sim.partition(near, far);
   load.callHotKeys([
     [caller, set],
@@ -325,9 +336,24 @@ async function separate(
 ): Promise<void> {
   const { sim, random } = cluster;
   await load.burst();
-  sim.partition(some, others);
+  const { directory } = processesOf(cluster)[0].member;
+  const isOneSided = (shard: number): boolean =>
+    [some, others].some((side) =>
+      side.every(({ address }) => !directory.copiesOf(shard).has(address)),
+    );
+  const mayOpenEmpty = Array.from({ length: cluster.shape.shards }).some((_, shard) =>
+    isOneSided(shard),
+  );
+  if (random() < 0.3) sim.cut(some, others);
+  else sim.partition(some, others);
   await cluster.run(random() * OUTAGE_MS);
-  if (random() < 0.3) await age(cluster, load, random() * 30 * HOUR_MS);
+  if (random() < 0.3) {
+    await load.drain();
+    // The larger side stops waiting for a shard whose two copies are on the smaller side, and opens it empty.
+    if (mayOpenEmpty && Math.min(some.length, others.length) > 1)
+      load.excuses = { ...load.excuses, isSplit: true };
+    await age(cluster, load, random() * 30 * HOUR_MS);
+  }
   await load.burst();
   sim.heal();
 }

@@ -59,14 +59,12 @@ type Batch = (readonly [CheckedKey, MadeCall])[];
 /** The exceptions to the store's guarantees that the manual allows during the currently injected fault. */
 interface Excuses {
   /**
-   * Whether the injected fault is a network split, or has the same effect. During a split, calls may return stale
-   * results, but the later of two conflicting writes must still win.
+   * Whether two histories of a shard may come about, as when a split outlasts the wait for a shard's two copies. Calls
+   * may then return stale results, but the later of two conflicting writes must still win.
    */
   readonly isSplit?: boolean;
   /** The members whose calls may time out. */
   readonly timingOut?: readonly SimPeer[];
-  /** A member that makes no store calls during the injected fault, because its calls could return stale results. */
-  readonly idle?: SimPeer;
 }
 
 /** Makes store calls from all members, and records them for the linearizability check. */
@@ -232,7 +230,7 @@ export class StoreLoad {
   #callers(): StoreProcess[] {
     const { processes, clients } = this.#cluster;
     return [...processes.values(), ...clients.values()].filter(
-      ({ peer }) => !peer.host.isPaused && !peer.isLeaving && peer !== this.excuses.idle,
+      ({ peer }) => !peer.host.isPaused && !peer.isLeaving,
     );
   }
 
@@ -293,10 +291,18 @@ export class StoreLoad {
     // During a split, the other side may have applied the write before this side refused it.
     if (isRefused && !this.excuses.isSplit) return "refused";
     const isTimeout = error.code === "NOT_OWNER" || error.code === "REQUEST_FAILED";
-    const mayTimeOut = this.excuses.timingOut?.includes(caller);
+    const mayTimeOut = this.excuses.timingOut?.includes(caller) || this.#hasLostTie(caller);
     if (!(isRefused || error.code === "STOPPED" || (isTimeout && mayTimeOut)))
       throw new GuaranteeViolation(`${callText} from ${caller.name} failed: ${error.message}`);
     return "failed";
+  }
+
+  /** Whether the caller has stopped because the younger of only two holders does not answer. */
+  #hasLostTie(caller: SimPeer): boolean {
+    const { processes, clients } = this.#cluster;
+    const member = (processes.get(caller) ?? clients.get(caller))?.member;
+    if (member?.side.verdict !== "outnumbered") return false;
+    return member.directory.holders.size <= 1 && member.side.silent.length === 1;
   }
 
   #randomValue(): number {

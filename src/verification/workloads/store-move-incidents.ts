@@ -25,7 +25,7 @@ export const faultInMove: Incident = async (cluster, load) => {
   await cluster.runWhile(() => !sim.agrees && "a new member has not joined", 5);
   const fault = cluster.pick(["crash", "killHost", "pause", "cut"] as const);
   const [victim, ...others] = cluster.shuffled();
-  load.excuses = fault === "cut" ? { idle: victim } : { timingOut: [victim] };
+  load.excuses = { timingOut: [victim] };
   // In 70 % of the cases, an existing member also leaves or is cordoned. Otherwise only the shards that the new member
   // takes over are moved.
   if (random() < 0.7) {

@@ -4,7 +4,7 @@
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { PROBATION_MS } from "../../store/core/placement/sites.js";
 import type { StoreCluster, StoreProcess } from "./store-cluster.js";
-import { age, type Incident } from "./store-incidents.js";
+import { age, type Incident, outlastSilence } from "./store-incidents.js";
 import type { StoreLoad } from "./store-load.js";
 
 /**
@@ -23,6 +23,7 @@ export const killOldReplicas: Incident = async (cluster, load) => {
     await doubleReplicas(cluster, load);
     await killTogether(cluster, load, old);
     await load.check();
+    await outlastSilence(cluster, load);
   }
 };
 

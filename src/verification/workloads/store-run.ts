@@ -29,6 +29,7 @@ import {
   HOUR_MS,
   type Incident,
   moveUnderReader,
+  outlastSilence,
   pause,
   pausedHolder,
   pauseThroughDeploy,
@@ -110,14 +111,14 @@ async function drawIncidents(cluster: StoreCluster, load: StoreLoad): Promise<vo
     incidentsOf(shape),
     { faultInMove },
     { balance },
+    { shortSplit },
   ];
-  // With journals, a side waits so long for the missing copies that the split is no longer short.
-  if (!shape.hasDisk) choices.push({ shortSplit });
   for (const choice of choices) {
     const [name, incident] = cluster.pick(Object.entries(choice));
     cluster.tell(`incident: ${name}`);
     await incident(cluster, load);
     await load.check();
+    await outlastSilence(cluster, load);
   }
 }
 

@@ -20,16 +20,6 @@ test.each([
 );
 
 describe("with minMembers", () => {
-  test("with minMembers, the minority side of a split keeps running its singleton, but takes over no shard", async () => {
-    const scene = await startScene(5, { minMembers: 3 });
-    await scene.hold([0, 1]);
-    const jobs = [await scene.runJob(1), await scene.runJob(0)];
-    await scene.splitOff(1, 2);
-    expect(scene.peer(1).peer.members().size).toBe(2);
-    expect(await scene.append(1, "a")).toBe("NOT_OWNER");
-    expect(jobs.map(({ isRunning }) => isRunning)).toEqual([true, true]);
-  });
-
   test("with minMembers, a shard stays closed in a cluster that is too small, and opens within a second of the missing member's start", async () => {
     const scene = await startScene(2, { minMembers: 2 });
     await settle(scene, scene.peer(1).peer.leave());
@@ -103,7 +93,7 @@ describe("when a shard was open on both sides of a split", () => {
    * text "old". Peer 1 holds the copy that was opened during the split, with "new".
    */
   async function twoCopies(peers: number, olderSide: number[], options = {}) {
-    const scene = await startScene(peers);
+    const scene = await startScene(peers, { whenSplit: "continue" });
     await scene.hold([0, 1], options);
     await scene.splitOff(...olderSide);
     expect([await scene.append(0, "old"), await scene.append(1, "new")]).toEqual(["old", "new"]);

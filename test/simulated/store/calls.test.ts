@@ -253,8 +253,8 @@ describe("a store under a load of writes, deletes and increments", () => {
    * Runs `incident` while a caller keeps writing, and then asserts that every acknowledged call took effect exactly
    * once.
    */
-  async function expectNoLoss(peers: number, incident) {
-    const world = await cluster(peers);
+  async function expectNoLoss(peers: number, incident, peerOptions?) {
+    const world = await cluster(peers, { peerOptions });
     const { sim, store, run } = world;
     const expected = new Map();
     let [isOver, rounds, slowestMs] = [false, 0, 0];
@@ -291,7 +291,8 @@ describe("a store under a load of writes, deletes and increments", () => {
 
   test.each([2, 3])(
     "a store under load loses no acknowledged write when a host vanishes in a cluster of %i",
-    (peers) => expectNoLoss(peers, ({ sim }) => sim.killHost(sim.peer(1))),
+    (peers) =>
+      expectNoLoss(peers, ({ sim }) => sim.killHost(sim.peer(1)), { whenSplit: "continue" }),
   );
 
   testEach({ quick: [2], slow: [3] })(
@@ -362,7 +363,7 @@ describe("a store after a split of two members from three heals", () => {
   const all = (call) => Promise.all(keys.map(call));
 
   async function split(during) {
-    const { sim, stores, run } = await cluster(5);
+    const { sim, stores, run } = await cluster(5, { peerOptions: { whenSplit: "continue" } });
     await run(all((key) => stores[0].set(key, "before")));
     sim.partition(sim.peers.slice(0, 2), sim.peers.slice(2));
     await sim.runForAsync(15_000);

@@ -91,6 +91,9 @@ class Member {
       shardCount: 1,
       rules: net.rules,
       patience: { factorAt: () => 1, onTick: () => {}, watch: () => {} },
+      // The test decides which side holds the shard, so both sides of a split go on.
+      side: { goesOn: true, ignoresSplits: true, prevails: () => true, isSilent: () => false },
+      isCache: () => false,
       silenceMs: 500,
       guard: new MemoryGuard(UNLIMITED_MEMORY),
       noticeMs: () => 0,

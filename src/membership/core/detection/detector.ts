@@ -86,7 +86,10 @@ export class Detector implements Module {
   };
 
   readonly facts: FactHandlers = {
-    period: (_, now) => this.#probeOwnConnectivity(now),
+    period: (_, now) => {
+      this.#isolation.onPeriod();
+      this.#probeOwnConnectivity(now);
+    },
     // If this is the first frame after a period in which we received nothing from anyone, restart the running
     // suspicions, because the fault may have been ours.
     heard: ({ link }, now) => {
@@ -184,6 +187,11 @@ export class Detector implements Module {
       declareFailed: (...declared) => this.#declareFailed(...declared),
       setOutOfReach: (address, now) => this.#setOutOfReach(address, now),
     };
+  }
+
+  /** Whether this peer suspects a member and hears from none, so that the others may declare it failed. */
+  get isUnanswered(): boolean {
+    return this.#suspicions.size > 0 && this.#isolation.isDeaf;
   }
 
   get suspected(): number {

@@ -16,6 +16,8 @@ import type { LocalHealth } from "./local-health.js";
 const FEW_OTHERS = 2;
 /** The number of members that a peer probes at once to test whether it is isolated. */
 const ASKED_AT_ONCE = 3;
+/** Each member is probed about every two ping periods, so this many periods without a frame are no coincidence. */
+const DEAF_PERIODS = 3;
 
 export interface IsolationContext {
   readonly table: MembershipTable;
@@ -47,6 +49,8 @@ export class Isolation {
   #heardAtMs = Number.NEGATIVE_INFINITY;
   #askAtMs = Number.NEGATIVE_INFINITY;
   #attempts = 0;
+  /** The ping periods that have ended since the last frame. A stall of this process adds only one. */
+  #silentPeriods = 0;
 
   constructor(context: IsolationContext) {
     this.#context = context;
@@ -73,7 +77,20 @@ export class Isolation {
     if (!this.#context.table.isWitness(address)) return false;
     const wasDeaf = this.#heardAtMs < this.#recentSinceMs(now);
     this.#heardAtMs = now;
+    this.#silentPeriods = 0;
     return wasDeaf;
+  }
+
+  onPeriod(): void {
+    this.#silentPeriods += 1;
+  }
+
+  /**
+   * Whether no frame has arrived for a few ping periods. Always false with one other member, which hears nobody either,
+   * and so declares no failure sooner than this peer.
+   */
+  get isDeaf(): boolean {
+    return this.#silentPeriods >= DEAF_PERIODS && this.#context.table.witnessCount > 1;
   }
 
   onOwnFault(now: number): void {

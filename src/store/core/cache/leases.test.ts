@@ -9,12 +9,14 @@ function member(holders = ["a"], prefetch = new LeasePrefetch()) {
   const queued: string[] = [];
   const clock = { now: 0, offsetMs: 1e9 };
   const channelTo = (address: string) => ({
+    address,
     send: ({ kind, id }) => queued.push(`${kind} ${address} at ${id - clockAt(0)}`),
   });
   const channels = new Map(holders.map((address) => [address, channelTo(address)]));
   const context = {
     mesh: { membership: { address: "self" }, blocked: new Set() },
     directory: { isReplaceable: true, candidates: new Map(channels) },
+    side: { prevails: (addresses) => addresses.length > 1 },
     wallClockMs: () => clock.now + clock.offsetMs,
     wake: () => asked.push(...queued.splice(0)),
     channelTo: (address: string) => channels.get(address),
@@ -111,6 +113,7 @@ test("a near-cache lease that was requested before the machine slept is invalid,
 test("a shard holder needs no read lease for its own shards if no other member could take them over", () => {
   const { useOwn, context, asked } = member();
   context.directory.isReplaceable = false;
+  context.side.prevails = () => true;
   expect([useOwn(0), asked]).toEqual([true, []]);
 });
 
@@ -127,10 +130,30 @@ test("a holder's read lease is not shortened when the grant of an earlier reques
   expect(useOwn(349)).toBe(true);
 });
 
-test("a shard holder requests a read lease from two other holders, and from two more if neither answers within 40 ms", () => {
-  const { useOwn, asked } = member(["a", "b", "c", "d", "e"]);
-  for (const now of [0, 39, 40]) useOwn(now);
-  expect(asked).toEqual(["renew a at 0", "renew b at 0", "renew c at 40", "renew d at 40"]);
+test("a shard holder's read lease needs the grants of a larger side", () => {
+  const { leases, context, channels, useOwn, asked } = member(["self", "a", "b", "c", "d"]);
+  context.side.prevails = (addresses) => addresses.length > 2;
+  leases.keepers = () => ["c", "d"];
+  useOwn(0);
+  expect(asked).toEqual(["renew a at 0", "renew b at 0", "renew c at 0", "renew d at 0"]);
+  const isValidAfter = (granter) => {
+    leases.onLease(channels.get(granter), { kind: "lease", id: clockAt(0), allowsOwn: true }, 1);
+    return useOwn(1);
+  };
+  expect(["a", "a", "b"].map(isValidAfter)).toEqual([false, false, true]);
+});
+
+test("among many holders, a holder's read lease comes from the keepers of its shards' copies, and needs all of them", () => {
+  const { leases, context, channels, useOwn, asked } = member([..."abcdefghijk"]);
+  context.side.prevails = (addresses) => addresses.length > 6;
+  leases.keepers = () => ["j", "k"];
+  useOwn(0);
+  expect(asked).toEqual(["renew j at 0", "renew k at 0"]);
+  const isValidAfter = (granter) => {
+    leases.onLease(channels.get(granter), { kind: "lease", id: clockAt(0), allowsOwn: true }, 1);
+    return useOwn(1);
+  };
+  expect(["j", "k"].map(isValidAfter)).toEqual([false, true]);
 });
 
 test("a holder does not request a lease from itself, or from members that are blocked, unlinked or too old to grant one", () => {

@@ -1,6 +1,10 @@
 // The read leases that this member has received from holders. A lease from a holder lets this member use the entries
-// that it cached from that holder. A lease from any holder also lets this member serve reads of its own shards, because
-// the lease shows that the granting holder did not consider this member replaced.
+// that it cached from that holder. It also shows that the granting holder did not consider this member replaced. So
+// this member may serve reads of its own shards while it has leases from one of these groups:
+//
+// - Holders that form the larger side of any split together with this member.
+// - All members that keep copies of its shards. Nobody else could serve those shards without waiting for this member.
+//   In a large cluster this group is far smaller.
 //
 // Invariant: a lease runs from the time of its request, so it expires here before it expires at the granting holder.
 
@@ -8,6 +12,7 @@ import type { Channel } from "../channels/channel.js";
 import type { StoreContext } from "../context/store-context.js";
 import type { LeaseFrame } from "../model/store-frames.js";
 import { clockAt } from "../model/store-frames.js";
+import { FEW_HOLDERS } from "../placement/sites.js";
 import type { LeasePrefetch } from "./lease-prefetch.js";
 
 const LEASE_MS = 250;
@@ -20,11 +25,6 @@ const RENEWAL_MS = 100;
  * earlier request, and `unanswered` if it did not.
  */
 const ASK_AGAIN_MS = { answered: 40, unanswered: 1_000 };
-/**
- * The number of holders that are asked for a lease in parallel. Asking several keeps one blocked holder from delaying
- * reads.
- */
-const ASKED_HOLDERS = 2;
 /**
  * If the wall clock jumps forward by more than this, the machine has slept or its clock was set. Near-cache leases that
  * were requested before the jump are then invalid.
@@ -39,6 +39,10 @@ export interface Lease {
    * from this time.
    */
   sinceMs: number;
+  /** The same time, for the most recent lease that allows this member to serve its own shards. */
+  ownSinceMs: number;
+  /** Whether the latest request is unanswered. */
+  isAsked: boolean;
   mayAskAtMs: number;
   /** The time at which a read last needed the lease. */
   usedAtMs: number;
@@ -46,13 +50,20 @@ export interface Lease {
   renewIfEnding(now: number): void;
 }
 
-type Context = Pick<StoreContext, "mesh" | "directory" | "wallClockMs" | "wake" | "channelTo">;
+type Context = Pick<
+  StoreContext,
+  "mesh" | "directory" | "wallClockMs" | "wake" | "channelTo" | "side"
+>;
 
 /** The read leases that this member has received from the holders of one store. */
 export class Leases {
+  /** Returns the other members that keep copies of the shards that this member holds. */
+  keepers = (): readonly string[] => [];
   readonly #context: Context;
   readonly #prefetch: LeasePrefetch;
   readonly #leases = new WeakMap<Channel, Lease>();
+  /** The recent leases that count towards serving this member's own shards. */
+  #grants: Lease[] = [];
   #ownSinceMs = Number.NEGATIVE_INFINITY;
   #mayAskForOwnAtMs = Number.NEGATIVE_INFINITY;
   /**
@@ -88,24 +99,32 @@ export class Leases {
     return leftMs > 0;
   }
 
-  /**
-   * Whether this holder may answer a read without the risk of returning stale data. A reader that is another holder is
-   * always answered: it takes part in confirming every shard claim, so it would know if this holder had been replaced.
-   * Any other reader is answered only if this holder has a valid lease from another holder, or cannot be replaced.
-   */
-  mayAnswer({ isOwn, address }: Channel, madeAtMs: number, now: number): boolean {
-    return (!isOwn && this.#context.directory.isAdmitted(address)) || this.useOwn(madeAtMs, now);
+  /** The keepers of copies that have not answered a request for a lease which this holder lacks. */
+  awaited(now: number): string[] {
+    if (now < this.#ownSinceMs + LEASE_MS || !this.#needsOwn) return [];
+    return this.keepers().filter((address) => {
+      const channel = this.#context.channelTo(address);
+      return channel !== undefined && this.of(channel).isAsked;
+    });
+  }
+
+  /** Whether this holder may answer a read without the risk of returning stale data. */
+  mayAnswer(channel: Channel, madeAtMs: number, now: number): boolean {
+    return this.#vouches(channel) || this.useOwn(madeAtMs, now);
+  }
+
+  /** Like `mayAnswer`, but requests no lease. */
+  isValidFor(channel: Channel, now: number): boolean {
+    return now < this.#ownSinceMs + LEASE_MS || !this.#needsOwn || this.#vouches(channel);
   }
 
   /**
-   * Whether this holder may renew a reader's near-cache lease, by the same rule as `mayAnswer`. If the reader is not a
-   * holder, this also requests a renewal of this holder's own lease, which could otherwise expire before the reader's
+   * Whether this holder may renew a reader's near-cache lease, by the same rule as `mayAnswer`. If the reader cannot
+   * vouch for this holder, this also requests a renewal of this holder's own lease, which could otherwise expire before the reader's
    * next request.
    */
   mayRenew(channel: Channel, now: number): boolean {
-    const { directory } = this.#context;
-    const needsOwn = directory.isReplaceable && !directory.isAdmitted(channel.address);
-    if (needsOwn) this.#requestOwnLease(now);
+    if (this.#needsOwn && !this.#vouches(channel)) this.#requestOwnLease(now);
     return this.mayAnswer(channel, now, now);
   }
 
@@ -115,9 +134,9 @@ export class Leases {
    * renewal if the lease is about to expire.
    */
   useOwn(madeAtMs: number, now: number): boolean {
-    if (!this.#context.directory.isReplaceable) return true;
     const leftMs = this.#ownSinceMs + LEASE_MS - madeAtMs;
-    if (leftMs < RENEWAL_MS) this.#requestOwnLease(now);
+    if (leftMs >= RENEWAL_MS || !this.#needsOwn) return true;
+    this.#requestOwnLease(now);
     return leftMs > 0;
   }
 
@@ -125,14 +144,52 @@ export class Leases {
     const lease = this.of(channel);
     const askedAtMs = Math.min(now, id - clockAt(0));
     lease.mayAskAtMs = askedAtMs + ASK_AGAIN_MS.answered;
+    lease.isAsked = false;
     if (allowsCache) lease.sinceMs = askedAtMs;
-    if (allowsOwn) this.#ownSinceMs = Math.max(this.#ownSinceMs, askedAtMs);
+    if (!allowsOwn) return;
+    lease.ownSinceMs = askedAtMs;
+    const others = this.#grants.filter(
+      (each) => each.channel.address !== channel.address && each.ownSinceMs > this.#ownSinceMs,
+    );
+    this.#grants = [lease, ...others].sort((a, b) => b.ownSinceMs - a.ownSinceMs);
+    this.#countGrants();
+  }
+
+  get #needsOwn(): boolean {
+    const { directory, side, mesh } = this.#context;
+    return directory.isReplaceable || !side.prevails([mesh.membership.address]);
+  }
+
+  /**
+   * Whether a reader's request makes a lease unnecessary. Another holder takes part in confirming every claim on its
+   * side of a split, so it would know if this holder had been replaced, unless a larger side has done that.
+   */
+  #vouches({ isOwn, address }: Channel): boolean {
+    const { directory, side, mesh } = this.#context;
+    return (
+      !isOwn && directory.isAdmitted(address) && side.prevails([mesh.membership.address, address])
+    );
+  }
+
+  /** Extends this holder's own lease to the latest time at which enough members had granted it. */
+  #countGrants(): void {
+    const { side, mesh } = this.#context;
+    const granters = [mesh.membership.address];
+    for (const { channel, ownSinceMs } of this.#grants) {
+      granters.push(channel.address);
+      if (!side.prevails(granters) && !this.keepers().every((at) => granters.includes(at)))
+        continue;
+      this.#ownSinceMs = Math.max(this.#ownSinceMs, ownSinceMs);
+      return;
+    }
   }
 
   #add(channel: Channel): Lease {
     const lease: Lease = {
       channel,
       sinceMs: Number.NEGATIVE_INFINITY,
+      ownSinceMs: Number.NEGATIVE_INFINITY,
+      isAsked: false,
       mayAskAtMs: Number.NEGATIVE_INFINITY,
       usedAtMs: Number.NEGATIVE_INFINITY,
       unusedPrefetches: 0,
@@ -157,22 +214,26 @@ export class Leases {
   #requestOwnLease(now: number): void {
     if (now < this.#mayAskForOwnAtMs) return;
     const { directory, mesh, channelTo } = this.#context;
-    let left = ASKED_HOLDERS;
+    const { candidates } = directory;
     this.#mayAskForOwnAtMs = now + ASK_AGAIN_MS.answered;
-    for (const address of directory.candidates.keys()) {
+    // Ask all of a few holders, so that a paused holder delays no read. Among many holders, ask the keepers.
+    const keepers = candidates.size > FEW_HOLDERS ? this.keepers() : [];
+    let left = keepers.length || FEW_HOLDERS;
+    for (const address of keepers.length > 0 ? keepers : candidates.keys()) {
       if (left === 0) return;
       if (address === mesh.membership.address || mesh.blocked.has(address)) continue;
       const channel = channelTo(address);
-      if (channel !== undefined && this.#requestLease(this.of(channel), now)) left -= 1;
+      if (channel !== undefined && this.#requestLease(this.of(channel), now, true)) left -= 1;
     }
   }
 
-  #requestLease(lease: Lease, now: number): boolean {
+  #requestLease(lease: Lease, now: number, isForOwn = false): boolean {
     if (now < lease.mayAskAtMs) return false;
     // Otherwise an earlier backward step of the wall clock could hide a sleep during this lease.
     this.#checkClock(now);
     lease.mayAskAtMs = now + ASK_AGAIN_MS.unanswered;
-    lease.channel.send({ kind: "renew", id: clockAt(now) });
+    lease.isAsked = true;
+    lease.channel.send({ kind: "renew", id: clockAt(now), isForOwn });
     this.#context.wake();
     return true;
   }

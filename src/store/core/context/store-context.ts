@@ -3,6 +3,7 @@
 import type { GossipErrorCode } from "../../../base/core/errors.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Registry } from "../../../registry/core/registry.js";
+import type { SplitSide } from "../../../shards/core/split-side.js";
 import type { Program } from "../atomic/atomic-view.js";
 import type { Channel } from "../channels/channel.js";
 import type { StampClock } from "../clocks/stamp-clock.js";
@@ -44,6 +45,10 @@ export interface StoreHost {
   /** A member counts as silent if it sends nothing for this long while an answer is expected from it. */
   readonly silenceMs: number;
   readonly patience: Patience;
+  /** This member's side of a possible split among the store's holders. */
+  readonly side: SplitSide;
+  /** Whether the application can reload lost keys, so that an empty shard is better than a closed one. */
+  isCache(): boolean;
   /**
    * Whether calls to the shard must wait, because this process has stalled and may have been replaced as its holder.
    */

@@ -19,13 +19,13 @@ import type { Job, JobQueue } from "./job-queue.js";
 /** When more frames than this are queued for a link, the calls from that link wait (backpressure). */
 const MAX_UNSENT_FRAMES = 1_024;
 /**
- * The longest time that a read waits for the holder to get a read lease. The unit is `silenceMs`, the store's timeout
- * for an unresponsive member. The total is roughly the time needed to declare the other holders failed.
+ * With `whenSplit: "continue"`, the longest time that a read waits for the holder to get a read lease. The unit is
+ * `silenceMs`, the store's timeout for an unresponsive member. The total is roughly the time needed to declare the other holders failed.
  */
 const CUT_OFF_SILENCES = 6;
 
 export interface WaitParts {
-  readonly context: Pick<StoreContext, "silence" | "silenceMs">;
+  readonly context: Pick<StoreContext, "side" | "silence" | "silenceMs">;
   readonly callBudget: CallBudget;
   readonly readers: Readers;
   readonly leases: Leases;
@@ -74,13 +74,14 @@ export class CallWaits {
   }
 
   /**
-   * Whether a read must wait until this holder has a read lease. The wait is limited: if its lease requests stay
-   * unanswered, the holder assumes that it is isolated, and serves the read without a lease before the read's timeout.
+   * Whether a read must wait until this holder has a read lease. A holder that ignores splits assumes that it is
+   * isolated if its lease requests stay unanswered, and serves the read without a lease before the read's timeout.
    */
   #needsLease({ call, channel, endsAtMs }: Job, now: number): boolean {
     const { context, leases } = this.#parts;
     const arrivedAtMs = endsAtMs - call.timeoutMs;
     if (leases.mayAnswer(channel, arrivedAtMs, now)) return false;
+    if (!context.side.ignoresSplits) return true;
     const waitMs = Math.min(CUT_OFF_SILENCES * context.silenceMs, call.timeoutMs / 2);
     return now + context.silence.tickMs < arrivedAtMs + waitMs;
   }

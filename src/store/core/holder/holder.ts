@@ -60,6 +60,8 @@ export class Holder implements Waiter {
   readonly #context: StoreContext;
   readonly #copies: LocalCopies;
   readonly #moveQueue: MoveQueue;
+  readonly #leases: Leases;
+  #goesOn = true;
   /** True if the memory budget must be recomputed, because the holders have changed or the periodic cleanup has run. */
   #isReviewDue = true;
   readonly #held = new Map<number, HeldShard>();
@@ -77,6 +79,12 @@ export class Holder implements Waiter {
     this.#context = context;
     this.#copies = copies;
     this.#moveQueue = moveQueue;
+    this.#leases = leases;
+    leases.keepers = () => [
+      ...new Set(
+        [...this.#open.values()].flatMap(({ replicas }) => replicas?.keepers.addresses ?? []),
+      ),
+    ];
     this.readers = new Readers(context, (shard) => this.#resumed.add(shard));
     this.succession = new Succession(context, (shard) => this.#resumed.add(shard));
     this.heir = new StandbyHeir(context);
@@ -161,6 +169,15 @@ export class Holder implements Waiter {
       if (address === undefined || replicas?.has(address) === true) this.#dirty.add(shard);
   }
 
+  /** Called when this member's side of a split has stopped or resumed, and periodically while a holder is silent. */
+  onSideChanged(): void {
+    const { side, wake } = this.#context;
+    for (const [shard, { replicas }] of this.#open)
+      if (side.goesOn !== this.#goesOn || replicas?.isServing === false) this.#dirty.add(shard);
+    this.#goesOn = side.goesOn;
+    if (this.#dirty.size > 0) wake();
+  }
+
   hasUseFor(address: string): boolean {
     return [...this.#open.values()].some(({ replicas }) => replicas?.has(address));
   }
@@ -240,6 +257,7 @@ export class Holder implements Waiter {
     const awaited: string[] = [];
     const shards = [...this.#busy];
     this.#busy.clear();
+    if (shards.length > 0) awaited.push(...this.#leases.awaited(now));
     for (const shard of shards) {
       const held = this.#held.get(shard);
       if (held === undefined) continue;

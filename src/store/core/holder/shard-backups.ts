@@ -98,6 +98,13 @@ export class ShardBackups {
     this.#redirectWrites();
   }
 
+  /** Removes all backups, so that writes wait. */
+  dropAll(): void {
+    if (this.isMissing) return;
+    this.#all.clear();
+    this.#redirectWrites(false);
+  }
+
   /**
    * Removes all backups, and rolls back the unacknowledged writes. A backup that has already stored those writes drops
    * them at its next resync.

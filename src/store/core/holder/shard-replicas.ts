@@ -7,6 +7,7 @@
 // after it is merged, the holder's journal has synced the merge, and the backups are in sync.
 
 import { assert } from "../../../base/core/assert.js";
+import { INCIDENT_MS } from "../../../shards/core/split-side.js";
 import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
 import type { Channel } from "../channels/channel.js";
 import type { StoreContext } from "../context/store-context.js";
@@ -17,6 +18,7 @@ import { isServed } from "../directory/store-directory.js";
 import type { PageFrame, RefusalFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
 import { covers, nextEpoch } from "./epochs.js";
+import { Keepers } from "./keepers.js";
 import type { Losses } from "./losses.js";
 import { Replica } from "./replica.js";
 import { ShardBackups } from "./shard-backups.js";
@@ -37,6 +39,10 @@ type Context = Pick<
   | "missing"
   | "channelTo"
   | "isStalled"
+  | "isCache"
+  | "side"
+  | "confirm"
+  | "wake"
 >;
 
 export interface ReplicasParts {
@@ -69,6 +75,7 @@ export type ReplicaFrame = SummaryFrame | RefusalFrame | PageFrame;
 export class ShardReplicas {
   /** Whether the holder may run calls to this shard. */
   isServing = false;
+  readonly keepers: Keepers;
   /** The members that have been chosen as this shard's backups. Undefined until the first choice is made. */
   #chosen: readonly string[] | undefined;
   readonly #parts: ReplicasParts;
@@ -95,8 +102,8 @@ export class ShardReplicas {
    */
   #gate: "open" | "closed" | "passed" = "open";
   /**
-   * Whether the shard's data seems lost, but this holder has stalled and has not yet confirmed its claims. The copies
-   * may have moved during the stall, and the registry may show their removal before it shows the new copies.
+   * Whether the shard's data seems lost, but may not be. Its copies may be on the other side of a split. Or they may
+   * have moved while this holder was stalled, and the registry may show their removal before it shows the new copies.
    */
   #isLossUnconfirmed = false;
   /** The number of merges that the journal has not yet synced, and that a power cut could therefore undo. */
@@ -114,6 +121,7 @@ export class ShardReplicas {
       .giversTo(mesh.membership.address, this.#shard)
       .map((address) => directory.copiesOf(this.#shard).get(address))
       .find(isServed);
+    this.keepers = new Keepers(parts, this.#shard);
     if (local.listed?.state === "current") this.#merged.add(local.listed);
     copies.adopt(
       local,
@@ -209,14 +217,23 @@ export class ShardReplicas {
     // time a member returns.
     const isGateOpen = needed.every(isUnpulledJournal) && this.#passesGate(now);
     this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
-    this.#isLossUnconfirmed = losses.wouldLose(local.copy) && context.isStalled(now);
+    this.#isLossUnconfirmed =
+      losses.wouldLose(local.copy) && (context.isStalled(now) || this.#awaitsSilent(now));
     this.isServing = isGateOpen && needed.length === 0 && !this.#isLossUnconfirmed;
     if (this.isServing && !local.isCurrent) this.#beginServing(now);
 
-    this.#backups.add(chosen, chosen.length === 0 && context.mayWriteAlone());
+    this.#chooseBackups(chosen, now);
     if (this.isServing) for (const replica of chosen) this.#resync(replica, now);
     if (!this.#mayRelease(chosen)) return;
     for (const replica of all) if (!chosen.includes(replica)) this.#release(replica);
+  }
+
+  #chooseBackups(chosen: readonly Replica[], now: number): void {
+    const isBackup = (address: string): boolean =>
+      chosen.some((replica) => replica.address === address && this.#backups.has(replica));
+    if (this.keepers.mayBecome(this.chosenBackups, isBackup, now))
+      this.#backups.add(chosen, chosen.length === 0 && this.#parts.context.mayWriteAlone());
+    else this.#backups.dropAll();
   }
 
   /**
@@ -231,7 +248,7 @@ export class ShardReplicas {
 
   #mayRelease(chosen: readonly Replica[]): boolean {
     const areInSync = chosen.every((replica) => this.#backups.isInSync(replica));
-    return this.isServing && areInSync && this.#unsyncedMerges === 0;
+    return this.isServing && areInSync && this.#unsyncedMerges === 0 && !this.keepers.isChanging;
   }
 
   /**
@@ -269,6 +286,7 @@ export class ShardReplicas {
    */
   end(now: number): void {
     this.#parts.copies.announce(this.#parts.local, now);
+    this.keepers.stop();
     this.#backups.rollBack();
     for (const replica of this.#replicas.values()) this.#remove(replica);
   }
@@ -433,6 +451,13 @@ export class ShardReplicas {
       this.#unsyncedMerges -= 1;
       this.#parts.onDue();
     });
+  }
+
+  /** Whether to wait for silent holders, which may return with the shard's data. */
+  #awaitsSilent(now: number): boolean {
+    const { side, rules, isCache } = this.#parts.context;
+    const endsAtMs = side.silentSinceMs + (rules.recoveryMs ?? INCIDENT_MS);
+    return now < endsAtMs && !side.ignoresSplits && !isCache();
   }
 
   #passesGate(now: number): boolean {

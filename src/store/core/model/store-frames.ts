@@ -306,13 +306,17 @@ export interface AckFrame {
   readonly needsAll?: boolean | undefined;
 }
 
-/**
- * A frame to a holder, from a member with a near cache or from another holder. `renew` requests a lease, and its id is
- * the time of the request. `revoked` acknowledges a cache invalidation; invalidations with the id 0 are not
- * acknowledged.
- */
-interface ReaderFrame {
-  readonly kind: "renew" | "revoked";
+/** Requests a lease from a holder. The id is the time of the request. */
+export interface RenewFrame {
+  readonly kind: "renew";
+  readonly id: number;
+  /** Whether the sender needs the lease only to serve its own shards, and not for its near cache. */
+  readonly isForOwn: boolean;
+}
+
+/** Acknowledges a cache invalidation. Invalidations with the id 0 are not acknowledged. */
+interface RevokedFrame {
+  readonly kind: "revoked";
   readonly id: number;
 }
 
@@ -361,7 +365,14 @@ interface SignalFrame {
  * The store's control frames, which carry neither calls nor shard data: leases, cache invalidations, reports of reads,
  * and pings.
  */
-export type Notice = ReaderFrame | LeaseFrame | RevokeFrame | UsesFrame | PingFrame | SignalFrame;
+export type Notice =
+  | RenewFrame
+  | RevokedFrame
+  | LeaseFrame
+  | RevokeFrame
+  | UsesFrame
+  | PingFrame
+  | SignalFrame;
 
 /** The frames that concern one member's copy of a single shard. */
 export type CopyFrame = AdoptFrame | SummaryFrame | RefusalFrame | OrderFrame | PageFrame;

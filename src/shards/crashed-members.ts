@@ -1,39 +1,43 @@
-// Distinguishes a holder that has crashed from a holder that is only unreachable, and may still be answering reads.
+// Distinguishes a holder that has crashed from a holder that is only unreachable, and may still be serving.
 //
 // A crash closes the holder's port, and closes its links before the holder is declared failed. The port is probed as
 // soon as the links close, so the result is ready when another member takes over the holder's shards.
 //
 // Mistaking a live holder for a crashed one would allow a stale read. That is why this file does not reuse the port
-// probe of the shards feature, which keeps its connection open for longer. A live TLS server would close that
+// probe of `FailedMembers`, which keeps its connection open for longer. A live TLS server would close that
 // connection, and so would look crashed.
 
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import { FIRST_TUNNEL_ID } from "../mesh/core/ready-links.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PortProbeOutcome } from "../transport/transport.js";
-import { LEASE_WAIT_MS } from "./core/cache/leases.js";
 
 const PROBE_TIMEOUT_MS = 1_000;
-const REMEMBERED_MS = 2_000;
+const PROBE_HOLD_MS = 270;
+/**
+ * How long a verdict is valid. That of a crash lasts until the failure is declared, because a platform may have removed
+ * the crashed process's address by then.
+ */
+const REMEMBERED_MS = { crashed: 20_000, running: 2_000 };
 
 interface Verdict {
   readonly atMs: number;
   hasCrashed: boolean;
 }
 
-/** Tracks whether recently lost holders have crashed. One instance serves all stores of a peer. */
-export class CrashedHolders {
+/** Tracks whether recently lost holders have crashed. One instance serves all groups of a peer. */
+export class CrashedMembers {
+  /** The functions to call when a probe has found a member's port closed. */
+  readonly listeners = new Set<(address: string, now: number) => void>();
   readonly #context: FeatureContext;
-  readonly #onCrashed: (address: string, now: number) => void;
   /**
    * For each recently lost member's address, whether it has crashed, and when that was checked. The oldest entry comes
    * first.
    */
   readonly #verdicts = new Map<string, Verdict>();
 
-  constructor(context: FeatureContext, onCrashed: (address: string, now: number) => void) {
+  constructor(context: FeatureContext) {
     this.#context = context;
-    this.#onCrashed = onCrashed;
   }
 
   onLinkReady(address: string): void {
@@ -58,35 +62,41 @@ export class CrashedHolders {
   }
 
   /**
-   * Returns true if the member is known to have crashed. Otherwise it may start a port probe, which calls `onCrashed`
+   * Returns true if the member is known to have crashed. Otherwise it may start a port probe, which calls the listeners
    * if the port is closed.
    */
   check(address: string, now: number): boolean {
     const { mesh, environment } = this.#context;
     const known = this.#verdicts.get(address);
-    if (known !== undefined && now < known.atMs + REMEMBERED_MS) return known.hasCrashed;
+    if (known !== undefined && isValid(known, now)) return known.hasCrashed;
     if (mesh.context.links.to(address) !== undefined) return false;
     const verdict = this.#note(address, now);
     const onEnd = (outcome: PortProbeOutcome): void => {
       if (this.#verdicts.get(address) !== verdict) return;
       verdict.hasCrashed = outcome === "refused";
-      if (verdict.hasCrashed) mesh.run((atMs) => this.#onCrashed(address, atMs));
-      else this.#verdicts.delete(address);
+      if (!verdict.hasCrashed) return void this.#verdicts.delete(address);
+      mesh.run((atMs) => {
+        for (const listener of this.listeners) listener(address, atMs);
+      });
     };
     // Keep the probe's connection open for a while, because a proxy in front of a dead process first accepts it and
     // then closes it.
-    environment.transport.probePort(address, PROBE_TIMEOUT_MS, onEnd, LEASE_WAIT_MS);
+    environment.transport.probePort(address, PROBE_TIMEOUT_MS, onEnd, PROBE_HOLD_MS);
     return false;
   }
 
   #note(address: string, now: number): Verdict {
     this.#verdicts.delete(address);
-    for (const [other, { atMs }] of this.#verdicts) {
-      if (now < atMs + REMEMBERED_MS) break;
+    for (const [other, verdict] of this.#verdicts) {
+      if (isValid(verdict, now)) break;
       this.#verdicts.delete(other);
     }
     const verdict = { atMs: now, hasCrashed: false };
     this.#verdicts.set(address, verdict);
     return verdict;
   }
+}
+
+function isValid({ atMs, hasCrashed }: Verdict, now: number): boolean {
+  return now < atMs + (hasCrashed ? REMEMBERED_MS.crashed : REMEMBERED_MS.running);
 }

@@ -1,0 +1,80 @@
+// Keeps a holder on the smaller side of a split from replacing a backup on the larger side. That backup is about to take
+// the shard over, and would lack the writes that the holder has acknowledged with its replacement.
+//
+// Invariant: a shard acknowledges a write without an unreachable keeper of its copy only if all other holders have
+// answered since, or if the holder and its new backups would be the larger side by themselves.
+
+import type { StoreContext } from "../context/store-context.js";
+
+interface KeepersParts {
+  readonly context: Pick<StoreContext, "mesh" | "directory" | "side" | "confirm" | "wake">;
+  isSilent(address: string): boolean;
+  onDue(): void;
+}
+
+/** The other members that the cluster expects to have a current copy of one shard. */
+export class Keepers {
+  addresses: readonly string[];
+  readonly #parts: KeepersParts;
+  #cancel: (() => void) | undefined;
+
+  constructor(parts: KeepersParts, shard: number) {
+    const { directory, mesh } = parts.context;
+    this.#parts = parts;
+    this.addresses = [...directory.copiesOf(shard)].flatMap(([address, { state }]) =>
+      state === "current" && address !== mesh.membership.address ? address : [],
+    );
+  }
+
+  /** Whether the shard's backups may not change yet. */
+  get isChanging(): boolean {
+    return this.#cancel !== undefined || !this.#parts.context.side.goesOn;
+  }
+
+  /** Whether writes may go to the `chosen` backups alone. If not, asks the other holders, and calls `onDue` later. */
+  mayBecome(
+    chosen: readonly string[],
+    isBackup: (address: string) => boolean,
+    now: number,
+  ): boolean {
+    const { side, mesh } = this.#parts.context;
+    const isLost = (address: string): boolean => !isBackup(address) && this.#isUnreachable(address);
+    const lost = this.addresses.find(isLost);
+    const reachable = chosen.filter((address) => !isLost(address));
+    if (lost === undefined || side.prevails([mesh.membership.address, ...reachable])) {
+      this.stop();
+      this.addresses = reachable;
+      return side.goesOn || chosen.length > 0;
+    }
+    if (!this.isChanging) this.#confirmWithout(lost, now);
+    return false;
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+  }
+
+  #isUnreachable(address: string): boolean {
+    const { context, isSilent } = this.#parts;
+    return (
+      context.side.isSilent(address) ||
+      (context.directory.candidates.has(address) && isSilent(address))
+    );
+  }
+
+  /** The confirmation ends when each holder has answered or has failed. The rule for splits has a verdict by then. */
+  #confirmWithout(lost: string, now: number): void {
+    const { context, onDue } = this.#parts;
+    const onConfirmed = (): void => {
+      this.#cancel = undefined;
+      if (context.side.goesOn)
+        this.addresses = this.addresses.filter((address) => address !== lost);
+      onDue();
+      context.wake();
+    };
+    const skips = (address: string): boolean =>
+      address === lost || !context.directory.holders.has(address);
+    this.#cancel = context.confirm(onConfirmed, now, skips);
+  }
+}
