@@ -229,7 +229,7 @@ groups:
           severity: critical
         annotations:
           summary: "The store {{ $labels.store }} waits for {{ $value }} members to return"
-          action: Start them with their data directories, or lower recoveryMs.
+          action: Start them with their data directories, or run gossip store accept-old if they are gone for good.
       - alert: GossipStateLost
         expr: increase(gossip_state_losses_total[15m]) > 0
         labels:

@@ -27,8 +27,7 @@ if (process.env.PROXY_COUNT) app.set("trust proxy", Number(process.env.PROXY_COU
 const server = createServer(app);
 const io = new Server(server, { adapter: createAdapter(peer) });
 const prices = new Keyv({ store: keyvStore(peer, { hold }), ttl: 60_000 });
-// With a data directory, a replica that restarts early waits for the others, so that it undoes no logout.
-const sessions = sessionStore(peer, { hold, recoveryMs: 120_000 });
+const sessions = sessionStore(peer, { hold });
 
 // This route comes before the rate limit and the sessions, so that it answers while a store does not.
 // The metrics name members and stores: do not let your load balancer forward /metrics.

@@ -2,9 +2,10 @@
 // last holder. That member's journal has every write, so the member can safely stop waiting for the seeds after a
 // timeout.
 
-import { DEFAULT_RECOVERY_MS } from "./core/recovery/recovery-gate.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
+
+const DEFAULT_WAIT_MS = 10_000;
 
 type Context = Pick<StoresContext, "join" | "standing">;
 
@@ -14,7 +15,7 @@ type Context = Pick<StoresContext, "join" | "standing">;
  */
 export async function waitForSeeds(store: StoreState, context: Context): Promise<boolean> {
   const { join, standing } = context;
-  const timeoutMs = store.rules.recoveryMs ?? DEFAULT_RECOVERY_MS;
+  const timeoutMs = store.rules.recoveryMs ?? DEFAULT_WAIT_MS;
   const isFound = (): boolean => join.hasJoined() && !join.hasGoneAlone;
   await store.waits.until(isFound, { timeoutMs }, String).catch(() => {});
   if (store.stage !== "running" || !join.isSeeking || !standing().mayTakeOver) return false;

@@ -12,8 +12,13 @@ import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";
 import type { StoreHost, StoreRules } from "./core/context/store-context.js";
 import type { StoreDirectory } from "./core/directory/store-directory.js";
-import { HOLDERS_TABLE, SHORT_TIMEOUTS_TABLE } from "./core/directory/store-directory.js";
+import {
+  HOLDERS_TABLE,
+  MACHINES_TABLE,
+  SHORT_TIMEOUTS_TABLE,
+} from "./core/directory/store-directory.js";
 import { SHORT_TIMEOUT_MS } from "./core/model/store-frames.js";
+import { oldCopiesCure } from "./core/recovery/old-copies.js";
 import { StoreCore } from "./core/store-core.js";
 import { StoreDisk } from "./disk/store-disk.js";
 import { waitForSeeds } from "./lone-start.js";
@@ -22,7 +27,7 @@ import { StoreFaults } from "./store-faults.js";
 import { giveCopiesAway, heirCandidates, reportLastCopies } from "./store-leave.js";
 import { StoreLoads } from "./store-loads.js";
 import { isEvictionAgreed, optionsConflict, settingsOf, textOfRules } from "./store-options.js";
-import { warnOfExposure, whenReady } from "./store-readiness.js";
+import { acceptOldCopies, warnOfExposure, whenReady } from "./store-readiness.js";
 import type { StoreState } from "./store-state.js";
 import type { MemberContext } from "./stores-context.js";
 
@@ -81,6 +86,7 @@ export class StoreMember implements StoreState {
     splits.observe(directory.group, () => this.core.holder?.onSideChanged());
     const host: StoreHost = {
       side: this.side,
+      isDev: context.isDev,
       isCache: () => this.rules.whenFull === "evict" || context.hasBacking(this.name),
       mesh: mesh.context,
       directory,
@@ -142,7 +148,10 @@ export class StoreMember implements StoreState {
   get warnings(): string[] {
     const journalFault = this.journal?.fault;
     const awaited = this.awaitedJournals;
+    const oldCount = this.core.holder?.oldCopies.count ?? 0;
     return [
+      oldCount > 0 &&
+        `${oldCount} shards stay closed, because their copies may be old. ${oldCopiesCure(this.name)}`,
       this.#optionsConflict,
       journalFault && `its journal ${journalFault}`,
       awaited > 0 &&
@@ -210,6 +219,10 @@ export class StoreMember implements StoreState {
   async ready(options: WaitOptions): Promise<void> {
     await whenReady(this, this.#context, options);
     warnOfExposure(this, this.#context);
+  }
+
+  acceptOldCopies(options: WaitOptions): Promise<number> {
+    return acceptOldCopies(this, this.#context, options);
   }
 
   onClaimChanged(shard: number, now: number): void {
@@ -353,12 +366,13 @@ export class StoreMember implements StoreState {
   }
 
   #beginHolding(): void {
-    const { registry, shards } = this.#context;
+    const { registry, shards, environment } = this.#context;
     if (shards.isLeaving || this.stage === "stopped") return;
     const { targets, succession } = this.core.hold(this.#context.moveQueue);
-    this.#announce(() =>
-      registry.set(HOLDERS_TABLE, this.name, Buffer.from(textOfRules(this.rules))),
-    );
+    this.#announce(() => {
+      registry.set(MACHINES_TABLE, this.name, Buffer.from(environment.machineId ?? ""));
+      registry.set(HOLDERS_TABLE, this.name, Buffer.from(textOfRules(this.rules)));
+    });
     const onError = (error: GossipError): void => this.faults.onError(error);
     this.#host = shards.host(
       this.directory.group,

@@ -1,11 +1,12 @@
-// Implements `store.ready()`: waits until every shard has its copies, and explains why if the wait fails.
+// Implements `store.ready()` and `store.acceptOldCopies()`, which wait for shards to open, and explain a failed wait.
 
 import { thrownCode } from "../base/core/thrown.js";
 import { warnOnce } from "../base/logger.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
-import type { StoreDirectory } from "./core/directory/store-directory.js";
+import { ACCEPTING_TABLE, type StoreDirectory } from "./core/directory/store-directory.js";
 import { type Exposure, NO_EXPOSURE } from "./core/placement/outgoing.js";
+import { oldCopiesCure } from "./core/recovery/old-copies.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 
@@ -14,6 +15,7 @@ import type { StoresContext } from "./stores-context.js";
  * `timeoutMs`. The wait is bounded because a deployment platform kills a process that never starts to listen.
  */
 const DEPLOY_WAIT_MS = 60_000;
+const ACCEPT_WAIT_MS = 60_000;
 
 type Context = Pick<StoresContext, "environment" | "join" | "logger" | "registry">;
 
@@ -64,7 +66,10 @@ export async function whenReady(
     return isDeployWaitOver && awaitsCopies();
   };
   const whyNot = (): string =>
-    whyNoHolder(store.directory, join) ?? "some shards are opening, or have no backup yet";
+    whyNoHolder(store.directory, join) ??
+    (store.directory.oldShards.length > 0
+      ? `some shards have only old copies. ${oldCopiesCure(store.directory.name)}`
+      : "some shards are opening, or have no backup yet");
   try {
     await store.waits.until(isReady, options, whyNot);
   } catch (error) {
@@ -74,6 +79,34 @@ export async function whenReady(
     cancelDeployWait();
     over.abort();
   }
+}
+
+/** Lets the closed shards open from the copies that the holders have now, and returns how many were closed. */
+export async function acceptOldCopies(
+  store: StoreState,
+  { join, registry }: Context,
+  { timeoutMs = ACCEPT_WAIT_MS, signal }: WaitOptions,
+): Promise<number> {
+  const { directory, shardCount, waits } = store;
+  const closedCount = (): number =>
+    Array.from({ length: shardCount }).filter(
+      (_, shard) => directory.stateOf(shard) === "closed" || directory.oldShards.includes(shard),
+    ).length;
+  await registry.confirmed(
+    { timeoutMs, signal },
+    { isJoined: () => join.hasJoined(), spares: ONCE_SUPPLIED },
+  );
+  const count = closedCount();
+  if (count === 0) return 0;
+  registry.set(ACCEPTING_TABLE, directory.name, new Uint8Array());
+  try {
+    const whyNot = (): string =>
+      store.side.fault ?? whyNoHolder(directory, join) ?? "some shards are still opening";
+    await waits.until(() => closedCount() === 0, { timeoutMs, signal }, whyNot);
+  } finally {
+    if (store.stage !== "stopped") registry.delete(ACCEPTING_TABLE, directory.name);
+  }
+  return count;
 }
 
 /**

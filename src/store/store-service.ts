@@ -7,10 +7,12 @@ import { CANDIDATES_TABLE, CLAIMS_TABLE, readClaimKey } from "../shards/core/sha
 import { storeCodec } from "./codec/store-codec.js";
 import { FrameLoad } from "./core/channels/frame-load.js";
 import {
+  ACCEPTING_TABLE,
   COPIES_TABLE,
   HOLDERS_TABLE,
   JOURNALS_TABLE,
   NOTICES_TABLE,
+  OLD_COPIES_TABLE,
   SHORTAGES_TABLE,
   storeNameIn,
 } from "./core/directory/store-directory.js";
@@ -130,6 +132,10 @@ export class StoreService implements Service<StoreFrame> {
     registry.observe(NOTICES_TABLE, (name, owner) =>
       this.#members.get(name)?.onNoticeChanged(owner),
     );
+    registry.observe(ACCEPTING_TABLE, (name) =>
+      this.#members.get(name)?.core.holder?.onMemberChanged(),
+    );
+    registry.observe(OLD_COPIES_TABLE, (name) => this.#members.get(name)?.waits.checkSoon());
     registry.observe(SILENT_TABLE, (address, _owner, value, now) => {
       if (value !== undefined) this.#context.blockedMembers.onDoubt(address, now);
       this.#onBlockedChanged();

@@ -5,6 +5,7 @@ import { GossipError } from "../base/core/errors.js";
 import type { Operation } from "./core/model/operation.js";
 import { OPERATIONS } from "./core/model/operation.js";
 import type { WaitReason } from "./core/model/wait-reason.js";
+import { oldCopiesCure } from "./core/recovery/old-copies.js";
 import { whyNoHolder } from "./store-readiness.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
@@ -30,6 +31,7 @@ export function timeoutReason(call: TimedOutCall, progress: WaitReason, now: num
   const { shard } = operation;
   const holder = directory.holderOf(shard);
   if (holder === undefined) return "holder";
+  if (directory.oldShards.includes(shard)) return "old-copy";
   if (holder === core.channels.own.address) {
     const reason = core.holder?.waitReasonOf(operation, core.channels.own, now) ?? progress;
     return reason === "backup" && !context.standing().mayTakeOver ? "members" : reason;
@@ -69,7 +71,9 @@ function causeOf(call: TimedOutCall, reason: WaitReason, holder: string | undefi
         return "the key's copies are at holders that do not answer, and it waits up to recoveryMs for them. If they are gone for good, run gossip forget for each";
       return `the holder ${holder} waited for the shard's copy from ${others}. Check those members, or raise timeoutMs`;
     case "journals":
-      return "it waits for members to return with their journals. Start them, or lower recoveryMs";
+      return `it waits for members to return with their journals. ${oldCopiesCure(store.directory.name)}`;
+    case "old-copy":
+      return `the key's shard has only copies that may be old. ${oldCopiesCure(store.directory.name)}`;
     case "memory":
       return "no holder has the memory for the key's shard. Give them more, or add members";
     case "lease":

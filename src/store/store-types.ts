@@ -34,9 +34,8 @@ export interface StoreOptions<
    */
   readonly journal?: boolean | undefined;
   /**
-   * How long the store delays the recovery of shards after several members have failed, so that members with a journal
-   * can return. By default it waits for 10,000 ms, but not so long that a call fails. If you set a time, it waits that
-   * long even if calls time out.
+   * How long a shard waits for absent members that may have its latest copy. Then it opens empty if it has no copy at
+   * all, and stays closed if it has only an old one. Default 120,000, and 10,000 for a cache.
    */
   readonly recoveryMs?: number | undefined;
   /**

@@ -369,11 +369,6 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    * Deletes a key, and resolves with its value, or with undefined if the key is absent. If several callers take the
    * same key, only one gets the value.
    *
-   * A value that was already
-   * taken can be returned again after a restart. That happens if a member with outdated shard copies on its disk
-   * starts more than ten seconds before the other members. To prevent it, set a `recoveryMs` that covers your slowest
-   * start.
-   *
    * @throws {@link GossipError} INVALID_VALUE if the stored value cannot be decoded or does not match the schema, in
    * which case the key is still deleted; the common errors of a {@link Store}.
    */
@@ -452,6 +447,19 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   ready(options: WaitOptions = {}): Promise<void> {
     return withKnownOptions("store.ready", options, WAIT_OPTIONS, () =>
       kept(this.#member.ready(options)),
+    );
+  }
+
+  /**
+   * Opens the shards that stay closed because they have only old copies, or wait for absent members. It is what
+   * `gossip store accept-old` calls. **Deleted keys may return, and spent tokens may be taken again,** so call it only
+   * after a restore, or if the members with later copies are gone for good. Resolves with the number of opened shards.
+   *
+   * @throws {@link GossipError} NOT_READY if a shard is still closed after `timeoutMs`, by default a minute; STOPPED.
+   */
+  acceptOldCopies(options: WaitOptions = {}): Promise<number> {
+    return kept(
+      this.#member.acceptOldCopies(this.#known("acceptOldCopies", options, WAIT_OPTIONS)),
     );
   }
 

@@ -63,7 +63,6 @@ export const NO_KEYS = "no-keys";
 export const NO_SEEDS = "no-seeds";
 
 // Only `gossip doctor` and `gossip check` run the next three checks. A peer never logs warnings for them.
-export const SHARED_MACHINE = "shared-machine";
 export const ONE_MACHINE = "one-machine";
 export const NO_SUCCESSOR_WAIT = "no-successor-wait";
 
@@ -71,7 +70,6 @@ export const CHECK_NAMES: readonly string[] = [
   NO_KEYS,
   NO_SEEDS,
   ...Object.keys(CHECKS),
-  SHARED_MACHINE,
   ONE_MACHINE,
   NO_SUCCESSOR_WAIT,
 ];

@@ -44,10 +44,6 @@ test.each([
   expect(checksOf(changes).failed()).toEqual(expected);
 });
 
-test("a peer that ignores the check shared-machine omits its machine id from its report", () => {
-  expect(checksOf({ ignored: ["shared-machine"] }).checks.report().machineId).toBeUndefined();
-});
-
 test("the only member is told to start a second replica", () => {
   const { failedChecks } = checksOf({ store: {} }).checks.report();
   expect(failedChecks[0].remedy).toContain("second replica");

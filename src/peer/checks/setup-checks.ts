@@ -2,6 +2,7 @@
 
 import { warnOnce } from "../../base/logger.js";
 import { printable } from "../../base/printable-text.js";
+import { machineId } from "../../base/system/machine-id.js";
 import type { Clock } from "../../base/time/clock.js";
 import { waitInSteps } from "../../base/time/timeouts.js";
 import type { PeerStores } from "../../store/peer-stores.js";
@@ -13,10 +14,8 @@ import {
   failedChecks,
   type HeldStore,
   type SetupFacts,
-  SHARED_MACHINE,
 } from "./check-table.js";
 import { findLauncher } from "./launcher.js";
-import { machineId } from "./machine-id.js";
 
 /** The checks run once in each period, and the duration of a mistake is counted in periods. */
 const PERIOD_MS = 1_000;
@@ -100,7 +99,7 @@ export class SetupChecks {
       isChecked: this.#isEnabled,
       isAgent: this.isAgent,
       failedChecks: this.#failed().slice(0, MAX_REPORTED),
-      machineId: this.#isIgnored(SHARED_MACHINE) ? undefined : machineId(),
+      machineId: machineId(),
       hasSeeds,
       hasGoneAlone: this.#peer.join.hasGoneAlone,
       hasDataDir,

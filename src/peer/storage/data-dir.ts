@@ -13,6 +13,7 @@ import type { HeldSocket } from "./local-socket.js";
 export const SNAPSHOT_NAME = "snapshot.json";
 const ASIDE_PREFIX = `${SNAPSHOT_NAME}.aside-`;
 const TEMPORARY_NAME = /^(maps|store-[0-9a-f]{16})\.bin\.[0-9a-f]{12}$/;
+const DATA_NAME = /^(maps|store-[0-9a-f]{16}(\.\d+)?)\.(bin|journal|old)$/;
 /** Maximum number of unusable snapshot files kept for inspection. Beyond that, the oldest is overwritten. */
 export const MAX_KEPT_ASIDE = 5;
 /** The file and directory modes, which allow only the user that runs the peer to read the saved member list. */
@@ -63,6 +64,11 @@ export class DataDir {
       // Ignore errors, because a leftover temporary file does no harm.
       if (isTemporary) await unlink(join(this.#dir, name)).catch(() => {});
     }
+  }
+
+  /** Whether the directory has files of stores or maps. */
+  async hasData(): Promise<boolean> {
+    return (await readdir(this.#dir)).some((name) => DATA_NAME.test(name));
   }
 
   async read(): Promise<SnapshotFile> {

@@ -70,9 +70,9 @@ export type SnapshotReading =
   | { readonly type: "snapshot"; readonly snapshot: Snapshot & SnapshotOwner }
   /**
    * The file is invalid. `fault` gives the reason as a phrase that follows the file name in a message, such as "is
-   * damaged".
+   * damaged". `cluster` is set if the file belongs to another cluster.
    */
-  | { readonly type: "fault"; readonly fault: string };
+  | { readonly type: "fault"; readonly fault: string; readonly cluster?: string };
 
 /** Serialises a snapshot. Members at the end of the list are omitted as needed to keep the text within `maxBytes`. */
 export function writeSnapshot(
@@ -109,7 +109,8 @@ export function readSnapshot(text: string, cluster: string): SnapshotReading {
   const { checksum, content } = file.output;
   if (checksumOf(content) !== checksum) return fault("is damaged: its checksum does not match");
   if (content.cluster !== cluster) {
-    return fault(`belongs to the cluster ${JSON.stringify(content.cluster)}, not to this one`);
+    const words = `belongs to the cluster ${JSON.stringify(content.cluster)}, not to this one`;
+    return { type: "fault", fault: words, cluster: content.cluster };
   }
   return { type: "snapshot", snapshot: content };
 }

@@ -1,7 +1,8 @@
 // Keeps a peer's membership snapshot on disk up to date. It reads the snapshot at start, and writes it soon after a
-// change, periodically, and when the peer stops. Failed reads and writes are logged and counted, and do not stop the
-// peer.
+// change, periodically, and when the peer stops. The start is refused if the directory would not keep the peer's data.
+// Later failures are logged and counted, and do not stop the peer.
 
+import { dirname } from "node:path";
 import { GossipError } from "../../base/core/errors.js";
 import type { Limits } from "../../base/core/limits.js";
 import { thrownText } from "../../base/core/thrown.js";
@@ -12,6 +13,7 @@ import {
   initialStateOf,
   type Snapshot,
 } from "../../membership/core/discovery/snapshot.js";
+import { lacksSpace } from "../../store/disk/disk-faults.js";
 import type { Environment } from "../../transport/host/environment.js";
 import { DataDir } from "./data-dir.js";
 import {
@@ -38,7 +40,12 @@ const CLOCK_WARNING_MS = 60_000;
 
 export interface SnapshotKeeperSetup {
   readonly dataDir: string;
-  readonly options: { readonly cluster: string; readonly limits: Limits; readonly logger: Logger };
+  readonly options: {
+    readonly cluster: string;
+    readonly limits: Limits;
+    readonly logger: Logger;
+    readonly isDev?: boolean;
+  };
   readonly environment: Pick<Environment, "now" | "wallClockMs" | "setTimer" | "callSurely">;
 }
 
@@ -68,6 +75,8 @@ export class SnapshotKeeper {
   readonly #maxBytes: number;
   readonly #cluster: string;
   readonly #logger: Logger;
+  /** Whether an unusable directory refuses the start. In development mode, the user has not chosen the directory. */
+  readonly #isStrict: boolean;
   readonly #environment: SnapshotKeeperSetup["environment"];
   #take: (() => Snapshot) | undefined;
   #address = "";
@@ -87,6 +96,7 @@ export class SnapshotKeeper {
     this.#dir = new DataDir(dataDir, this.#maxBytes);
     this.#cluster = options.cluster;
     this.#logger = options.logger;
+    this.#isStrict = options.isDev !== true;
     this.#environment = environment;
     this.#wakeUp = new WakeUpTimer(environment, () => this.#onTimeout());
   }
@@ -101,8 +111,8 @@ export class SnapshotKeeper {
   }
 
   /**
-   * Locks the data directory, reads the snapshot, and returns the peer's initial state. Rejects only with
-   * DATA_DIR_IN_USE.
+   * Locks the data directory, reads the snapshot, and returns the peer's initial state. Rejects with
+   * DATA_DIR_IN_USE, or with INVALID_OPTION if the directory is unusable or has the data of another cluster.
    */
   async open(): Promise<InitialState> {
     let snapshot: Snapshot | undefined;
@@ -111,6 +121,7 @@ export class SnapshotKeeper {
       snapshot = await this.#read();
     } catch (error) {
       if (error instanceof GossipError) throw error;
+      this.#refuseUnlessFull(error);
       this.#onFailed(error, "cannot be read");
     }
     const beginning = initialStateOf(snapshot, this.#environment.wallClockMs());
@@ -120,12 +131,12 @@ export class SnapshotKeeper {
 
   /**
    * Writes the first snapshot of this process, with its new generation and version. Call it before the peer announces
-   * them to any other peer.
+   * them to any other peer. Rejects with INVALID_OPTION if the directory cannot be written.
    */
   async begin(address: string, beginning: InitialState): Promise<void> {
     this.#address = address;
     const { generation, wallMs, version, formerMembers: members, clusterIds } = beginning;
-    await this.#write({ generation, version, savedAt: wallMs, members, clusterIds });
+    await this.#write({ generation, version, savedAt: wallMs, members, clusterIds }, true);
   }
 
   /** Starts saving periodically. `take` is called to obtain each snapshot. */
@@ -183,7 +194,21 @@ export class SnapshotKeeper {
     if (found.type === "none") return undefined;
     if (found.type === "unfit") return await this.#keepAside(found.fault);
     const reading = readSnapshot(found.text, this.#cluster);
-    return reading.type === "snapshot" ? reading.snapshot : await this.#keepAside(reading.fault);
+    if (reading.type === "snapshot") return reading.snapshot;
+    if (reading.cluster !== undefined && this.#isStrict && (await this.#dir.hasData())) {
+      const name =
+        reading.cluster === "" ? "no name" : `the name ${JSON.stringify(reading.cluster)}`;
+      const message = `${dirname(this.#dir.file)} has the data of a cluster with ${name}, which this peer would not open: keep that value of the option cluster (GOSSIP_CLUSTER), or give the peer an empty dataDir. gossip store export and import move a store to a renamed cluster`;
+      throw new GossipError("INVALID_OPTION", message);
+    }
+    return await this.#keepAside(reading.fault);
+  }
+
+  /** A full disk does not refuse the start, because the stores still open their files, and can free space. */
+  #refuseUnlessFull(cause: unknown): void {
+    if (!this.#isStrict || lacksSpace(cause)) return;
+    const message = `the data directory ${dirname(this.#dir.file)} cannot be written (${thrownText(cause)}), so a restart would lose all data: give this process's user the directory, as with chown or fsGroup`;
+    throw new GossipError("INVALID_OPTION", message, { cause });
   }
 
   async #keepAside(fault: string): Promise<undefined> {
@@ -211,8 +236,8 @@ export class SnapshotKeeper {
     this.#setTimer(last === undefined ? SAVE_DELAY_MS : SAVE_PERIOD_MS, last === undefined);
   }
 
-  /** Writes a snapshot. A failure is counted and logged, so the promise never rejects. */
-  async #write(snapshot: Snapshot): Promise<void> {
+  /** Writes a snapshot. A failure is counted and logged, and only the first write can reject. */
+  async #write(snapshot: Snapshot, isFirst = false): Promise<void> {
     const owner: SnapshotOwner = { cluster: this.#cluster, address: this.#address };
     const takenAtMs = this.#environment.now();
     try {
@@ -225,6 +250,7 @@ export class SnapshotKeeper {
       }
       this.#hasJustFailed = false;
     } catch (error) {
+      if (isFirst) this.#refuseUnlessFull(error);
       this.#onFailed(error, "cannot be written");
     }
   }

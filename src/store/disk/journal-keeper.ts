@@ -98,15 +98,9 @@ export class JournalKeeper {
     await opened;
   }
 
-  /**
-   * Closes the journal. First it writes a `keep` entry for each shard whose local copy is outdated. Library version
-   * 0.4.0 drops a copy when it reads that entry, so it cannot mistake the copy for an up-to-date one.
-   */
   close(): void {
     this.#isClosed = true;
     this.#cancelCheck?.();
-    for (const { shard, versions } of localCopiesOf(this.#store))
-      if (versions.isOld) this.journal?.keepAsOld(shard);
     this.journal?.close();
   }
 

@@ -105,7 +105,7 @@ export class StoreDisk {
 
   /**
    * Closes the journal, and saves this member's shard copies to a snapshot file. Call it only after the store has
-   * stopped. The journal files are kept too. The snapshot also makes it possible to downgrade to library version 0.3.0.
+   * stopped. The journal files are kept too.
    */
   close(): void {
     this.#stranded.close();
@@ -135,8 +135,8 @@ export class StoreDisk {
     }
     const { journal } = this;
     if (journal === undefined) return;
-    // Remove the snapshot file before the store's next write. If the process crashed and were then downgraded to
-    // library version 0.3.0, that version would load the stale snapshot and restore deleted keys.
+    // Remove the snapshot file before the store's next write. After a crash, the next start would otherwise report
+    // the snapshot as older than the journal.
     await new Promise<void>((resolve) => journal.whenSynced(resolve));
     if (journal.fault !== undefined || this.#store.stage === "stopped") return;
     await this.#remove([name]);
@@ -179,9 +179,8 @@ export class StoreDisk {
       await this.#remove([this.#keeper.manifest.name, ...segments]);
     } catch (error) {
       if (lacksSpace(error) && this.journal?.makeRoom()) return await this.#save();
-      const hasJournal = this.journal !== undefined && this.journal.fault === undefined;
-      const loser = hasJournal ? "a rollback to release 0.3.0" : "a stop of all members";
-      const message = `${disk.pathOf(file)} cannot be written (${thrownText(error)}), so ${loser} loses keys`;
+      if (this.journal !== undefined && this.journal.fault === undefined) return;
+      const message = `${disk.pathOf(file)} cannot be written (${thrownText(error)}), so a stop of all members loses keys`;
       this.#store.faults.report("STATE_LOST", message);
     }
   }

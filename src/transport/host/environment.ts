@@ -15,6 +15,7 @@ import {
   setTimer,
 } from "../../base/platform-timers.js";
 import { descriptorShortage, noteDescriptorLimit } from "../../base/system/descriptors.js";
+import { machineId } from "../../base/system/machine-id.js";
 import { PROCESS_MEMORY } from "../../base/system/process-memory.js";
 import type { Clock } from "../../base/time/clock.js";
 import { NameResolver } from "../dns/name-resolver.js";
@@ -28,6 +29,8 @@ export interface Environment extends Clock {
   readonly memory?: Memory | undefined;
   /** Returns the cause and the remedy if the process has no free file descriptor. */
   descriptorShortage?(): string | undefined;
+  /** Identifies the machine, even from inside a container. Undefined if it is unknown. */
+  readonly machineId?: string | undefined;
   /** Returns a random number from 1 to 2^52, which in practice no other peer gets. */
   uniqueId(): number;
   /** Looks up the IP addresses of a DNS name. On failure, `onEnd` receives an empty list and the error. */
@@ -50,6 +53,7 @@ export function realEnvironment(
     random: Math.random,
     memory: PROCESS_MEMORY,
     descriptorShortage,
+    machineId: machineId(),
     uniqueId: () => 1 + Number(randomBytes(8).readBigUInt64LE() >> 12n),
     now: monotonicMs,
     wallClockMs: () => Date.now(),

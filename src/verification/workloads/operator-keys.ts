@@ -12,7 +12,6 @@ const KEYS = Array.from({ length: 24 }, (_, index) => `key-${index}`);
 export const LIFETIME_MS = 6 * HOUR_MS;
 /** How long to wait for a member to report lost keys. A holder batches such reports for a second. */
 const REPORT_MS = 1_500;
-const GUESSING_MS = 600_000;
 
 /**
  * Writes store keys, remembers the latest acknowledged write of each, and checks that the store still has those values.
@@ -21,7 +20,6 @@ export class OperatorKeys {
   readonly #cluster: StoreCluster;
   readonly #values = new Map<string, unknown>();
   readonly #writtenAtMs = new Map<string, number>();
-  readonly #deletedAtMs = new Map<string, number>();
   #lastValue = 0;
 
   constructor(cluster: StoreCluster) {
@@ -31,13 +29,13 @@ export class OperatorKeys {
   /** Sets or deletes about the given fraction of the keys. */
   async write(share: number): Promise<void> {
     const cluster = this.#cluster;
+    await cluster.acceptIfClosed();
     const store = someStoreOf(cluster);
     const writes = KEYS.filter(() => cluster.random() < share).map((key) => {
       this.#lastValue += 1;
       const value = cluster.random() < 0.3 ? undefined : this.#lastValue;
       this.#values.set(key, value);
       this.#writtenAtMs.set(key, cluster.sim.nowMs);
-      if (value === undefined) this.#deletedAtMs.set(key, cluster.sim.nowMs);
       return value ? store.set(key, value, { ttlMs: LIFETIME_MS }) : store.delete(key);
     });
     await cluster.finish(Promise.all(writes));
@@ -60,19 +58,9 @@ export class OperatorKeys {
       throw new GuaranteeViolation(`${fault}, and nobody has reported that`);
   }
 
-  /** Returns the keys that have not been deleted since `sinceMs`. */
-  undeletedSince(sinceMs: number): string[] {
-    return KEYS.filter((key) => (this.#deletedAtMs.get(key) ?? 0) < sinceMs);
-  }
-
-  /**
-   * Checks that late writes have survived. A write is late if it was made at least ten minutes after `servedAtMs`, when
-   * the store first served from a possibly outdated copy. Such writes must survive even if a data loss was reported.
-   */
-  async expectLateWrites(keys: readonly string[], servedAtMs: number): Promise<void> {
-    const late = keys.filter(
-      (key) => (this.#writtenAtMs.get(key) ?? 0) >= servedAtMs + GUESSING_MS,
-    );
+  /** Checks that the writes since `servedAtMs` have survived, even if members with other data have returned. */
+  async expectLateWrites(servedAtMs: number): Promise<void> {
+    const late = KEYS.filter((key) => (this.#writtenAtMs.get(key) ?? 0) >= servedAtMs);
     const fault = late.length > 0 && (await this.#firstFault(late));
     if (fault) throw new GuaranteeViolation(`a late write was undone: ${fault}`);
   }
@@ -100,6 +88,7 @@ export class OperatorKeys {
 }
 
 async function readAll(cluster: StoreCluster): Promise<Map<string, unknown>> {
+  await cluster.acceptIfClosed();
   const store = someStoreOf(cluster);
   const reads = KEYS.map(async (key) => [key, await store.get(key)] as const);
   return new Map(await cluster.finish(Promise.all(reads)));

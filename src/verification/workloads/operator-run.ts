@@ -119,11 +119,7 @@ async function rebootAll(operator: Operator): Promise<void> {
 async function stopInTurn(operator: Operator): Promise<void> {
   const { cluster, keys } = operator;
   const [first, ...others] = cluster.shuffled();
-  const stopsBeginAtMs = cluster.sim.nowMs;
   const hasFilledDisk = await stopEach(operator, cluster.shuffled());
-  // Exclude the keys that were deleted during the stops from the later check that new writes survive. If a member
-  // missed a delete, the delete wins even over a later write to that key.
-  const undeleted = keys.undeletedSince(stopsBeginAtMs);
   const changed = others.filter(() => cluster.random() < 0.2);
   const changes = changed.map((peer) => operator.changeDirectory(peer, first));
   // A member whose whole directory was restored from a backup cannot detect that it is outdated, so no loss report is
@@ -138,25 +134,15 @@ async function stopInTurn(operator: Operator): Promise<void> {
     await operator.settle();
     if (!isRestored) await keys.expectExactOrReported(reportsBefore);
     servedAtMs ??= cluster.sim.nowMs;
-    await keys.expectLateWrites(undeleted, servedAtMs);
-    if (writesEarly) await writeAroundWait(operator);
-    else await operator.wait();
+    await keys.expectLateWrites(servedAtMs);
+    if (writesEarly) await operator.write();
+    await operator.wait();
   }
   if (!hasFilledDisk && changes.length === 0 && !writesEarly) return;
   // Keys may legitimately have been lost, so rewrite all of them, as an application would.
   await operator.settle();
   await operator.maps.expectAgreement();
   await operator.write(1);
-}
-
-/**
- * Writes some keys, waits (usually for more than ten minutes), and writes again. A write that is made at least ten
- * minutes after the store has recovered must survive, even if members with different data return afterwards.
- */
-async function writeAroundWait(operator: Operator): Promise<void> {
-  await operator.write();
-  await operator.wait(0.3);
-  await operator.write();
 }
 
 /** Stops the members one by one, some with a full disk. Returns true if any disk was full. */

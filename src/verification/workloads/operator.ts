@@ -38,6 +38,7 @@ export class Operator {
   }
 
   async settle(): Promise<void> {
+    await this.cluster.acceptIfClosed();
     await this.cluster.runWhile(() => this.cluster.whyUnsettled());
   }
 
@@ -45,10 +46,10 @@ export class Operator {
    * Waits for a random short time, or sometimes a long time. The members are paused for most of a long wait, so that it
    * costs few simulation steps.
    */
-  async wait(shortShare = 0.8): Promise<void> {
+  async wait(): Promise<void> {
     const { cluster } = this;
     const { sim } = cluster;
-    if (cluster.random() < shortShare) return await cluster.run(cluster.drawMs(15_000));
+    if (cluster.random() < 0.8) return await cluster.run(cluster.drawMs(15_000));
     for (const peer of sim.running) sim.pause(peer);
     await cluster.run(LONG_WAIT_MS);
     for (const peer of sim.running) sim.resume(peer);

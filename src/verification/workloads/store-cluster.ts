@@ -14,6 +14,7 @@ import { brokenInvariant, brokenInvariantAtRest } from "../checkers/store-invari
 const NAME = "sessions";
 const MACHINES = 40;
 const WAIT_MS = 120_000;
+const OPERATOR_WAITS_MS = 5_000;
 const LOOK_MS = 250;
 
 /** The configuration of one simulation of the store. */
@@ -165,6 +166,23 @@ export class StoreCluster {
     this.watch(work.then(() => (isOver = true)));
     await this.runWhile(() => !isOver && "a call has not ended", 50);
     return await work;
+  }
+
+  /** Does what the errors ask of an operator if shards stay closed although all running members have met. */
+  async acceptIfClosed(): Promise<void> {
+    const processes = [...this.processes.values()];
+    const isClosed = ({ member: { directory } }: StoreProcess): boolean =>
+      directory.oldShards.length > 0 ||
+      Array.from({ length: this.shape.shards }).some(
+        (_, shard) => directory.stateOf(shard) === "closed",
+      );
+    const endMs = this.sim.nowMs + OPERATOR_WAITS_MS;
+    await this.runWhile(
+      () => processes.some(isClosed) && this.sim.nowMs < endMs && "shards are closed",
+    );
+    if (!processes.some(isClosed)) return;
+    this.tell("the operator accepts old copies");
+    await this.finish(this.pick(processes).store.acceptOldCopies());
   }
 
   /**

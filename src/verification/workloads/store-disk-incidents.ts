@@ -29,6 +29,8 @@ export const loseDisk: Incident = async (cluster, load) => {
   await load.burst();
   for (const peer of peers) cluster.sim.crash(peer);
   await bringBack(cluster, load, peers, cluster.pick(peers));
+  // The members cannot know that the lost journal had no later writes, so the operator tells them.
+  await cluster.acceptIfClosed();
 };
 
 export const cutPower: Incident = async (cluster, load) => {

@@ -19,13 +19,14 @@ const KEYS = Array.from({ length: 100 }, (_, index) => `key-${index}`);
 /** A simulation starts this long after the one that wrote its files, so that the clock never goes back. */
 const STAGE_MS = 60_000;
 
-/** The files of the member that left first open as possibly stale. */
+/** The files of the member that left first open once the operator accepts them. */
 export const OLD_COPIES = {
   write: async (writer) => (await leaveInTurn(writer)).old,
   async open(reader, files) {
     const after = await worldOf(reader, 1);
     await after.start(0, files);
-    await after.expect("old", /may be missing or old/);
+    await after.accept();
+    await after.expect("old", /gossip store accept-old sessions/);
     return after;
   },
 } satisfies Incident;
@@ -45,6 +46,7 @@ export const FAILED_JOURNAL: Incident = {
   async open(reader, files) {
     const after = await worldOf(reader, 1);
     await after.start(0, files);
+    await after.accept();
     await after.expect("journaled", /was stale/);
   },
 };
@@ -109,6 +111,7 @@ async function worldOf(Simulation: typeof Simulator, stage: number) {
       await settle(sim, sim.peer(index).peer.leave());
       return filesOf(index);
     },
+    accept: () => settle(sim, store().acceptOldCopies()),
     write: (value: string) => each((key) => store().set(key, value)),
     async expect(value: string, report: RegExp) {
       deepEqual([...new Set(await each((key) => store().get(key)))], [value]);

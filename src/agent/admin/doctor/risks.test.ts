@@ -7,6 +7,7 @@ const on = (machine?, setup = {}) => ({
   info: { metadata: { machine } },
   setup: { ...SETUP, ...setup },
 });
+const booted = (machineId) => on(undefined, { machineId });
 const stopping = (member) => ({ ...member, reason: SHUTDOWN_REASON });
 const HASTY = { skipsSuccessorWait: true };
 const VOLUME = { hasDataDir: true };
@@ -16,10 +17,16 @@ function notes(holders, evicting = false, ignored = []) {
   const store = { name: "s", holders: [...members.keys()], shares: [], evicting };
   return risksOf(members, [store], ignored);
 }
-const risks = (...setup) => notes(...setup).map(({ check }) => check);
+const risks = (...setup) =>
+  notes(...setup)
+    .filter(({ harmless }) => !harmless)
+    .map(({ check }) => check);
 
 test.each([
-  ["are on two machines", [], [on("a"), on("a"), on("b")]],
+  ["are on three machines", [], [on("a"), on("a"), on("b"), on("b"), on("c")]],
+  ["are half on one machine", ["one-machine"], [on("a"), on("a"), on("b"), on("c")]],
+  ["share a machine that they do not name", ["one-machine"], ["a", "a", "b"].map(booted)],
+  ["are all on a machine that they do not name", [], ["a", "a", "a"].map(booted)],
   ["are on one machine", ["one-machine"], [on("a"), on("a")]],
   ["will be on one machine", ["one-machine"], [on("a"), on("a"), stopping(on("b"))]],
   ["state no machine", [], [on(), on()]],
@@ -38,6 +45,10 @@ test.each([
 test("a check that the examining peer ignores counts as ignored at every holder", () => {
   const ignored = ["no-successor-wait", "one-machine"];
   expect(risks([on("a", HASTY), on("a")], false, ignored)).toEqual([]);
+});
+
+test("a store with two holders gets the advice to run three, which fails no check", () => {
+  expect(notes([on("a"), on("b")])).toMatchObject([{ check: "two-holders", harmless: true }]);
 });
 
 test("a store that evicts has no risks", () => {

@@ -33,6 +33,7 @@ export function risksOf(
     if (stopping !== undefined && staying.length < 2) risks.push(lastHolders(store, stopping));
     if (!staying.some((holder) => ignores(holder, ONE_MACHINE)))
       risks.push(...oneMachine(store, staying));
+    if (staying.length === 2) risks.push(twoHolders(store, staying[0] as ReportingMember));
     for (const holder of staying) heldBy.set(holder, [...(heldBy.get(holder) ?? []), survival]);
   }
   for (const [holder, held] of heldBy)
@@ -59,14 +60,27 @@ function lastHolders({ name }: StoreSummary, stopping: ReportingMember): Note {
   return noteOf(stopping, "store", problem, "start more replicas, or see why the new ones fail");
 }
 
+function twoHolders({ name }: StoreSummary, holder: ReportingMember): Note {
+  const problem = `store "${name}": it has two holders, so if the younger one's host vanishes, the other stops until a replacement joins`;
+  return { ...noteOf(holder, "two-holders", problem, "run three holders"), harmless: true };
+}
+
+/** A store stops if a machine with half of its holders vanishes, because the other half cannot rule out a split. */
 function oneMachine({ name }: StoreSummary, holders: readonly ReportingMember[]): Note[] {
-  const [first, ...others] = holders;
-  const machine = first && machineOf(first);
-  if (!machine || others.length === 0 || others.some((each) => machineOf(each) !== machine))
-    return [];
-  const problem = `store "${name}": all ${holders.length} holders run on the machine ${machine}, so its loss would lose every key`;
-  const remedy = `move a replica to another machine, as with kubectl rollout restart; if you have only one, set GOSSIP_IGNORE_CHECKS=${ONE_MACHINE}`;
-  return [noteOf(first, ONE_MACHINE, problem, remedy)];
+  const neighboursOf = (holder: ReportingMember): ReportingMember[] =>
+    holders.filter(
+      (each) => machineOf(each) !== undefined && machineOf(each) === machineOf(holder),
+    );
+  const [crowd = []] = holders.map(neighboursOf).sort((a, b) => b.length - a.length);
+  const [first] = crowd;
+  if (first === undefined || crowd.length < Math.max(2, holders.length / 2)) return [];
+  const isAll = crowd.length === holders.length;
+  const harm = isAll ? "lose every key" : "stop the store until replacements join";
+  const problem = `store "${name}": ${crowd.length} of its ${holders.length} holders run on the machine ${machineOf(first)}, so its loss would ${harm}`;
+  const remedy = `move a replica to another machine, as with kubectl rollout restart; if you have too few, set GOSSIP_IGNORE_CHECKS=${ONE_MACHINE}`;
+  // A cluster whose members all share a machine, and do not name it, is probably meant to run on one.
+  const harmless = isAll && first.info.metadata?.["machine"] === undefined;
+  return [{ ...noteOf(first, ONE_MACHINE, problem, remedy), harmless }];
 }
 
 /** Skipping the wait states that all replicas stop before the new ones start, so the stores must survive that. */
@@ -79,8 +93,8 @@ function skippedWait(holder: ReportingMember, held: readonly Survival[]): Note[]
   return [noteOf(holder, NO_SUCCESSOR_WAIT, problem, remedy)];
 }
 
-function machineOf({ info }: ReportingMember): string | undefined {
-  return info.metadata?.["machine"]?.toString();
+function machineOf({ info, setup }: ReportingMember): string | undefined {
+  return info.metadata?.["machine"]?.toString() ?? setup?.machineId;
 }
 
 function noteOf(member: ReportingMember, check: string, problem: string, remedy: string): Note {

@@ -1,10 +1,10 @@
 // Judges the cluster's set-up from the members' reports. The results are notes, which only `gossip doctor --strict`
 // counts as warnings.
 
-import { machineOf, type SetupReport, SHARED_MACHINE } from "gossip/internal/peer.js";
+import type { SetupReport } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
 import type { Finding } from "./findings.js";
-import { holdersOf, isAgent, type Members, type ReportingMember } from "./reporting-members.js";
+import { isAgent, type Members, type ReportingMember } from "./reporting-members.js";
 
 type Mistake = SetupReport["failedChecks"][number];
 export type Note = Omit<Finding, "severity"> & { readonly severity: "note" };
@@ -23,7 +23,6 @@ export function setupNotes(members: Members, stores: readonly StoreSummary[]): N
       ...setup.failedChecks,
       ...(setup.hasGoneAlone ? [GONE_ALONE] : []),
       ...(held.length > 0 ? missingChecks(member) : []),
-      ...sharedMachine(member, held, members),
     ];
     return mistakes.map((mistake) => ({ ...mistake, severity: "note", address, name: info.name }));
   });
@@ -38,31 +37,4 @@ function* missingChecks(member: ReportingMember): Generator<Mistake> {
     remedy:
       "in production, start it with NODE_ENV=production and optionsFromEnv(), without GOSSIP_DEV or an address set in code",
   };
-}
-
-function* sharedMachine(
-  member: ReportingMember,
-  held: readonly StoreSummary[],
-  members: Members,
-): Generator<Mistake> {
-  const ownId = member.setup.machineId;
-  if (ownId === undefined) return;
-  for (const store of held) {
-    const holders = holdersOf(store, members);
-    const hasOtherMachine = holders.some(({ setup }) => (setup.machineId ?? ownId) !== ownId);
-    const neighbour = holders.find(
-      (other) => other.setup.machineId === ownId && statedMachine(other) !== statedMachine(member),
-    );
-    if (!hasOtherMachine || neighbour === undefined) continue;
-    yield {
-      check: SHARED_MACHINE,
-      problem: `it shares a machine with the holder ${neighbour.address} without saying so, and both copies of a key may be on that machine`,
-      remedy: "set GOSSIP_METADATA=machine=NAME_OF_HOST at every holder",
-    };
-    return;
-  }
-}
-
-function statedMachine({ address, info }: ReportingMember): string {
-  return machineOf(address, info.metadata?.["machine"]?.toString());
 }

@@ -67,6 +67,10 @@ export function storeMethods(peer: Peer, slots: WatcherSlots, options: ResolvedA
       deleted: await (await storeOf(store)).delete(key),
     }),
 
+    acceptOldCopies: async ({ store }, { signal }) => ({
+      shards: await (await storeOf(store)).acceptOldCopies({ signal }),
+    }),
+
     async *listStoreKeys({ store, prefix }, { signal }) {
       const pages = keyPages(peer, await storeOf(store), prefix, signal);
       for await (const page of slots.hold(signal, pages))

@@ -31,7 +31,7 @@ export function checkCommand(): Command {
       ["gossip check --timeout 5m", "for large stores, whose backups take longer"],
     ],
     text: `It joins the cluster with a replica's GOSSIP_ variables, and repeats the examination of gossip doctor
-until it passes. Faults and mistakes in the set-up count. Findings about the past are notes, and do not.`,
+until it passes. Faults and mistakes in the set-up count. Advice and findings about the past are notes, and do not.`,
     failure: "a finding counts",
   });
 }
@@ -54,8 +54,9 @@ export function keepWhatCounts(answer: DiagnoseResponse): void {
   const { findings, setup } = answer;
   const mistakes = [...(setup?.notes.splice(0) ?? []), ...(setup?.risks.splice(0) ?? [])];
   answer.findings = findings.filter(({ harmless }) => !harmless);
-  for (const mistake of mistakes) answer.findings.push({ ...mistake, severity: "warning" });
-  for (const finding of findings)
+  for (const mistake of mistakes)
+    if (!mistake.harmless) answer.findings.push({ ...mistake, severity: "warning" });
+  for (const finding of [...findings, ...mistakes])
     if (finding.harmless) setup?.notes.push({ ...finding, severity: "note" });
 }
 

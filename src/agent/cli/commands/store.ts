@@ -1,4 +1,4 @@
-// `gossip store get|set|delete|keys|usage|export|import`.
+// `gossip store get|set|delete|keys|usage|export|import|accept-old`.
 
 import { once } from "node:events";
 import { durationFromMs } from "@bufbuild/protobuf/wkt";
@@ -70,6 +70,11 @@ export function storeCommand(): Command {
     subcommand("import", "read an export from standard input", "sessions < sessions.jsonl")
       .option("--overwrite", "replace the keys that exist, instead of skipping them")
       .action(importStore),
+    subcommand(
+      "accept-old",
+      "open the shards that have only old copies, as after a restore",
+      "sessions",
+    ).action(acceptOld),
   ];
   const command = new Command("store").description(
     "read, change, export and import a store's keys",
@@ -112,6 +117,15 @@ async function setKey(
   );
   printAnswer("store set", answer, flags, () => {});
   warnIfBytes(value, flags);
+}
+
+async function acceptOld(store: string, flags: StoreFlags): Promise<void> {
+  const answer = await ask(flags, (client, options) => client.acceptOldCopies({ store }, options));
+  printAnswer("store accept-old", answer, flags, () =>
+    console.log(
+      answer.shards === 0 ? "no shard was closed" : `${answer.shards} shards have opened`,
+    ),
+  );
 }
 
 async function deleteKey(store: string, key: string, flags: StoreFlags): Promise<void> {

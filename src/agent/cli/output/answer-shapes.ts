@@ -44,6 +44,7 @@ export const ANSWER_SHAPES = {
   "store get": { schema: method.getStoreEntry.output },
   "store set": { schema: method.setStoreEntry.output },
   "store delete": { schema: method.deleteStoreEntry.output },
+  "store accept-old": { schema: method.acceptOldCopies.output },
   "store keys": { schema: StoreKeySchema },
   "store usage": { schema: StoreUsageSchema, rows: "groups" },
   "store import": { schema: method.importStore.output },

@@ -24,10 +24,7 @@ export interface StoreRules {
   readonly whenFull: "refuse" | "evict" | "evict-expiring";
   readonly ttlMs: number | undefined;
   readonly timeoutMs: number;
-  /**
-   * How long to wait for absent members to return with their journals. If undefined, a default is used, and the wait is
-   * also cut short before a waiting call would time out.
-   */
+  /** How long to wait for absent members to return with their copies. Undefined for the default. */
   readonly recoveryMs: number | undefined;
   /** Whether a member with a data directory writes a journal. */
   readonly journal: boolean;
@@ -49,6 +46,8 @@ export interface StoreHost {
   readonly side: SplitSide;
   /** Whether the application can reload lost keys, so that an empty shard is better than a closed one. */
   isCache(): boolean;
+  /** Whether the peer runs in development mode, where old copies open by themselves. */
+  readonly isDev: boolean;
   /**
    * Whether calls to the shard must wait, because this process has stalled and may have been replaced as its holder.
    */
@@ -97,7 +96,7 @@ export interface StoreHost {
 
 /**
  * Whether a shard may open, or must wait for absent members' journals. `unsure` means that the wait has timed out, so
- * the shard opens but may lack writes.
+ * the shard's copies may lack writes.
  */
 export type Verdict = "open" | "wait" | "unsure";
 

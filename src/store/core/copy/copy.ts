@@ -159,6 +159,12 @@ export class Copy {
     this.versions = new VersionVector();
   }
 
+  /** Drops all records and their history, as if this member had never had a copy. */
+  empty(): void {
+    for (const key of this.records.keys()) this.remove(this.records.get(key) as StoreRecord);
+    this.resetVersions();
+  }
+
   /**
    * Whether a committed delete leaves a tombstone. In an atomic store, the version vector shows a delete to every copy
    * of the same history. Only the copy that was lost when the store opened empty needs tombstones.

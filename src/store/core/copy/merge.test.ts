@@ -52,7 +52,7 @@ function expectEitherWay(a: Side, b: Side, expected: StoreRecord[], losses = {})
     const hasChanged = JSON.stringify(own.records ?? []) !== JSON.stringify(expected);
     expect(records).toEqual(expected);
     expect(merge).toMatchObject({
-      losses: { doubted: 0, tooOld: 0, undone: 0, revived: 0, ...losses },
+      losses: { doubted: 0, tooOld: 0, undone: 0, outdated: 0, ...losses },
       hasChanged,
     });
   }
@@ -65,8 +65,8 @@ describe("merging a record that one copy lacks", () => {
     expectEitherWay({ records, marks: [mark(1, 10)] }, { marks: [mark(1, 9)] }, records);
   });
 
-  test("a merge counts a stale replica's record as revived if the other replica started empty after that record was written", () => {
-    expectEitherWay({ records, isOld: true }, { since: 15 }, records, { revived: 1 });
+  test("a merge drops and counts an old copy's record if the other replica started empty after that record was written", () => {
+    expectEitherWay({ records, isOld: true }, { since: 15 }, [], { outdated: 1 });
   });
 
   test("a merge drops a record if the other replica has seen that record and has since removed it", () => {
@@ -142,82 +142,8 @@ describe("merging two versions of a key", () => {
   });
 });
 
-describe("a write based on a stale value, in an outdated copy that began to serve at timestamp 11", () => {
-  const fork = mark(11, 11);
-  const guess = record(50, { term: 3, guessedSince: 11 });
-  const forked = { records: [guess], marks: [mark(1, 10), fork] };
-
-  test.each([
-    ["a write that the outdated copy missed", { records: [record(20)] }],
-    ["a delete that the outdated copy missed", { records: [record(20, { kind: "deleted" })] }],
-    [
-      "a write from another outdated copy that had newer data",
-      { records: [record(30, { guessedSince: 21 })], marks: [mark(21, 21)] },
-    ],
-  ])(
-    "in a merge, a stale replica's write that relied on an outdated value loses to %s",
-    (_, other) => {
-      expectEitherWay(forked, other, other.records, { undone: 1 });
-    },
-  );
-
-  describe("made ten minutes after the outdated copy first served", () => {
-    const SERVED_AT = 5e9;
-    const marks = [...forked.marks, mark(SERVED_AT, 11)];
-    const late = { ...guess, stamp: SERVED_AT + 6e8 };
-    const missed = { records: [record(20)] };
-
-    test.each([
-      ["a stale value", 11],
-      ["the key's absence", summary().since],
-    ])(
-      "a merge keeps a stale replica's write over a conflicting write if the replica had already served for ten minutes (the write relied on %s)",
-      (_, guessedSince) => {
-        const records = [{ ...late, guessedSince }];
-        const earlier = [{ ...late, guessedSince, stamp: late.stamp - 1 }];
-        expectEitherWay({ records, marks }, missed, records);
-        expectEitherWay({ records: earlier, marks }, missed, missed.records, { undone: 1 });
-      },
-    );
-
-    test("a merge lets a delete override a later write by a stale replica, even if that replica had been serving for ten minutes", () => {
-      const records = [record(20, { kind: "deleted" })];
-      expectEitherWay({ records: [late], marks }, { records }, records, { undone: 1 });
-    });
-
-    test("a merge keeps a stale replica's newer write over a write that the replica missed, if the replica's data comes from version 0.5.0", () => {
-      expectEitherWay({ ...forked, records: [late] }, missed, [late]);
-    });
-  });
-
-  test("in a merge, a write based on a stale value loses to a missed delete whose tombstone is already purged", () => {
-    expectEitherWay(forked, { marks: [mark(1, 20, 20)] }, [], { doubted: 1 });
-  });
-
-  test.each([
-    ["a touch that the outdated copy missed", { records: [record(10, { touched: 20 })] }],
-    ["a missed write that has expired", { records: [record(20, { kind: "expired" })] }],
-    [
-      "an earlier write made in a replica of the same outdated copy",
-      { records: [record(20)], marks: [fork] },
-    ],
-    ["a write from a copy that opened empty", { records: [record(20)], since: 15 }],
-  ])(
-    "in a merge, a stale replica's write that relied on an outdated value wins over %s",
-    (_, other) => {
-      expectEitherWay(forked, other, [guess]);
-    },
-  );
-});
-
 test.each([
   ["is dropped if it comes from a disk", { isRecovered: true }, {}, 1],
-  [
-    "is dropped if its copy is outdated and began to serve after the value was written",
-    { marks: [mark(11, 11)] },
-    {},
-    1,
-  ],
   ["is kept if its copy has stayed in a running process's memory", {}, {}, 0],
   [
     "is kept if the other copy opened empty after the value was written",

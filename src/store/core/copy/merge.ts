@@ -36,15 +36,15 @@ export interface MergeLosses {
    */
   tooOld: number;
   /**
-   * The number of keys whose latest write the merge undid. Such a write was based on a stale value, or on the key being
-   * absent, while the other copy had a change to that key which the writer had not seen.
+   * The number of keys whose latest write the merge undid. Such a write relied on the key's absence in a copy that
+   * had opened empty, while the other copy had a value.
    */
   undone: number;
   /**
-   * The number of keys that the merge restored from an outdated copy after the shard had restarted empty. Some of these
-   * keys may have been deleted since the outdated copy was last in sync.
+   * The number of an outdated copy's keys that were dropped because the shard had opened empty since. They may have
+   * been deleted after that copy was last in sync.
    */
-  revived: number;
+  outdated: number;
   /**
    * The number of keys whose expiry times differ by more than a minute between two copies that were both loaded from
    * disk.
@@ -56,7 +56,7 @@ export interface MergeLosses {
 export class Merge {
   /** Whether a record of the copy has changed. */
   hasChanged = false;
-  readonly losses: MergeLosses = { doubted: 0, tooOld: 0, undone: 0, revived: 0, disputed: 0 };
+  readonly losses: MergeLosses = { doubted: 0, tooOld: 0, undone: 0, outdated: 0, disputed: 0 };
   readonly #copy: Copy;
   #summary: Summary;
   readonly #source: VersionVector;
@@ -156,7 +156,7 @@ export class Merge {
     if (this.#winner === "source") return false;
     const fate = fateOf({ record, side: having }, lacking);
     if (fate !== "kept" && fate !== "dropped") this.losses[fate] += 1;
-    return fate === "kept" || fate === "revived";
+    return fate === "kept";
   }
 
   #finish(clockMs: number): void {

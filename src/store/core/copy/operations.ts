@@ -215,23 +215,15 @@ function put(
 }
 
 /**
- * Computes a write's `guessedSince`. It is nonzero if the write depends on data that may be wrong, so that a later
- * merge may undo the write. Two kinds of data may be wrong: a value that an outdated copy of the shard had before it
- * began to serve, and the absence of a key from a copy that started empty.
- *
- * A write depends on such a value even if it overwrites the value unconditionally. For example, saving a session must
- * not undo a logout that the outdated copy missed.
+ * Computes a write's `guessedSince`. It is nonzero if the write relies on the absence of its key, directly or through
+ * earlier writes. That absence may be wrong in a copy that started empty, so a later merge may undo the write.
  */
 function guessOf(
   found: StoreRecord | undefined,
   reliesOnOld: boolean,
   versions: VersionVector,
 ): number {
-  const { latestFork, since } = versions;
-  const isUnchecked = found === undefined || found.stamp < latestFork;
-  if (found?.kind === "value" && isUnchecked) return latestFork;
-  if (found?.kind === "value" && versions.isFork(found.guessedSince)) return found.guessedSince;
-  return reliesOnOld && (isUnchecked || found.guessedSince !== 0) ? since : 0;
+  return reliesOnOld && (found === undefined || found.guessedSince !== 0) ? versions.since : 0;
 }
 
 /**

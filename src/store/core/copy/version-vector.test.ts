@@ -164,14 +164,6 @@ describe("pruning old entries of a version vector", () => {
     expect(termsOf(versions)).toEqual([2, 5, ...range(130, 257)]);
   });
 
-  test("pruning a version vector keeps the entry that marks where a stale shard copy diverged, if a stored value depends on that entry", () => {
-    const versions = withTerms(257);
-    versions.beginFork(301, 5_000);
-    versions.beginFork(401, 6_000);
-    versions.fold([record(2_570, { term: 257, guessedSince: 301 })]);
-    expect(termsOf(versions)).toEqual([...range(130, 257), 301, 5_000]);
-  });
-
   test("a version vector that exceeds its maximum size drops its oldest 128 entries", () => {
     const versions = withTerms(MAX_TERMS);
     expect(termsOf(versions)).toHaveLength(MAX_TERMS);

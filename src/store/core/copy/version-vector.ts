@@ -4,11 +4,6 @@
 // A term is a sequence of changes by one holder, without a rollback. The vector has one entry, called a mark, for each
 // term. The mark is the timestamp up to which the copy has seen that term.
 //
-// A fork begins when a copy serves although it may have missed changes. The fork is encoded as an ordinary mark, for an
-// empty term whose number equals the mark's timestamp. Every library version therefore replicates that mark, and a copy
-// without the mark is not part of the fork. A second mark records when the copy first served: that time is stored as
-// the mark's term number.
-//
 // Invariant: if `hasSeen(record)`, then the copy has that record, or the record was replaced, or a holder has dropped
 // it.
 
@@ -61,8 +56,6 @@ export class VersionVector {
    * `#marks`.
    */
   #foldedUntil = 0;
-  /** The timestamp at which this copy last began to serve although it was outdated (a fork), or 0. */
-  latestFork = 0;
   /**
    * The version vector's entries, keyed by term ID. A term is an uninterrupted sequence of writes by one holder of the
    * shard.
@@ -161,44 +154,12 @@ export class VersionVector {
     );
   }
 
-  isFork(stamp: number): boolean {
-    return stamp !== 0 && this.#seenOf(stamp) === stamp;
-  }
-
-  /**
-   * Returns the timestamp at which this copy's history diverged from the other copy's: this copy began to serve
-   * although it lacked changes that the other copy may have. Returns Infinity if that never happened.
-   */
-  forkFrom(other: VersionVector): number {
-    const fork = this.#firstForkUnknownTo(other);
-    const isOtherBetter = other.since <= this.since && other.#firstForkUnknownTo(this) > fork;
-    return isOtherBetter ? fork : Infinity;
-  }
-
-  /**
-   * Records that this outdated copy begins to serve, which forks the shard's history. `stamp` must be just above the
-   * highest timestamp in the copy, so that the older a copy's data is, the lower its fork timestamp.
-   */
-  beginFork(stamp: number, servedAt: number): void {
-    this.#extent = "whole";
-    this.see(stamp, stamp);
-    if (servedAt > stamp) this.see(servedAt, stamp);
-  }
-
-  /**
-   * Returns the time at which an outdated copy of the shard began to serve. `fork` is the timestamp that identifies
-   * this event in the version vector. Library version 0.5.0 does not record the time separately, so for its copies the
-   * result is `fork` itself.
-   */
-  firstServedAt(fork: number): number {
-    const dates = [...this.#marks.values()].filter(
-      ({ term, seen }) => seen === fork && term > fork,
-    );
-    return dates.length > 0 ? Math.min(...dates.map(({ term }) => term)) : fork;
-  }
-
   markOld(): void {
     if (this.isComplete) this.#extent = "old";
+  }
+
+  acceptOld(): void {
+    if (this.isOld) this.#extent = "whole";
   }
 
   beginEmpty(since: number, wasLost: boolean): void {
@@ -213,7 +174,6 @@ export class VersionVector {
    */
   see(term: number, stamp: number): void {
     if (stamp > this.#seenOf(term)) this.#markOf(term).seen = stamp;
-    if (term === stamp) this.latestFork = Math.max(this.latestFork, stamp);
   }
 
   raiseFloor(stamp: number): void {
@@ -243,24 +203,13 @@ export class VersionVector {
   /**
    * Prunes old entries from the version vector. The writes that a pruned entry covered then count as unseen.
    *
-   * An entry is kept while a record in `values` needs it. That is the case if the entry covers the record's write, or
-   * marks the fork on which the record depends. A fork begins when an outdated copy starts to serve.
+   * An entry is kept while it covers the write of a record in `values`.
    */
   fold(values: Iterable<StoreRecord>): void {
     if (this.#marks.size <= 2 * RECENT_TERMS) return;
     const terms = new Set<number>();
-    const forks = new Set<number>();
-    for (const { term, guessedSince } of values) {
-      terms.add(term);
-      if (this.isFork(guessedSince)) forks.add(guessedSince);
-    }
-    for (const mark of this.#oldMarks())
-      if (!terms.has(mark.term) && !forks.has(mark.seen)) this.#drop(mark);
-  }
-
-  #firstForkUnknownTo(other: VersionVector): number {
-    const terms = [...this.#marks.keys()];
-    return Math.min(...terms.filter((term) => this.isFork(term) && !other.isFork(term)));
+    for (const { term } of values) terms.add(term);
+    for (const mark of this.#oldMarks()) if (!terms.has(mark.term)) this.#drop(mark);
   }
 
   #seenOf(term: number): number {
@@ -291,7 +240,6 @@ export class VersionVector {
 
   #drop(mark: Mark): void {
     this.#marks.delete(mark.term);
-    if (mark.term === this.latestFork) this.latestFork = 0;
     this.#foldedUntil = Math.max(this.#foldedUntil, endOf(mark));
   }
 }

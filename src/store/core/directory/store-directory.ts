@@ -38,6 +38,12 @@ export const SHORT_TIMEOUTS_TABLE = "store-hurried";
  * {@link HolderNotice}). The key is the store's name.
  */
 export const NOTICES_TABLE = "store-moves";
+/** The registry table in which a holder lists the shards that it keeps closed because their copies are old. */
+export const OLD_COPIES_TABLE = "store-old-copies";
+/** The registry table with one entry for each member that is accepting a store's old copies for an operator. */
+export const ACCEPTING_TABLE = "store-accepting";
+/** The registry table in which each holder names its machine, as far as it knows it. The key is the store's name. */
+export const MACHINES_TABLE = "store-machines";
 
 /** The restrictions that a member announces when it is low on memory, and that the shards' holders must observe. */
 export interface Shortage {
@@ -242,6 +248,17 @@ export class StoreDirectory {
     else this.#notices.set(address, noticeIn(text));
   }
 
+  get acceptsOldCopies(): boolean {
+    return this.#sources.registry.ownersOf(ACCEPTING_TABLE, this.name).size > 0;
+  }
+
+  /** The shards that stay closed because their copies are old. */
+  get oldShards(): unknown[] {
+    return [...this.#sources.registry.ownersOf(OLD_COPIES_TABLE, this.name).values()].flatMap(
+      fieldsIn,
+    );
+  }
+
   get hasShortTimeout(): boolean {
     return this.#sources.registry.ownersOf(SHORT_TIMEOUTS_TABLE, this.name).size > 0;
   }
@@ -364,8 +381,11 @@ export class StoreDirectory {
   }
 
   placeOf(address: string): { zone: string | undefined; machine: string } {
-    const { metadataOf } = this.#sources;
-    const machine = machineOf(address, metadataOf(address, "machine"));
+    const { metadataOf, registry } = this.#sources;
+    const known = registry.ownersOf(MACHINES_TABLE, this.name);
+    // Holders must plan from the same facts, and those of the previous release do not know the machines.
+    const detected = known.size >= this.candidates.size ? known.get(address) : undefined;
+    const machine = machineOf(address, metadataOf(address, "machine") || detected);
     return { zone: metadataOf(address, "zone"), machine };
   }
 

@@ -22,6 +22,7 @@ import type { Answer, CallsFrame } from "../model/store-frames.js";
 import { isWithdrawal } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
 import { ShardTargets } from "../placement/shard-targets.js";
+import { OldCopies } from "../recovery/old-copies.js";
 import { CallBudget } from "./call-budget.js";
 import type { Job } from "./job-queue.js";
 import { Losses } from "./losses.js";
@@ -52,6 +53,7 @@ export class Holder implements Waiter {
   readonly readers: Readers;
   readonly renewals: Renewals;
   readonly losses: Losses;
+  readonly oldCopies: OldCopies;
   readonly targets: ShardTargets;
   readonly mover: Mover;
   readonly succession: Succession;
@@ -114,6 +116,7 @@ export class Holder implements Waiter {
       onUsed: (operation, now) => this.onUsed(operation, now),
     };
     this.losses = new Losses(context);
+    this.oldCopies = new OldCopies(context);
     context.silence.add(this);
   }
 
@@ -263,7 +266,7 @@ export class Holder implements Waiter {
       if (held === undefined) continue;
       const owing = held.replicas?.awaited() ?? [];
       awaited.push(...owing);
-      if (held.replicas?.onTick(now) === true) this.#dirty.add(shard);
+      if (held.replicas?.onTick() === true) this.#dirty.add(shard);
       if (owing.length > 0) this.#watch(shard, now);
       held.jobs.dropTimedOut(now);
       if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
@@ -276,6 +279,7 @@ export class Holder implements Waiter {
     this.#context.missing.prune(now);
     this.readers.sweep();
     this.losses.report();
+    this.oldCopies.report();
     this.mover.describeSelf(now);
     this.#isReviewDue = true;
   }
@@ -349,6 +353,7 @@ export class Holder implements Waiter {
       },
       losses: this.losses,
       heir: this.heir,
+      oldCopies: this.oldCopies,
     };
     held.replicas = new ShardReplicas(parts, now);
     copy.setHeld(true);

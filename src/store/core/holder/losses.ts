@@ -1,7 +1,7 @@
 // Counts and reports the data that a holder could not recover.
 //
 // Invariant: a shard is reported if it opens empty although this member has seen a complete copy of it, or if it opens
-// from a copy that may have missed changes.
+// from a copy that may have missed changes, which an operator has accepted.
 
 import type { StoreContext } from "../context/store-context.js";
 import type { Copy } from "../copy/copy.js";
@@ -13,9 +13,7 @@ type Context = Pick<StoreContext, "directory" | "shardCount" | "report" | "missi
 const SHARD_LOSSES = {
   empty:
     "opened empty at this member, because all members with a copy have failed or cannot be reached. Their keys are lost, unless one of those members returns with them",
-  unsure:
-    "opened at this member although members with a journal have not returned or are still reading it, so keys may be missing or old. Start those members with their data directories, and raise recoveryMs if they need longer",
-  old: "opened at this member from old copies, so keys may be missing or old. Unless you have restored a backup, start the members whose data directories have later copies",
+  old: "opened at this member from old copies, as requested, so keys may be missing or old",
 };
 /** The messages that report lost keys. Each message is printed after the number of affected keys. */
 const KEY_LOSSES: Record<keyof MergeLosses, string> = {
@@ -24,9 +22,9 @@ const KEY_LOSSES: Record<keyof MergeLosses, string> = {
   tooOld:
     "of a returning data directory were dropped, because it is too old to tell whether they have been deleted since. Empty such a directory before you use it again",
   undone:
-    "lost their latest writes, which were made without a copy that has now returned with other changes to them. Start all members together, and empty the data directories that are no longer wanted",
-  revived:
-    "were added from an old copy after the store had opened empty, so deleted or outdated keys may be back. Start the members whose data directories have later copies, or else clear the store",
+    "lost their latest writes, which took them for absent in a shard that had opened empty, and whose copy has now returned. Start all members together, and empty the data directories that are no longer wanted",
+  outdated:
+    "of a returning old copy were dropped, because the store has opened empty since, and they may have been deleted before that. To restore a backup, stop all members and empty their data directories first",
   disputed:
     "may expire too early or too late, because two members have started with different clocks, and no third decides. Set the clocks before the members start",
 };
@@ -57,39 +55,33 @@ export class Losses {
     return !versions.isComplete && this.#existing.has(shard);
   }
 
-  /**
-   * Called when the holder has merged all available copies of a shard and starts to serve it. Records a data loss if
-   * the shard opens from an outdated copy, or opens empty although a complete copy had existed. `isUnsure` is true if
-   * some members that have the shard's data on disk are still absent.
-   */
-  onServing(copy: Copy, isUnsure: boolean, now: number): void {
-    const { isComplete, isOld } = copy.versions;
-    this.#context.stamps.see(copy.highestStamp, now);
-    if (!isComplete) return this.#beginEmpty(copy, now);
-    // Mark the copy as a fork only if it is known to be outdated. Writes to a fork are provisional: a later merge may
-    // undo them. A copy that is not known to be outdated probably has all acknowledged writes. Its new writes must
-    // therefore win against any unacknowledged write that another copy brings back.
-    if (!isOld) return;
-    if (!isUnsure) this.#onCopyMissing("old", now);
-    copy.raiseStamp(copy.highestStamp + 1);
-    copy.versions.beginFork(copy.highestStamp, this.#context.stamps.at(now));
+  /** Opens a shard that has no copy. `isUnsure` is true if members with a journal are still absent. */
+  onOpenedEmpty(copy: Copy, isUnsure: boolean, now: number): void {
+    const { missing, stamps } = this.#context;
+    const wasLost = isUnsure || this.wouldLose(copy);
+    if (isUnsure) missing.onJournalAbsent(now);
+    stamps.see(copy.highestStamp, now);
+    copy.raiseStamp(stamps.at(now));
+    copy.versions.beginEmpty(copy.highestStamp, wasLost);
     copy.logSummary();
+    if (!wasLost) return;
+    this.shards += 1;
+    this.#count("empty", 1);
   }
 
-  /**
-   * Records a possible data loss: the shard starts to serve while some members that have its data on disk are still
-   * absent.
-   */
-  onUnsure(shard: number, now: number): void {
-    this.#existing.add(shard);
-    this.#onCopyMissing("unsure", now);
+  /** Lets a copy serve although it may have missed changes. */
+  onOldAccepted(copy: Copy, now: number): void {
+    copy.versions.acceptOld();
+    copy.logSummary();
+    this.#count("old", 1);
+    this.#context.missing.onJournalAbsent(now);
   }
 
-  onMerged({ doubted, tooOld, undone, revived, disputed }: MergeLosses): void {
+  onMerged({ doubted, tooOld, undone, outdated, disputed }: MergeLosses): void {
     this.#count("doubted", doubted);
     this.#count("tooOld", tooOld);
     this.#count("undone", undone);
-    this.#count("revived", revived);
+    this.#count("outdated", outdated);
     if (this.#context.directory.journals.size < 3) this.#count("disputed", disputed);
   }
 
@@ -99,21 +91,6 @@ export class Losses {
     this.#reportEach(SHARD_LOSSES, `of its ${this.#context.shardCount} shards`);
     this.#reportEach(KEY_LOSSES, "keys");
     this.#unreported.clear();
-  }
-
-  #beginEmpty(copy: Copy, now: number): void {
-    const wasLost = this.wouldLose(copy);
-    copy.raiseStamp(this.#context.stamps.at(now));
-    copy.versions.beginEmpty(copy.highestStamp, wasLost);
-    copy.logSummary();
-    if (!wasLost) return;
-    this.shards += 1;
-    this.#count("empty", 1);
-  }
-
-  #onCopyMissing(loss: Loss, now: number): void {
-    this.#count(loss, 1);
-    this.#context.missing.onJournalAbsent(now);
   }
 
   #count(loss: Loss, count: number): void {

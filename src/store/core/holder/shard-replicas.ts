@@ -2,13 +2,12 @@
 // takes control of ("adopts") every copy that the registry lists, and merges it into its own copy. It then resyncs the
 // backups. Finally it tells the remaining members to drop ("release") their copies.
 //
-// Invariant: calls run only when every listed copy is merged, and the holder is not waiting for absent members to
-// return with their journals. A copy at an unresponsive member is exempt if it is not needed. A copy is released only
+// Invariant: calls run only when every listed copy is merged, and `ShardOpening` finds the result recent
+// enough. A copy at an unresponsive member is exempt if it is not needed. A copy is released only
 // after it is merged, the holder's journal has synced the merge, and the backups are in sync.
 
 import { assert } from "../../../base/core/assert.js";
-import { INCIDENT_MS } from "../../../shards/core/split-side.js";
-import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
+import type { LocalCopies } from "../backup/local-copies.js";
 import type { Channel } from "../channels/channel.js";
 import type { StoreContext } from "../context/store-context.js";
 import { newId } from "../context/store-context.js";
@@ -19,38 +18,22 @@ import type { PageFrame, RefusalFrame, Summary, SummaryFrame } from "../model/st
 import type { WaitReason } from "../model/wait-reason.js";
 import { covers, nextEpoch } from "./epochs.js";
 import { Keepers } from "./keepers.js";
-import type { Losses } from "./losses.js";
 import { Replica } from "./replica.js";
 import { ShardBackups } from "./shard-backups.js";
 import type { ShardJobs } from "./shard-jobs.js";
 import type { StandbyHeir } from "./standby-heir.js";
+import { type OpeningParts, ShardOpening } from "./shard-opening.js";
 
-/** Tolerance for rounding errors in a process's start time and in a call's age. */
-const START_SLACK_MS = 100;
+type Context = OpeningParts["context"] &
+  Pick<
+    StoreContext,
+    "mesh" | "mayWriteAlone" | "silence" | "missing" | "channelTo" | "confirm" | "wake"
+  >;
 
-type Context = Pick<
-  StoreContext,
-  | "mesh"
-  | "directory"
-  | "rules"
-  | "mayWriteAlone"
-  | "silence"
-  | "gate"
-  | "missing"
-  | "channelTo"
-  | "isStalled"
-  | "isCache"
-  | "side"
-  | "confirm"
-  | "wake"
->;
-
-export interface ReplicasParts {
+export interface ReplicasParts extends OpeningParts {
   readonly context: Context;
   readonly copies: LocalCopies;
-  readonly local: LocalCopy;
   readonly jobs: ShardJobs;
-  readonly losses: Losses;
   readonly heir: StandbyHeir;
   isSilent(address: string): boolean;
   /** Requests a call of {@link ShardReplicas.update} soon. */
@@ -96,16 +79,7 @@ export class ShardReplicas {
    */
   readonly #predecessor: Listing | undefined;
   #latestRound: number;
-  /**
-   * Whether the shard is waiting for absent members to return with their journals. `closed` means that it is waiting,
-   * and `open` that it need not wait. `passed` means that it gave up waiting, and serves without those journals.
-   */
-  #gate: "open" | "closed" | "passed" = "open";
-  /**
-   * Whether the shard's data seems lost, but may not be. Its copies may be on the other side of a split. Or they may
-   * have moved while this holder was stalled, and the registry may show their removal before it shows the new copies.
-   */
-  #isLossUnconfirmed = false;
+  readonly #opening: ShardOpening;
   /** The number of merges that the journal has not yet synced, and that a power cut could therefore undo. */
   #unsyncedMerges = 0;
 
@@ -121,6 +95,7 @@ export class ShardReplicas {
       .giversTo(mesh.membership.address, this.#shard)
       .map((address) => directory.copiesOf(this.#shard).get(address))
       .find(isServed);
+    this.#opening = new ShardOpening(parts);
     this.keepers = new Keepers(parts, this.#shard);
     if (local.listed?.state === "current") this.#merged.add(local.listed);
     copies.adopt(
@@ -174,8 +149,7 @@ export class ShardReplicas {
   /** Why the shard is not serving, or undefined if it is. */
   get waitReason(): WaitReason | undefined {
     if (this.isServing) return undefined;
-    if (this.#gate === "closed") return "journals";
-    return this.#lacksRoom ? "memory" : "transfer";
+    return this.#opening.waitReason ?? (this.#lacksRoom ? "memory" : "transfer");
   }
 
   /** The members from which this holder expects an answer. */
@@ -192,15 +166,14 @@ export class ShardReplicas {
   }
 
   /** Called at each timer tick. Returns true if {@link update} should run, because it has something to retry. */
-  onTick(now: number): boolean {
+  onTick(): boolean {
     const refused = [...this.#replicas.values()].filter(({ stage }) => stage.name === "refused");
     for (const replica of refused) replica.restart(replica.channel);
-    if (this.#gate === "closed" && this.#isOverdue(now)) return true;
-    return refused.length > 0 || this.#backups.isMissing || this.#isLossUnconfirmed;
+    return refused.length > 0 || this.#backups.isMissing || this.#opening.waitReason === "transfer";
   }
 
   update(now: number): void {
-    const { context, local, losses } = this.#parts;
+    const { local } = this.#parts;
     if (this.#chosen === undefined) return;
     const wanted = [...this.#chosen, ...this.#parts.heir.choose()];
     this.#track(wanted, now);
@@ -215,12 +188,10 @@ export class ShardReplicas {
     // After a restart, the shard may wait for absent members to return with their journals. Until that wait ends, do
     // not fetch copies that other members loaded from journals. The fetch could be wasted, because shards move each
     // time a member returns.
-    const isGateOpen = needed.every(isUnpulledJournal) && this.#passesGate(now);
+    const wasCurrent = local.isCurrent || this.#merged.size > 0;
+    const isGateOpen = needed.every(isUnpulledJournal) && this.#opening.passesGate(wasCurrent, now);
     this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
-    this.#isLossUnconfirmed =
-      losses.wouldLose(local.copy) && (context.isStalled(now) || this.#awaitsSilent(now));
-    this.isServing = isGateOpen && needed.length === 0 && !this.#isLossUnconfirmed;
-    if (this.isServing && !local.isCurrent) this.#beginServing(now);
+    this.#reviewServing(isGateOpen && needed.length === 0, now);
 
     this.#chooseBackups(chosen, now);
     if (this.isServing) for (const replica of chosen) this.#resync(replica, now);
@@ -228,10 +199,20 @@ export class ShardReplicas {
     for (const replica of all) if (!chosen.includes(replica)) this.#release(replica);
   }
 
+  #reviewServing(isMerged: boolean, now: number): void {
+    const { local } = this.#parts;
+    const { isOld, isComplete } = local.copy.versions;
+    this.isServing = this.#opening.review(isMerged, now);
+    if (!this.isServing) return;
+    // The backups have yet to learn that an old copy was accepted or emptied.
+    if (isOld) for (const replica of this.#replicas.values()) this.#backups.restartResync(replica);
+    if (!local.isCurrent) this.#beginServing(isComplete, now);
+  }
+
   #chooseBackups(chosen: readonly Replica[], now: number): void {
     const isBackup = (address: string): boolean =>
       chosen.some((replica) => replica.address === address && this.#backups.has(replica));
-    if (this.keepers.mayBecome(this.chosenBackups, isBackup, now))
+    if (this.keepers.mayBecome(chosen.map(({ address }) => address), isBackup, now))
       this.#backups.add(chosen, chosen.length === 0 && this.#parts.context.mayWriteAlone());
     else this.#backups.dropAll();
   }
@@ -275,7 +256,7 @@ export class ShardReplicas {
     const isOfWrite = frame.kind === "write-refused";
     if (isOfWrite ? replica.stage.name === "adopting" : frame.round !== replica.round) return;
     if (isOfWrite || frame.kind === "refusal") this.#onRefusal(replica);
-    else if (frame.kind === "summary") this.#onSummary(replica, frame);
+    else if (frame.kind === "summary") this.#onSummary(replica, frame, now);
     else this.#onPage(replica, frame, now);
     this.#parts.onDue();
   }
@@ -287,6 +268,7 @@ export class ShardReplicas {
   end(now: number): void {
     this.#parts.copies.announce(this.#parts.local, now);
     this.keepers.stop();
+    this.#opening.end(now);
     this.#backups.rollBack();
     for (const replica of this.#replicas.values()) this.#remove(replica);
   }
@@ -376,13 +358,13 @@ export class ShardReplicas {
     replica.onRefused();
   }
 
-  #onSummary(replica: Replica, answer: SummaryFrame): void {
+  #onSummary(replica: Replica, answer: SummaryFrame, now: number): void {
     if (replica.stage.name !== "adopting") return;
     const { summary } = answer;
     const isEmpty = !summary.isComplete && summary.highestStamp === 0;
     this.#parts.local.copy.raiseStamp(summary.highestStamp);
     if (isEmpty || replica.isUnchanged(answer)) return replica.onMerged(summary);
-    replica.onDiffering(answer);
+    replica.onDiffering({ ...answer, summary: this.#opening.beforeMerge(summary, now) });
     this.#expectNewerWrites(replica);
   }
 
@@ -453,41 +435,6 @@ export class ShardReplicas {
     });
   }
 
-  /** Whether to wait for silent holders, which may return with the shard's data. */
-  #awaitsSilent(now: number): boolean {
-    const { side, rules, isCache } = this.#parts.context;
-    const endsAtMs = side.silentSinceMs + (rules.recoveryMs ?? INCIDENT_MS);
-    return now < endsAtMs && !side.ignoresSplits && !isCache();
-  }
-
-  #passesGate(now: number): boolean {
-    if (this.#gate === "passed") return true;
-    const { context, local, losses } = this.#parts;
-    const wasCurrent = local.isCurrent || this.#merged.size > 0;
-    const verdict = context.gate.verdictOn(local.copy, wasCurrent, now);
-    if (verdict === "open") this.#gate = "open";
-    else if (verdict === "wait" && !this.#isOverdue(now)) this.#gate = "closed";
-    else {
-      this.#gate = "passed";
-      losses.onUnsure(this.#shard, now);
-    }
-    return this.#gate !== "closed";
-  }
-
-  /**
-   * Whether a waiting call is so close to its timeout that the holder must stop waiting for absent members to return
-   * with their journals. Always false if `recoveryMs` is set explicitly. Calls made before this process started are
-   * ignored, because they used up their timeout during the outage.
-   */
-  #isOverdue(now: number): boolean {
-    const { context, jobs } = this.#parts;
-    const nextTickAtMs = now + context.silence.tickMs;
-    const { membership } = context.mesh;
-    const startedAtMs =
-      now - Math.max(0, membership.wallMs(now) - membership.generation()) - START_SLACK_MS;
-    return context.rules.recoveryMs === undefined && jobs.isOverdue(nextTickAtMs, startedAtMs);
-  }
-
   /**
    * Whether calls to the shard must wait until this holder has merged the given member's copy, which may have newer
    * writes. An unresponsive member's copy is not awaited if the local copy is already current, or if a copy that is at
@@ -508,10 +455,10 @@ export class ShardReplicas {
     return [...this.#merged].some((each) => each.holderEpoch === holderEpoch && isServed(each));
   }
 
-  #beginServing(now: number): void {
-    const { copies, local, losses } = this.#parts;
-    if (local.copy.versions.isComplete) this.#parts.onTakenOver();
-    losses.onServing(local.copy, this.#gate === "passed", now);
+  #beginServing(hadData: boolean, now: number): void {
+    const { context, copies, local } = this.#parts;
+    if (hadData) this.#parts.onTakenOver();
+    context.stamps.see(local.copy.highestStamp, now);
     copies.onServing(local, now);
     // Do not merge the copy of an unresponsive former backup if its only extra writes were never acknowledged, and were
     // rolled back by its holder. Mark that copy as merged instead, because merging it later would apply those writes

@@ -37,7 +37,7 @@ export interface Site {
   readonly room: Room;
 }
 
-/** A member's machine: the value of its metadata key `machine`, or else the host in its address. */
+/** A member's machine: the name that it states or detects, or else the host in its address. */
 export function machineOf(address: string, stated: string | undefined): string {
   return stated || address.slice(0, address.lastIndexOf(":"));
 }

@@ -44,12 +44,6 @@ export interface StoreRecord {
    * record was last written or touched.
    */
   readonly term: number;
-  /**
-   * Nonzero if the write was based on data that may be wrong, so that a later merge of copies may undo the write. There
-   * are two cases. If the write replaced a value in an outdated copy of the shard, this is the timestamp at which that
-   * copy began to serve. If the write assumed that the key was absent from a copy that started empty, this is the
-   * timestamp at which that copy was opened.
-   */
   readonly guessedSince: number;
   /** The value's bytes as a Latin-1 string. The first byte identifies the encoding. Set only if the kind is `value`. */
   readonly value: string | undefined;

@@ -14,6 +14,8 @@ export const WAIT_REASONS = [
   "transfer",
   "journals",
   "memory",
+  // The shard has only copies that may lack acknowledged writes, and no operator has accepted them.
+  "old-copy",
   // The holder cannot yet be sure that it is the shard's only holder.
   "lease",
   // The call is waiting until the callers' near caches have dropped the key.

@@ -12,7 +12,10 @@ import { newId } from "../context/store-context.js";
 import type { Copy } from "../copy/copy.js";
 import { JOURNALS_TABLE } from "../directory/store-directory.js";
 
-export const DEFAULT_RECOVERY_MS = 10_000;
+/** The default of `recoveryMs`. It is short for a cache and in development, where little is lost by going ahead. */
+const DEFAULT_RECOVERY_MS = { long: 120_000, short: 10_000 };
+/** A copy that was created this recently may be that of a member that has lost its disk, and has started first. */
+const EARLY_START_MS = 10_000;
 /**
  * The maximum length of each list of journal ids that a member publishes in the registry. One such list has the
  * journals of the absent members that it waits for.
@@ -37,6 +40,8 @@ interface Announcement {
   readonly standsFor: readonly number[];
   /** Whether the member's journal works and its appends are fast. */
   readonly isQuick: boolean;
+  /** Of the journals that other members wait for, those whose members the announcing member has seen fail. */
+  readonly seenFailing: readonly number[];
 }
 
 /**
@@ -54,7 +59,16 @@ interface JournalWait {
 
 type Context = Pick<
   StoreContext,
-  "mesh" | "registry" | "directory" | "shardCount" | "rules" | "isSeeking" | "timers" | "stamps"
+  | "mesh"
+  | "registry"
+  | "directory"
+  | "shardCount"
+  | "rules"
+  | "isSeeking"
+  | "timers"
+  | "stamps"
+  | "isCache"
+  | "isDev"
 >;
 
 /**
@@ -92,6 +106,11 @@ export class RecoveryGate implements Gate {
    */
   #isStarting = false;
   #hasLostTwo = false;
+  /**
+   * Whether only one journal is absent, and a running holder has seen its member fail. That member was then never the
+   * only holder, so another member has each of its writes.
+   */
+  #lacksOnlySpare = false;
   #isQuick = false;
   #wait: JournalWait | undefined;
   #announced = "";
@@ -191,10 +210,15 @@ export class RecoveryGate implements Gate {
     const { isComplete, since, wasLost } = copy.versions;
     // Do not trust a recently created copy while some member is still restarting. A member that lost its disk may have
     // started first, and created the shard with no data as if the cluster were new.
-    const isNew = !wasLost && since > this.#context.stamps.at(now) - 1_000 * DEFAULT_RECOVERY_MS;
+    const isNew = !wasLost && since > this.#context.stamps.at(now) - 1_000 * EARLY_START_MS;
     const mayHaveOpenedEarly = isNew && this.#isSomeoneStarting;
     const hasAllWrites = wasCurrent || (isComplete && !copy.isRecovered && !this.#hasLostTwo);
-    if (hasAllWrites && !mayHaveOpenedEarly) return "open";
+    const isListed = (): boolean =>
+      [...this.#context.directory.copiesOf(copy.shard).values()].some(
+        ({ state }) => state !== "partial",
+      );
+    if ((hasAllWrites || (this.#lacksOnlySpare && isListed())) && !mayHaveOpenedEarly)
+      return "open";
     return this.#awaited.size > 0 ? "wait" : "unsure";
   }
 
@@ -241,6 +265,11 @@ export class RecoveryGate implements Gate {
     const all = [...own, ...others.flatMap(({ awaited }) => awaited)];
     this.#awaited = new Set(all.filter((id) => !present.has(id) && !this.#givenUp.has(id)));
     this.#hasLostTwo = this.#failed.size > 1 || others.some(({ hasLostTwo }) => hasLostTwo);
+    const [absent = 0, ...more] = [...this.#awaited, ...this.#givenUp];
+    this.#lacksOnlySpare =
+      more.length === 0 &&
+      ((this.#isHolder && this.#failed.has(absent)) ||
+        others.some(({ seenFailing }) => seenFailing.includes(absent)));
     assert(
       others.every(({ id }) => id === 0 || id === this.#ownId || this.#roster.has(id)),
       "the roster has every journal that is present",
@@ -271,12 +300,17 @@ export class RecoveryGate implements Gate {
     return true;
   }
 
+  get #isHolder(): boolean {
+    const { directory, mesh } = this.#context;
+    return directory.holders.has(mesh.membership.address);
+  }
+
   get #waitEndsAtMs(): number {
     return this.#wait?.endsAtMs ?? Infinity;
   }
 
   get #recoveryMs(): number {
-    return this.#context.rules.recoveryMs ?? DEFAULT_RECOVERY_MS;
+    return recoveryMsOf(this.#context);
   }
 
   get #isSomeoneStarting(): boolean {
@@ -286,7 +320,13 @@ export class RecoveryGate implements Gate {
   }
 
   get #inputsOfVerdict(): string {
-    return [this.#awaited.size > 0, this.#hasLostTwo, this.#isSomeoneStarting].join();
+    return [
+      this.#awaited.size > 0,
+      this.#givenUp.size > 0,
+      this.#lacksOnlySpare,
+      this.#hasLostTwo,
+      this.#isSomeoneStarting,
+    ].join();
   }
 
   #updatePresent(others: readonly Announcement[]): Set<number> {
@@ -341,8 +381,18 @@ export class RecoveryGate implements Gate {
     const told = this.#isStarting || hasLostTwo ? awaited : [];
     const givenUp = [...this.#givenUp].filter((id) => this.#roster.has(id));
     const lists = [told, givenUp, [...this.#standsFor]].map((ids) => ids.slice(0, MAX_ANNOUNCED));
-    const fields = [this.#ownId, hasLostTwo, ...lists, this.#isQuick];
-    const text = this.#ownId === 0 && lists.flat().length === 0 ? "" : JSON.stringify(fields);
+    const asked = [...this.#others.values()].flatMap((other) => [
+      ...other.awaited,
+      ...other.givenUp,
+    ]);
+    const seenFailing = [...this.#failed]
+      .filter((id) => asked.includes(id) && this.#isHolder)
+      .slice(0, MAX_ANNOUNCED);
+    const fields = [this.#ownId, hasLostTwo, ...lists, this.#isQuick, seenFailing];
+    const text =
+      this.#ownId === 0 && lists.flat().length + seenFailing.length === 0
+        ? ""
+        : JSON.stringify(fields);
     if (text === this.#announced) return;
     this.#announced = text;
     if (text === "") registry.delete(JOURNALS_TABLE, directory.name, now);
@@ -350,8 +400,16 @@ export class RecoveryGate implements Gate {
   }
 }
 
+export function recoveryMsOf({
+  rules,
+  isCache,
+  isDev,
+}: Pick<StoreContext, "rules" | "isCache" | "isDev">): number {
+  return rules.recoveryMs ?? DEFAULT_RECOVERY_MS[isCache() || isDev ? "short" : "long"];
+}
+
 function announcementIn(text: string): Announcement {
-  const [id, hasLostTwo, awaited, givenUp, standsFor, isQuick] = fieldsIn(text);
+  const [id, hasLostTwo, awaited, givenUp, standsFor, isQuick, seenFailing] = fieldsIn(text);
   const idsIn = (list: unknown): number[] =>
     Array.isArray(list) ? list.filter((each) => Number.isSafeInteger(each) && each > 0) : [];
   return {
@@ -361,5 +419,6 @@ function announcementIn(text: string): Announcement {
     givenUp: idsIn(givenUp),
     standsFor: idsIn(standsFor),
     isQuick: isQuick === true,
+    seenFailing: idsIn(seenFailing),
   };
 }

@@ -1,7 +1,7 @@
 // Identifies the machine on which this process runs, even from inside a container.
 
 import { createHash } from "node:crypto";
-import { readKernelFile } from "../../base/system/kernel-file.js";
+import { readKernelFile } from "./kernel-file.js";
 
 /** A hash of the kernel's boot ID, which all containers of a machine share. Undefined except on Linux. */
 export function machineId(): string | undefined {
