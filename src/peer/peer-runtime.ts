@@ -99,7 +99,6 @@ export class PeerRuntime {
    * key, because the other members have taken over its keys.
    */
   #isListed = true;
-  #isUnanswered = false;
   /** False until all seeds and seed sources given in the peer's options have been added. */
   #areSeedsAdded = false;
   #leaveStage: LeaveStage | undefined;
@@ -356,7 +355,7 @@ export class PeerRuntime {
       refusalOf: (claim) => this.ownership.refusalOf(address, claim),
       hasMinMembersWithout: (addresses) => this.ownership.hasMinMembersWithout(addresses),
       whenSplit: options.whenSplit ?? "stop",
-      isUnanswered: () => this.#isUnanswered,
+      isUnanswered: () => this.engine.isUnanswered,
       hasBacking: (store) => this.checks.backedStores.has(store),
       noticeMs: () => this.noticeMs,
       isServiceEnding: () => this.isShuttingDown || this.setup.isProduction === true,
@@ -417,7 +416,7 @@ export class PeerRuntime {
         this.members.onChanged();
         this.updateAcks.onCoreChanged();
         this.#checkListed();
-        this.#checkAnswered();
+        this.features.shards.splits.checkAnswered();
         this.readiness.checkWake();
       },
       onMemberEvent: (event) => this.#onMemberEvent(event),
@@ -462,12 +461,6 @@ export class PeerRuntime {
         this.events.onEvent({ type: "member-updated", member });
       }
     });
-  }
-
-  #checkAnswered(): void {
-    if (this.engine.isUnanswered === this.#isUnanswered) return;
-    this.#isUnanswered = !this.#isUnanswered;
-    this.mesh.run((now) => this.features.shards.splits.review(now));
   }
 
   #checkListed(): void {

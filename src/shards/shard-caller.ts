@@ -79,7 +79,7 @@ export class ShardCaller {
     } catch (error) {
       if (
         error instanceof GossipError &&
-        (error.code === "NOT_OWNER" || error.reason === "timed-out")
+        (error.code === "NOT_OWNER" || error.reason === "timed-out" || error.reason === "not-sent")
       )
         this.#checkSide(error);
       throw error;
@@ -89,7 +89,7 @@ export class ShardCaller {
     }
   }
 
-  /** Throws if this member is on the smaller side of a split. `cause` is the error of a request that has timed out. */
+  /** Throws if this member is on the smaller side of a split. `cause` is the error of a request that has failed. */
   #checkSide(cause?: GossipError): void {
     const fault = this.#groups.splits.faultOf(this.#group);
     if (fault !== undefined)

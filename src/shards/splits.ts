@@ -47,6 +47,7 @@ export class Splits implements Service {
   readonly #watches = new Map<GroupId, Watch>();
   #reviewAtMs = Infinity;
   #probeAtMs = 0;
+  #isUnanswered = false;
 
   readonly facts: ServiceFacts = {
     "link-ready": ({ link }) => this.crashes.onLinkReady(link.address),
@@ -58,7 +59,7 @@ export class Splits implements Service {
     this.crashes = new CrashedMembers(context);
     this.crashes.listeners.add((address, now) => {
       for (const { side } of this.#watches.values()) side.onCrashed(address);
-      this.review(now);
+      this.#reviewAll(now);
     });
     context.mesh.add(this);
   }
@@ -104,7 +105,14 @@ export class Splits implements Service {
     return this.sideOf(group, VOTERS_TABLE);
   }
 
-  review(now: number): void {
+  /** Called when the membership layer has changed its state. */
+  checkAnswered(): void {
+    if (this.#context.isUnanswered() === this.#isUnanswered) return;
+    this.#isUnanswered = !this.#isUnanswered;
+    this.#context.mesh.run((now) => this.#reviewAll(now));
+  }
+
+  #reviewAll(now: number): void {
     for (const watch of this.#watches.values()) this.#review(watch, now);
   }
 
@@ -127,7 +135,8 @@ export class Splits implements Service {
   }
 
   #watch(group: GroupId, table: string, key: string): Watch {
-    const { mesh, environment, whenSplit, isUnanswered } = this.#context;
+    const { mesh, environment, whenSplit } = this.#context;
+    const isUnanswered = (): boolean => this.#isUnanswered;
     const { membership, blocked } = mesh.context;
     const registry = this.#context.registry.core;
     const knowsEntriesOf = (address: string): boolean => registry.hasCopyOf(address);

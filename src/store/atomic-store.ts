@@ -51,6 +51,11 @@ export class AtomicStore {
     return this.#member.ready(options);
   }
 
+  /** Like `Store.acceptOldCopies`. */
+  acceptOldCopies(options: WaitOptions): Promise<number> {
+    return this.#member.acceptOldCopies(options);
+  }
+
   /** Runs a batch once, and resolves with its answer when its writes are safe. Each character stands for one byte. */
   call(request: string, isWrite: boolean): Promise<string> {
     const operation: Operation = {

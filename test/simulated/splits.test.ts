@@ -1,224 +1,215 @@
-// Tests that only the larger side of a split goes on: for stores, shards, singletons and scheduled jobs.
+// Tests how a cluster recovers from a network split, and what a peer reports while it is cut off.
 
-import { describe, expect, test } from "vitest";
-import { runCoordinator } from "../../src/adapters/cron.js";
-import { readinessOf } from "../../src/adapters/http.js";
-import { Simulator } from "../../src/simulator/index.js";
-import { testEach } from "../support/test-sets.js";
-import { cluster, range } from "./store/cluster.js";
-import { settle } from "./support/settle.js";
+import { expect, test } from "vitest";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { forkRandom } from "../../src/simulator/world/random.js";
+import { firstQuick, testEach } from "../support/test-sets.js";
+import { cluster, expectFullMemberLists } from "./support/cluster.js";
+import { ListWatch } from "./support/removals.js";
 
-const KEYS = range(32).map((index) => `key-${index}`);
-const FAILED = "failed";
+const SEEDS = [1, 2, 3, 4, 5];
+const KEYS = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 
-/** Starts a store in which each key has the value 1. `each` makes one call for every key at one member. */
-async function filled(peers, options = {}) {
-  const world = await cluster(peers, { timeoutMs: 5_000, ...options });
-  const each = (index, call) =>
-    world.run(Promise.all(KEYS.map((key) => call(world.stores[index], key).catch(() => FAILED))));
-  await each(0, (store, key) => store.set(key, 1));
-  await world.sim.runForAsync(15_000);
-  const values = async (index) => [...new Set(await each(index, (store, key) => store.get(key)))];
-  const splitOff = (count) =>
-    world.sim.partition(world.sim.peers.slice(0, count), world.sim.peers.slice(count));
-  return { ...world, each, values, splitOff };
+testEach(firstQuick(SEEDS))(
+  "member lists recover within 3 s after each of three 4 s network splits, and no peer removes a member on its own side (seed %i)",
+  (seed) => {
+    const sim = cluster(seed, 6);
+    const lists = new ListWatch(sim);
+    for (let split = 0; split < 3; split += 1) {
+      sim.partition(sim.peers.slice(0, 2), sim.peers.slice(2));
+      sim.runFor(4_000);
+      sim.heal();
+      // Some failure declarations were still in flight when the network healed. Let them take effect before checking
+      // the member lists.
+      sim.runFor(1_500);
+      expectFullMemberLists(sim, 1_500);
+      sim.runFor(6_000);
+    }
+    const isMinority = (name: string) => name === "peer-0" || name === "peer-1";
+    expect(lists.removals.filter(({ by, of }) => isMinority(by) === isMinority(of))).toEqual([]);
+  },
+);
+
+test("a repeatedly partitioned peer reports isJoined: false and owns no key until the other members list it again", () => {
+  const sim = new Simulator({ seed: 1, peers: 6, start: "converged", seedsOf: () => [] });
+  sim.runFor(10_000);
+  const [other, troubled] = [sim.peer(0), sim.peer(3)];
+  const isListed = (): boolean => other.peer.members().has(troubled.address);
+  for (let time = 0; time < 3; time += 1) {
+    expect(sim.runUntil(isListed, { withinMs: 60_000 })).toBeDefined();
+    sim.partition([troubled], [...sim.peers.slice(0, 3), ...sim.peers.slice(4)]);
+    sim.runFor(15_000);
+    sim.heal();
+    sim.runFor(6_000);
+  }
+  expect(isListed()).toBe(false);
+  expect(troubled.peer.health()).toMatchObject({ isJoined: false });
+  expect(KEYS.filter((key) => troubled.peer.isOwner(key))).toEqual([]);
+
+  expect(sim.runUntil(isListed, { withinMs: 300_000 })).toBeDefined();
+  sim.expectAgreement({ withinMs: 10_000 });
+  expect(troubled.peer.health()).toMatchObject({ isJoined: true });
+  expect(troubled.peer.epoch).toBe(other.peer.epoch);
+});
+
+test("`peer.ready()` stays pending while the peer is cut off from its cluster, even if an earlier call resolved", async () => {
+  const sim = new Simulator({ seed: 1, peers: 4, seedsOf: (index) => [index === 0 ? 1 : 0] });
+  await sim.runForAsync(10_000);
+  const apart = sim.peer(2);
+  let told = "";
+  const wait = (): void => {
+    apart.peer.ready({ timeoutMs: 60_000 }).then(
+      () => (told = "ready"),
+      (error: Error) => (told = error.message),
+    );
+  };
+  wait();
+  await sim.runForAsync(1_000);
+  expect(told).toBe("ready");
+  sim.partition(
+    [apart],
+    sim.peers.filter((peer) => peer !== apart),
+  );
+  await sim.runForAsync(300_000);
+  wait();
+  told = "";
+  await sim.runForAsync(5_000);
+  expect(told).toBe("");
+  sim.heal();
+  await sim.runForAsync(30_000);
+  expect(told).toBe("ready");
+});
+
+testEach(firstQuick(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const))))(
+  "member lists recover within 3 s after each of three splits that cut off %i of 6 peers, and no peer removes a member on its own side (seed %i)",
+  (side, seed) => {
+    const sim = cluster(seed, 6);
+    const lists = new ListWatch(sim);
+    for (let split = 0; split < 3; split += 1) {
+      sim.partition(sim.peers.slice(0, side), sim.peers.slice(side));
+      sim.runFor(10_000);
+      sim.heal();
+      expectFullMemberLists(sim, 3_000);
+      sim.runFor(6_000);
+    }
+    const isLeft = (name: string) => Number(name.slice("peer-".length)) < side;
+    expect(lists.removals.filter(({ by, of }) => isLeft(by) === isLeft(of))).toEqual([]);
+  },
+);
+
+test.each(SEEDS)(
+  "the only two survivors of a 42-peer cluster find each other within 10 s after a network split between them heals (seed %i)",
+  { tags: "slow" },
+  (seed) => {
+    const sim = cluster(seed, 42);
+    for (const peer of sim.peers.slice(2)) sim.crash(peer);
+    expectFullMemberLists(sim, 60_000);
+    sim.partition([sim.peer(0)], [sim.peer(1)]);
+    sim.runFor(30_000);
+    expect(sim.peer(0).listSize).toBe(1);
+    sim.heal();
+    expectFullMemberLists(sim, 10_000);
+  },
+);
+
+/**
+ * Drops the packets that each of `peers` would receive from the other half of the cluster. One half has the even
+ * indexes, and the other half has the odd indexes.
+ */
+function cutOff(sim: Simulator, peers: readonly SimPeer[]): void {
+  for (const peer of peers) {
+    const otherHalf = sim.peers.filter(({ index }) => index % 2 !== peer.index % 2);
+    sim.cut(otherHalf, [peer]);
+  }
 }
 
-describe("a store", () => {
-  // All members have started together, so the member with the highest address counts as the youngest.
-  testEach({
-    quick: [
-      [1, 1],
-      [1, 2],
-      [2, 3],
-    ],
-    slow: [
-      [2, 2],
-      [1, 4],
-      [5, 7],
-    ],
-  })(
-    "in a split of %i from %i holders, no read is stale and no acknowledged write is lost",
-    async (smaller, larger) => {
-      const { sim, stores, run, splitOff, errors } = await filled(smaller + larger);
-      const acknowledged = new Map(KEYS.map((key) => [key, 1]));
-      const [stale, served] = [[], new Set()];
-      let isOver = false;
-      const work = async (store, key) => {
-        for (let turn = 0; !isOver; turn += 1) {
-          const least = acknowledged.get(key);
-          const call =
-            turn % 4 === 3 ? store.increment(key).then(({ value }) => value) : store.get(key);
-          const value = await call.catch(() => FAILED);
-          if (value !== FAILED) {
-            const isWrong = turn % 4 === 3 ? value <= least : !(value >= least);
-            if (isWrong) stale.push(`${key} gave ${value} after ${least} at ${sim.nowMs}`);
-            acknowledged.set(key, Math.max(value, acknowledged.get(key)));
-            served.add(store);
-          }
-          await new Promise((resolve) => sim.after(200, resolve));
-        }
-      };
-      const sides = [stores[0], stores.at(-1)];
-      const load = Promise.all(KEYS.flatMap((key) => sides.map((store) => work(store, key))));
-      await sim.runForAsync(1_000);
-      splitOff(smaller);
-      await sim.runForAsync(15_000);
-      served.clear();
-      await sim.runForAsync(2_000);
-      expect(sides.map((store) => served.has(store))).toEqual([false, true]);
-      sim.heal();
-      await sim.runForAsync(8_000);
-      isOver = true;
-      await run(load);
-      const values = await run(Promise.all(KEYS.map((key) => stores[0].get(key))));
-      expect(KEYS.filter((key, index) => !(values[index] >= acknowledged.get(key)))).toEqual([]);
-      expect([stale, errors]).toEqual([[], []]);
-    },
-  );
-
-  test("an outnumbered holder fails calls at once and is not ready, until its silent holders are forgotten", async () => {
-    const { sim, stores, run, values } = await filled(2);
-    const [{ peer }, vanished] = sim.peers;
-    sim.killHost(vanished);
-    await sim.runForAsync(200_000);
-    await expect(stores[0].get("key-1")).rejects.toThrow(/1 of 2 holders.*gossip forget/);
-    expect(readinessOf(peer)).toMatchObject({ isReady: false, reason: /gossip forget/ });
-    peer.forget(vanished.address);
-    await sim.runForAsync(1_000);
-    expect(await values(0)).toEqual([1]);
-    await run(stores[0].set("key-1", 2));
-    expect(readinessOf(peer).isReady).toBe(true);
-  });
-
-  test("a member that no other answers is not ready within seconds, although it still lists the others", async () => {
-    const { sim, stores, run, splitOff } = await filled(5);
-    splitOff(1);
-    await sim.runForAsync(5_000);
-    const { peer } = sim.peer(0);
-    expect([peer.members().size, readinessOf(peer).isReady]).toEqual([5, false]);
-    await expect(run(stores[0].get("key-1"))).rejects.toThrow("gossip forget");
-  });
-
-  test("a replacement lets the older of two holders go on after the younger one has vanished", async () => {
-    const { sim, open, values } = await filled(2);
-    sim.killHost(sim.peer(1));
-    await sim.runForAsync(20_000);
-    sim.restart(sim.peer(1), { seeds: [sim.peer(0).address] });
-    open(sim.peer(1));
-    expect(await values(0)).toContain(FAILED);
-    await sim.runForAsync(5_000);
-    expect(await values(0)).toEqual([1]);
-  });
-
-  test("a newcomer on the smaller side learns of the silent holders, and opens no shard empty", async () => {
-    const { sim, stores, open, values } = await filled(6, { holderCount: 5 });
-    const [old, newcomer] = [sim.peer(0), sim.peer(5)];
-    sim.crash(newcomer);
-    sim.partition([old, newcomer], sim.peers.slice(1, 5));
-    await sim.runForAsync(70_000);
-    sim.restart(newcomer, { seeds: [old.address] });
-    stores[5] = open(newcomer);
-    await sim.runForAsync(10_000);
-    expect(await values(5)).toEqual([FAILED]);
-  });
-
-  test("the larger side waits two minutes for a shard whose copies are both on the smaller side", async () => {
-    const { sim, values, splitOff, errors } = await filled(5);
-    splitOff(2);
-    await sim.runForAsync(110_000);
-    expect([(await values(4)).sort(), errors]).toEqual([[1, FAILED], []]);
-    await sim.runForAsync(20_000);
-    expect((await values(4)).sort()).toEqual([1, undefined]);
-    expect(errors[0].code).toBe("STATE_LOST");
-  });
-
-  test("a cache opens such a shard empty at once", async () => {
-    const { sim, values, splitOff } = await filled(5, { whenFull: "evict" });
-    splitOff(2);
-    await sim.runForAsync(10_000);
-    expect((await values(4)).sort()).toEqual([1, undefined]);
-  });
-
-  test.each([
-    ["one crash of two", 2, ["crash"]],
-    ["two crashes of three", 3, ["crash", "crash"]],
-    ["a scale-down from five to one", 5, ["leave", "leave", "leave", "leave"]],
-    ["a vanished host and then a scale-down", 3, ["killHost", 10_000, "leave"]],
-    ["vanished hosts minutes apart", 5, ["killHost", "killHost", 130_000, "killHost"]],
-  ])("after %s, the oldest holder refuses no call", async (_, peers, steps) => {
-    const { sim, each } = await filled(peers);
-    for (const step of steps) {
-      if (typeof step === "number") await sim.runForAsync(step);
-      else sim[step](sim.running.findLast(({ isLeaving }) => !isLeaving));
-    }
-    for (const afterMs of [0, 15_000]) {
-      await sim.runForAsync(afterMs);
-      expect(await each(0, (store, key) => store.set(key, 2))).not.toContain(FAILED);
-    }
-  });
-
-  test('with whenSplit: "continue", both sides go on', async () => {
-    const { sim, each, splitOff } = await filled(3, { peerOptions: { whenSplit: "continue" } });
-    splitOff(1);
-    await sim.runForAsync(15_000);
-    for (const index of [0, 2])
-      expect(await each(index, (store, key) => store.set(key, 2))).not.toContain(FAILED);
-  });
-});
-
-describe.each([
-  [1, 1],
-  [1, 4],
-  [2, 3],
-])("in a split of %i from %i members", (smaller, larger) => {
-  /** Starts the members of the smaller side first, so that they hold everything when the split begins. */
-  async function split(start) {
-    const sim = new Simulator({ seed: 1, peers: smaller + larger });
-    const started = [];
-    for (const { peer } of sim.peers) {
-      started.push(start(peer));
-      await sim.runForAsync(4_000);
-    }
-    await sim.runForAsync(10_000);
-    sim.partition(sim.peers.slice(0, smaller), sim.peers.slice(smaller));
-    await sim.runForAsync(15_000);
-    return { sim, started };
-  }
-
-  test("a singleton runs only on the larger side, and at one member after the heal", async () => {
-    const { sim, started } = await split((peer) => peer.singleton("job", () => {}));
-    const runners = () => started.flatMap(({ isRunning }, index) => (isRunning ? index : []));
-    expect(runners().map((index) => index >= smaller)).toEqual([true]);
-    expect(readinessOf(sim.peer(0).peer).isReady).toBe(true);
-    sim.heal();
-    await sim.runForAsync(15_000);
-    expect(runners()).toHaveLength(1);
-  });
-
-  test("shards answer only on the larger side, and everywhere after the heal", async () => {
-    const { sim, started } = await split((peer) => {
-      const shards = peer.shards("carts", { count: 8, open: () => ({}) });
-      shards.handle("ask", {}, () => "answer");
-      return shards;
+/** Makes each peer alternate between stalling and running, for random periods of at most `turnMs`. */
+function stallRandomly(sim: Simulator, turnMs: number): void {
+  const random = forkRandom(sim.seed, "turns");
+  const takeTurn = (peer: SimPeer) => {
+    sim.pause(peer);
+    sim.after(turnMs * random(), () => {
+      sim.resume(peer);
+      sim.after(turnMs * random(), () => takeTurn(peer));
     });
-    const ask = async (shards) => {
-      const calls = KEYS.map((key) => shards.request(key, "ask").catch(({ message }) => message));
-      return [...new Set(await settle(sim, Promise.all(calls)))];
-    };
-    expect(await ask(started[0])).toEqual([expect.stringContaining("gossip forget")]);
-    expect(await ask(started.at(-1))).toEqual(["answer"]);
-    sim.heal();
-    await sim.runForAsync(15_000);
-    expect(await ask(started[0])).toEqual(["answer"]);
-  });
+  };
+  sim.peers.forEach(takeTurn);
+}
 
-  test("a scheduled job runs once, on the larger side", async () => {
-    const { sim, started } = await split((peer) => runCoordinator(peer));
-    for (const job of ["a", "b", "c", "d"]) {
-      const key = `${job}:2026-01-31T03:00:00.000Z`;
-      const runs = await settle(sim, Promise.all(started.map((each) => each.shouldRun(key))));
-      expect(runs.flatMap((isRun, index) => (isRun ? index >= smaller : []))).toEqual([true]);
+/**
+ * Heals the split one host at a time. Asserts that all member lists are complete within `withinMs`, and that neither
+ * half has removed one of its own members.
+ */
+function expectCleanHeal(sim: Simulator, lists: ListWatch, withinMs: number): void {
+  for (const { index } of sim.peers) {
+    sim.heal();
+    cutOff(sim, sim.peers.slice(index + 1));
+    sim.runFor(200);
+  }
+  expectFullMemberLists(sim, withinMs);
+  sim.runFor(8_000);
+  for (const parity of [0, 1]) {
+    expect(lists.removalsAmong(sim.peers.filter(({ index }) => index % 2 === parity))).toBe(0);
+  }
+}
+
+testEach({ quick: [2], slow: [3, 7, 12, 14, 15] })(
+  "no peer removes a member on its own side while a split heals host by host and all peers stall frequently (seed %i)",
+  (seed) => {
+    const sim = cluster(seed, 8);
+    const lists = new ListWatch(sim);
+    cutOff(sim, sim.peers);
+    sim.runFor(30_000);
+    stallRandomly(sim, 1_200);
+    expectCleanHeal(sim, lists, 5_000);
+  },
+);
+
+test.each([5, 22, 23, 24, 25])(
+  "all members are listed again within 3 s when a split heals just after the halves declared each other failed (seed %i)",
+  (seed) => {
+    const network = { latency: { oneWayMs: 40, jitterMs: 30 } };
+    const sim = new Simulator({ seed, peers: 6, network, seedsOf: () => [0, 1] });
+    expectFullMemberLists(sim, 5_000);
+    sim.runFor(500);
+    const lists = new ListWatch(sim);
+    stallRandomly(sim, 250);
+    cutOff(sim, sim.peers);
+    sim.runUntil(() => sim.peers.every(({ listSize }) => listSize === 3), { withinMs: 30_000 });
+    expectCleanHeal(sim, lists, 3_000);
+  },
+);
+
+testEach({ quick: [[6, 2, 4_000]], slow: [[16, 7, 3_200]] })(
+  "repeated short network splits in a cluster of %i do not make peers distrust each other's later failure reports",
+  (peers, side, splitMs) => {
+    const sim = new Simulator({ seed: 1, peers, start: "converged" });
+    for (let split = 0; split < 5; split += 1) {
+      sim.runFor(7_000);
+      sim.partition(sim.peers.slice(0, side), sim.peers.slice(side));
+      sim.runFor(splitMs);
+      sim.heal();
     }
-  });
-});
+    sim.runFor(7_000);
+    sim.crash(sim.peer(peers - 1));
+    sim.runFor(3_000);
+    for (const { peer } of sim.running)
+      expect(peer.stats().rejected["reporter-often-wrong"]).toBe(0);
+  },
+);
+
+testEach({ quick: [9], slow: [24, 40] })(
+  "a member that is cut off from a cluster of %i keeps its member list for 55 s, and reports isCutOff within 70 s",
+  (peers) => {
+    const sim = new Simulator({ seed: peers, peers, start: "converged" });
+    sim.runFor(10_000);
+    const [lone, others] = [sim.peer(1), sim.peers.filter(({ index }) => index !== 1)];
+    sim.partition([lone], others);
+    sim.runFor(55_000);
+    expect(lone.peer.members().size).toBe(peers);
+    sim.runFor(15_000);
+    expect(lone.peer.health().isCutOff).toBe(true);
+    sim.heal();
+    expectFullMemberLists(sim, 30_000);
+  },
+);

@@ -113,19 +113,13 @@ describe("a snapshot file that is unusable", () => {
 });
 
 describe("a data directory that cannot be written", () => {
-  test("a peer whose data directory cannot be written still joins, warns once, and counts the failed writes", async () => {
+  test("a data directory that cannot be written refuses the start, except in development mode", async () => {
     const file = join(testFolder(), "file");
     writeFileSync(file, "");
-    const other = await startPeer({ name: "b" });
-    const logger = new RecordingLogger();
     const dataDir = join(file, "data");
-    const peer = await startPeer({ name: "a", dataDir, seeds: [other.address], logger });
-    await eventually(() => expectAllSeeAll([peer, other]));
-    await peer.stop();
+    await expect(startPeer({ dataDir })).rejects.toThrow(`${dataDir} cannot be written`);
+    const peer = await startPeer({ dataDir, dev: true, logger: new RecordingLogger() });
     expect(peer.stats()).toMatchObject({ snapshotsWritten: 0, snapshotAgeMs: undefined });
-    expect(peer.stats().snapshotsFailed).toBeGreaterThan(1);
-    const warnings = logger.lines.filter(({ level }) => level === "warn");
-    expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining(dataDir)]);
   });
 
   test("a peer writes its snapshot again after its deleted data directory is recreated", {

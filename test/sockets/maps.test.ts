@@ -214,13 +214,14 @@ test.each([
   },
 );
 
-test("a peer's saved maps survive a start with the wrong cluster name, and are loaded at the next start with the right name", async () => {
+test("a data directory with another cluster's data refuses the start, and stays usable under the right name", async () => {
   const dataDir = testFolder();
-  for (const cluster of ["right", "wrong"]) {
-    const peer = await startPeer({ dataDir, cluster });
-    flags(peer).set(cluster, "1");
-    await peer.stop();
-  }
+  const peer = await startPeer({ dataDir, cluster: "right" });
+  flags(peer).set("right", "1");
+  await peer.stop();
+  await expect(startPeer({ dataDir, cluster: "wrong" })).rejects.toThrow(
+    /cluster with the name "right"/,
+  );
   expect(flags(await startPeer({ dataDir, cluster: "right" })).keys()).toEqual(["right"]);
 });
 

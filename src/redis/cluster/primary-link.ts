@@ -28,7 +28,7 @@ export interface Lane {
 }
 
 export class PrimaryLink {
-  readonly #store: AtomicStore;
+  readonly store: AtomicStore;
   readonly #environment: Environment;
   readonly #onNewToken: () => void;
   #due = new Set<Lane>();
@@ -38,7 +38,7 @@ export class PrimaryLink {
 
   /** `onNewToken` is called when the primary may have forgotten this agent's waiters, and that it follows the log. */
   constructor(store: AtomicStore, environment: Environment, onNewToken: () => void) {
-    this.#store = store;
+    this.store = store;
     this.#environment = environment;
     this.#onNewToken = onNewToken;
   }
@@ -93,7 +93,7 @@ export class PrimaryLink {
     if (this.#due.size === 0) this.#due = new Set();
     if (lanes.length === 0) return;
     this.#callCount += 1;
-    this.#store.call(request, isWrite).then(
+    this.store.call(request, isWrite).then(
       (answer) => this.#onAnswer(lanes, answer),
       (error) => this.#onFailed(lanes, failureOf(error)),
     );

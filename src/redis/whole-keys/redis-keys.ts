@@ -2,6 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { GossipError } from "../../base/core/errors.js";
+import type { WaitOptions } from "../../base/time/waits.js";
 import type { Peer } from "../../peer/peer.js";
 import { AtomicStore } from "../../store/atomic-store.js";
 import type { StoreEntry } from "../../store/store-types.js";
@@ -89,6 +90,10 @@ export class RedisKeys {
   async delete(shown: string): Promise<boolean> {
     const { database, key } = placeOf(shown);
     return (await this.call("delete", [key], database)).length > 0;
+  }
+
+  acceptOldCopies(options: WaitOptions): Promise<number> {
+    return this.#link.store.acceptOldCopies(options);
   }
 
   async call(

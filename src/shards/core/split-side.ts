@@ -134,6 +134,12 @@ export class SplitSide {
     return outweighs(own, [...others, ...this.#counted]);
   }
 
+  /** Whether the other live voters would go on if this one were on the other side of a split. */
+  prevailsWithout(address: string): boolean {
+    const { blocked } = this.#context;
+    return this.prevails([...this.#live.keys()].filter((at) => at !== address && !blocked.has(at)));
+  }
+
   onVoter(address: string): void {
     const { membership } = this.#context;
     const isOwn = address === membership.address;
@@ -212,7 +218,7 @@ function outweighs(own: readonly Voter[], others: readonly Voter[]): boolean {
   return youngest === undefined || own.includes(youngest);
 }
 
-/** Sorts the oldest voter first. */
+/** Sorts the oldest voter first. Of voters that started together, the lowest address counts as the youngest. */
 function compareAges(a: Voter, b: Voter): number {
-  return a.generation - b.generation || (a.address < b.address ? -1 : 1);
+  return a.generation - b.generation || (a.address > b.address ? -1 : 1);
 }

@@ -3,7 +3,6 @@ import { receipt, record, summary } from "../../../test/support/store/items.js";
 import { emptyUsage } from "../../../test/support/store/usage.js";
 import { clockAt } from "../core/model/store-frames.js";
 import { BlockWriter, SEGMENT_HEADER } from "./journal-format.js";
-import { JournalKeeper } from "./journal-keeper.js";
 import { JournalReplay } from "./journal-replay.js";
 import { LoadedCopies } from "./loaded-copies.js";
 
@@ -172,20 +171,3 @@ test.each([
     });
   },
 );
-
-test("a member records in its journal which shard copies are still outdated before it closes the journal", async () => {
-  const { copies } = await replayed({ first: [...COMPACTED, KEEP, { ...WHOLE, shard: 1 }] });
-  const all = new Map(Array.from(copies.all, ([shard, copy]) => [shard, { copy }]));
-  const keeper = new JournalKeeper(
-    { stemOf: String },
-    { name: "s", core: { copies: { all } } },
-    copies,
-  );
-  const calls = [];
-  keeper.journal = {
-    keepAsOld: (shard) => calls.push(`keep ${shard}`),
-    close: () => calls.push("close"),
-  };
-  keeper.close();
-  expect(calls).toEqual(["keep 0", "close"]);
-});

@@ -148,6 +148,8 @@ async function blackOut(
   // allowed after a split.
   if (hasNewcomer) load.excuses = { isSplit: true };
   await bringBack(cluster, load, peers);
+  // The newcomer's journal may not have reached its disk.
+  if (hasNewcomer) await cluster.acceptIfClosed();
 }
 
 /** Restarts the members in random order. Some return at new addresses, and some crash again during the recovery. */

@@ -11,7 +11,7 @@ const pathOf = (shard: number) => join(folder, String(shard));
 const load = (shard: number) =>
   existsSync(pathOf(shard)) ? JSON.parse(readFileSync(pathOf(shard), "utf8")) : {};
 
-const peer = await Peer.start({ address, seeds: [seed], ready: "auto" });
+const peer = await Peer.start({ address, seeds: [seed], ready: "auto", whenSplit: "continue" });
 const ledger = peer.shards("ledger", {
   count: 16,
   open: (shard) => ({ counts: load(shard) }),

@@ -1,7 +1,7 @@
 // Tests `gossip store`, and an agent that holds a store.
 
 import { randomBytes } from "node:crypto";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { serve } from "../../sockets/admin/clients.js";
 import { startAgent } from "../../support/agent.js";
 import { startNode } from "../../support/child.js";
@@ -168,3 +168,32 @@ test("`gossip store export` exits with code 3 when the agent stops answering dur
   command.process.stdout.once("data", () => agent.signal("SIGSTOP"));
   expect((await command.ended).code).toBe(3);
 });
+
+test("`gossip store accept-old` opens the Redis keys from a copy that another holder has outlived", async () => {
+  const flags = ["--redis", "127.0.0.1:0", "--admin-stores", "--data-dir"];
+  const start = async (dataDir: string, ...more: string[]) => {
+    const agent = await startAgent([...flags, dataDir, ...more]);
+    onTestFinished(() => agent[Symbol.asyncDispose]());
+    const run = (command: string, ...argv: string[]) =>
+      gossip(["store", command, "redis", ...argv, "--admin", agent.admin]);
+    return { agent, run };
+  };
+  const oldDir = testFolder();
+  const first = await start(oldDir);
+  const second = await start(testFolder(), "--seed", first.agent.address);
+  await Promise.all([first, second].map(({ agent }) => agent.says(/^Redis protocol on/)));
+  expect(await first.run("set", "token", '"unspent"')).toMatchObject({ code: 0 });
+  first.agent.signal("SIGTERM");
+  await first.agent.ended();
+  expect(await second.run("delete", "token")).toMatchObject({ code: 0 });
+  second.agent.signal("SIGTERM");
+  await second.agent.ended();
+
+  const { run } = await start(oldDir);
+  const refused = await run("get", "token");
+  expect(refused.code).not.toBe(0);
+  expect(refused.stderr).toContain("gossip store accept-old redis");
+  expect((await run("accept-old")).stdout).toBe("1 shard has opened\n");
+  expect((await run("get", "token")).stdout).toContain("unspent");
+  expect((await run("accept-old")).stdout).toBe("no shard was closed\n");
+}, 60_000);

@@ -26,7 +26,7 @@ export const OLD_COPIES = {
     const after = await worldOf(reader, 1);
     await after.start(0, files);
     await after.accept();
-    await after.expect("old", /gossip store accept-old sessions/);
+    await after.expect("old", /from old copies/);
     return after;
   },
 } satisfies Incident;
@@ -115,6 +115,7 @@ async function worldOf(Simulation: typeof Simulator, stage: number) {
     write: (value: string) => each((key) => store().set(key, value)),
     async expect(value: string, report: RegExp) {
       deepEqual([...new Set(await each((key) => store().get(key)))], [value]);
+      await sim.runForAsync(2_000);
       match(reports.join(), report);
     },
   };

@@ -253,8 +253,8 @@ describe("a store under a load of writes, deletes and increments", () => {
    * Runs `incident` while a caller keeps writing, and then asserts that every acknowledged call took effect exactly
    * once.
    */
-  async function expectNoLoss(peers: number, incident, peerOptions?) {
-    const world = await cluster(peers, { peerOptions });
+  async function expectNoLoss(peers: number, incident) {
+    const world = await cluster(peers);
     const { sim, store, run } = world;
     const expected = new Map();
     let [isOver, rounds, slowestMs] = [false, 0, 0];
@@ -291,8 +291,7 @@ describe("a store under a load of writes, deletes and increments", () => {
 
   test.each([2, 3])(
     "a store under load loses no acknowledged write when a host vanishes in a cluster of %i",
-    (peers) =>
-      expectNoLoss(peers, ({ sim }) => sim.killHost(sim.peer(1)), { whenSplit: "continue" }),
+    (peers) => expectNoLoss(peers, ({ sim }) => sim.killHost(sim.peer(1))),
   );
 
   testEach({ quick: [2], slow: [3] })(

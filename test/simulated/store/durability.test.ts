@@ -37,12 +37,13 @@ async function cluster(peers, { running = peers, dataDir = "disk", shards = 8, .
   const read = async (index) => [
     ...new Set(await Promise.all(KEYS.map((key) => stores[index].get(key)))),
   ];
+  const accept = (index) => run(stores[index].acceptOldCopies());
   const crashAll = () => sim.running.map((peer) => sim.crash(peer));
   const shareOf = (index) => sim.peer(index).peer.storeStats()[0]?.own;
   for (let index = 0; index < running; index += 1) start(index);
   await sim.runForAsync(3_000);
   await write(0, 1);
-  return { sim, errors, stores, run, open, boot, start, write, read, crashAll, shareOf };
+  return { sim, errors, stores, run, open, boot, start, write, read, accept, crashAll, shareOf };
 }
 
 /**
@@ -73,7 +74,7 @@ test("store keys do not expire early after a member has run briefly with its clo
 });
 
 test("a restarted member does not overwrite a newer store value with an unacknowledged write from its journal", async () => {
-  const { sim, stores, run, start, crashAll, write, read } = await cluster(3);
+  const { sim, stores, run, start, accept, crashAll, write, read } = await cluster(3);
   const writeUntilCrash = (key, index) =>
     stores[index % 3].set(key, 2).then(
       () => writeUntilCrash(key, index),
@@ -84,6 +85,7 @@ test("a restarted member does not overwrite a newer store value with an unacknow
   crashAll();
   for (const index of [0, 1]) start(index);
   await sim.runForAsync(15_000);
+  await accept(0);
   await write(0, 3);
   start(2);
   await sim.runForAsync(5_000);
@@ -116,9 +118,10 @@ describe("a store's journal", () => {
   test.each([0, 1])(
     "acknowledged writes survive the crash of both holders of a store, even if member %i never returns with its journal",
     async (lost) => {
-      const { run, start, read, crashAll } = await cluster(2);
+      const { run, start, read, accept, crashAll } = await cluster(2);
       crashAll();
       start(1 - lost);
+      await accept(1 - lost);
       expect(await run(read(1 - lost))).toEqual([1]);
     },
   );
@@ -153,7 +156,7 @@ describe("a store's journal", () => {
   test("a store loses no key if all members lose power while shards are moving to new holders with slow disks", {
     tags: "slow",
   }, async () => {
-    const { sim, run, start, read } = await cluster(6, { running: 2 });
+    const { sim, run, start, read, accept } = await cluster(6, { running: 2 });
     await sim.runForAsync(2_000);
     for (const index of [2, 3, 4, 5]) {
       sim.slowDisk(sim.peer(index), 900);
@@ -162,6 +165,9 @@ describe("a store's journal", () => {
     await sim.runForAsync(1_500);
     for (const peer of sim.peers) sim.cutPower(peer);
     for (const { index } of sim.peers) start(index);
+    // The newcomers' journals had not reached their disks, so they never return.
+    await sim.runForAsync(10_000);
+    await accept(0);
     expect(await run(read(0))).toEqual([1]);
   });
 
@@ -202,11 +208,12 @@ describe("a store's journal", () => {
   });
 
   test("after a crash, a store loads a journal that a full disk has left incomplete, and reports that the data may be stale", async () => {
-    const { sim, run, start, write, read, crashAll, errors } = await cluster(1);
+    const { sim, run, start, write, read, accept, crashAll, errors } = await cluster(1);
     sim.fillDisk(sim.peer(0));
     await write(0, 2);
     crashAll();
     start(0);
+    await accept(0);
     expect(await run(read(0))).toEqual([1]);
     await sim.runForAsync(1_000);
     expect(errors.join()).toMatch(/journal was stale.*from old copies/);
@@ -231,24 +238,28 @@ describe("a store's journal", () => {
   );
 
   test("a store's journal keeps its existing files, even large ones, if deleting files does not free any disk space", async () => {
-    const { sim, run, start, write, read, crashAll } = await cluster(1);
+    const { sim, run, start, write, read, accept, crashAll } = await cluster(1);
     for (const value of ["".padEnd(20_000), 2]) await write(0, value);
     sim.fillDisk(sim.peer(0));
     await write(0, 3);
     await sim.runForAsync(10_000);
     crashAll();
     start(0);
+    await accept(0);
     expect(await run(read(0))).toEqual([2]);
   });
 
   test("a store recovers from the snapshot of its last clean stop if a full disk has prevented all journal writes before a crash", async () => {
-    const { sim, run, start, write, read, crashAll, errors } = await cluster(1, { journal: false });
+    const { sim, run, start, write, read, accept, crashAll, errors } = await cluster(1, {
+      journal: false,
+    });
     await run(sim.peer(0).peer.leave());
     sim.fillDisk(sim.peer(0));
     await run(start(0, { journal: true }).ready());
     await write(0, 2);
     crashAll();
     start(0, { journal: true });
+    await accept(0);
     expect(await run(read(0))).toEqual([1]);
     sim.fillDisk(sim.peer(0), false);
     await sim.runForAsync(10_000);
@@ -301,61 +312,15 @@ describe("a store's journal", () => {
 });
 
 describe("a stale copy of a shard on disk", () => {
-  test("a store discards writes to a stale shard copy when a returning member brings conflicting changes that the copy had missed", async () => {
-    const { sim, run, stores, start, errors } = await cluster(3, { running: 2, shards: 2 });
-    await run(sim.peer(0).peer.leave());
-    await run(
-      Promise.all([stores[1].delete("k0"), stores[1].set("k1", 50), stores[1].set("n", 7)]),
-    );
-    await run(sim.peer(1).peer.leave());
-    const [store] = [start(0), start(2)];
-    const keys = ["k0", "k1", "k2", "n"];
-    const read = () => run(Promise.all(keys.map((key) => store.get(key))));
-    expect(await read()).toEqual([1, 1, 1, undefined]);
-    await run(
-      Promise.all([store.set("k0", 2), ...keys.slice(1).map((key) => store.increment(key))]),
-    );
-    start(1);
-    await sim.runForAsync(3_000);
-    expect(await read()).toEqual([undefined, 50, 2, 7]);
-    expect(errors.join()).toMatch(/may be missing or old.*lost their latest writes/);
-  });
-
-  test("a write to a stale shard copy loses to a value that the copy missed if the copy has just reopened, but wins if it reopened ten minutes earlier", async () => {
-    const { sim, run, stores, start, write } = await cluster(3, { running: 2, shards: 1 });
-    await run(sim.peer(0).peer.leave());
-    await write(1, "missed");
-    await run(sim.peer(1).peer.leave());
-    await sim.runForAsync(3_600_000);
-    await run(start(0).set("k0", "early"));
-    await run(start(2).ready());
-    for (const index of [0, 2]) await run(sim.peer(index).peer.leave());
-    await sim.runForAsync(600_000);
-    await run(start(2).set("k1", "late"));
-    start(1);
-    await sim.runForAsync(3_000);
-    const values = await run(Promise.all(["k0", "k1"].map((key) => stores[2].get(key))));
-    expect(values).toEqual(["missed", "late"]);
-  });
-
-  test("a store that opened empty reports an error when a returning member adds keys from its stale copy", async () => {
-    const { sim, run, start, errors } = await cluster(3, { running: 2, shards: 1 });
-    for (const index of [0, 1]) await run(sim.peer(index).peer.leave());
-    await run(start(2).ready());
-    await sim.runForAsync(20_000);
-    start(0);
-    await sim.runForAsync(15_000);
-    expect(errors).toEqual([expect.stringMatching(/60 keys were added from an old copy/)]);
-  });
-
-  test("a member keeps a stale shard copy across a restart, but does not save it in a .bin file, because an earlier release would load that file", async () => {
-    const { sim, run, start, read } = await cluster(2, { shards: 2 });
+  test("a member keeps a stale shard copy across a restart, but does not save it in a .bin file, which would count as current", async () => {
+    const { sim, run, start, read, accept } = await cluster(2, { shards: 2 });
     for (const { peer } of sim.peers) await run(peer.leave());
     start(0);
     await sim.runForAsync(1_000);
     await run(sim.peer(0).peer.leave());
     expect([...sim.peer(0).files.files.keys()].join()).not.toMatch(/\.bin/);
     start(0);
+    await accept(0);
     expect(await run(read(0))).toEqual([1]);
   });
 
@@ -466,12 +431,14 @@ describe("a wrong clock", () => {
   );
 
   test("a store keeps writes made after a shard restarted empty, even against a returning member's older writes with timestamps two hours ahead", async () => {
-    const { sim, run, start, write, read } = await cluster(3, { running: 2 });
+    const { sim, run, start, write, read, accept } = await cluster(3, { running: 2 });
     sim.jumpClock(sim.peer(2), 7_200_000);
     start(2);
     await sim.runForAsync(3_000);
     await write(0, 2);
     for (const peer of sim.peers.slice(1)) sim.crash(peer);
+    await sim.runForAsync(3_000);
+    await accept(0);
     await write(0, 3);
     for (const index of [1, 2]) start(index);
     await sim.runForAsync(3_000);
@@ -527,22 +494,10 @@ describe("a store's wait for other members' journals after a crash", () => {
     expect(await run(values)).toEqual([1]);
   });
 
-  test("a store stops waiting for a missing member's journal about ten seconds after the first member restarts, and reports that keys may be old", async () => {
-    const { sim, run, start, read, errors } = await afterCrashes();
-    start(0);
-    await sim.runForAsync(8_000);
-    const startMs = sim.nowMs;
-    start(1);
-    expect(await run(read(1))).toEqual([2]);
-    expect(sim.nowMs - startMs).toBeLessThan(2_500);
-    await sim.runForAsync(1_000);
-    expect(errors[0]).toMatch(/keys may be missing or old/);
-  });
-
-  test("with the default recoveryMs, a store's wait for missing journals does not make calls or ready() time out", async () => {
+  test("with the default recoveryMs, ready() resolves at its timeout while a store waits for missing journals, and calls fail", async () => {
     const { run, start, read } = await afterCrashes();
     await run(start(0, { timeoutMs: 900 }).ready({ timeoutMs: 4_000 }));
-    expect(await run(read(0))).toContain(1);
+    await expect(run(read(0))).rejects.toThrow("return with their journals");
   });
 
   test("after an outage, calls that are about to time out do not shorten a store's wait for members to return with their journals", async () => {
@@ -594,13 +549,17 @@ describe("a store's wait for other members' journals after a crash", () => {
   });
 
   test("a non-holder journals the keys that it receives from a store's last leaving holder, and recovers them after a crash", async () => {
-    const { sim, run, boot, start, read, crashAll } = await cluster(2, { running: 1, shards: 64 });
+    const { sim, run, boot, start, read, accept, crashAll } = await cluster(2, {
+      running: 1,
+      shards: 64,
+    });
     boot(1);
     await sim.runForAsync(3_000);
     await run(sim.peer(0).peer.leave());
     await sim.runForAsync(1_000);
     crashAll();
     start(1);
+    await accept(1);
     expect(await run(read(1))).toEqual([1]);
   });
 

@@ -42,7 +42,7 @@ test("a store write's timeout error names the backup that did not acknowledge th
 
 test("a store call's timeout error names minMembers when too few members remain, whether or not the key's shard has a holder", async () => {
   const { sim, run, store, own, other, ownKey, otherKey } = await pair({
-    peerOptions: { minMembers: 2, whenSplit: "continue" },
+    peerOptions: { minMembers: 2 },
   });
   sim.killHost(other);
   await sim.runForAsync(30_000);

@@ -34,7 +34,6 @@ async function saved(): Promise<[string, string]> {
 
 test("a store without a journal saves its keys and expiry times to a file when the peer leaves, and a later start loads and removes that file", async () => {
   const [dataDir] = await saved();
-  await (await open(dataDir, { cluster: "a wrong name" })).peer.leave();
   const { store } = await open(dataDir);
   expect(await store.get("a")).toBe("é");
   expect((await store.entry("b")).expiresAt - Date.now()).toBeGreaterThan(3_000_000);

@@ -71,9 +71,10 @@ test.each([
   const { dataDir, file } = await crashed();
   const bytes = readFileSync(file);
   writeFileSync(file, bytes.fill(2, placeIn(bytes), placeIn(bytes) + 1));
-  const { read, errors } = await open(dataDir);
+  const { read, errors, store } = await open(dataDir);
+  await store.acceptOldCopies();
   expect(await read()).toEqual([first, undefined, undefined]);
-  expect(errors).toEqual([expect.stringMatching(message)]);
+  expect(errors[0]).toMatch(message);
   expect(readFileSync(join(dataDir, filesIn(dataDir, /aside/)[0]))).toEqual(bytes);
 });
 

@@ -9,6 +9,7 @@ export interface BrowsedStore {
   /** Without `expiresAt`, the key gets the store's default lifetime. */
   put(key: string, value: unknown, options: PutOptions): Promise<boolean>;
   delete(key: string): Promise<boolean>;
+  acceptOldCopies(options: { readonly signal: AbortSignal }): Promise<number>;
 }
 
 interface PutOptions {
@@ -26,5 +27,6 @@ export function browsed(store: Store): BrowsedStore {
       return store.set(key, value, { ttlMs, ifVersion });
     },
     delete: (key) => store.delete(key),
+    acceptOldCopies: (options) => store.acceptOldCopies(options),
   };
 }

@@ -123,7 +123,8 @@ async function acceptOld(store: string, flags: StoreFlags): Promise<void> {
   const answer = await ask(flags, (client, options) => client.acceptOldCopies({ store }, options));
   printAnswer("store accept-old", answer, flags, () =>
     console.log(
-      answer.shards === 0 ? "no shard was closed" : `${answer.shards} shards have opened`,
+      ["no shard was closed", "1 shard has opened"][answer.shards] ??
+        `${answer.shards} shards have opened`,
     ),
   );
 }

@@ -63,18 +63,23 @@ export class Keepers {
     );
   }
 
-  /** The confirmation ends when each holder has answered or has failed. The rule for splits has a verdict by then. */
+  /**
+   * The confirmation ends when each other holder has answered or has failed. The lost keeper may still be listed then,
+   * so it must not be what makes this side the larger one.
+   */
   #confirmWithout(lost: string, now: number): void {
     const { context, onDue } = this.#parts;
     const onConfirmed = (): void => {
       this.#cancel = undefined;
-      if (context.side.goesOn)
+      if (context.side.goesOn && context.side.prevailsWithout(lost))
         this.addresses = this.addresses.filter((address) => address !== lost);
       onDue();
       context.wake();
     };
     const skips = (address: string): boolean =>
-      address === lost || !context.directory.holders.has(address);
+      address === lost
+        ? context.side.prevailsWithout(lost)
+        : !context.directory.holders.has(address);
     this.#cancel = context.confirm(onConfirmed, now, skips);
   }
 }

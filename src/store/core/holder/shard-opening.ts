@@ -31,6 +31,8 @@ export class ShardOpening {
   waitReason: "journals" | "transfer" | "old-copy" | undefined;
   readonly #parts: OpeningParts;
   #verdict: Verdict = "open";
+  /** Whether an operator has ended this shard's wait for absent journals. */
+  #isWaived = false;
 
   constructor(parts: OpeningParts) {
     this.#parts = parts;
@@ -40,7 +42,8 @@ export class ShardOpening {
   passesGate(wasCurrent: boolean, now: number): boolean {
     const { context, local } = this.#parts;
     const verdict = context.gate.verdictOn(local.copy, wasCurrent, now);
-    this.#verdict = verdict === "wait" && context.directory.acceptsOldCopies ? "unsure" : verdict;
+    this.#isWaived ||= verdict === "wait" && context.directory.acceptsOldCopies;
+    this.#verdict = verdict === "wait" && this.#isWaived ? "unsure" : verdict;
     return this.#verdict !== "wait";
   }
 

@@ -21,8 +21,8 @@ import { Keepers } from "./keepers.js";
 import { Replica } from "./replica.js";
 import { ShardBackups } from "./shard-backups.js";
 import type { ShardJobs } from "./shard-jobs.js";
-import type { StandbyHeir } from "./standby-heir.js";
 import { type OpeningParts, ShardOpening } from "./shard-opening.js";
+import type { StandbyHeir } from "./standby-heir.js";
 
 type Context = OpeningParts["context"] &
   Pick<
@@ -212,7 +212,13 @@ export class ShardReplicas {
   #chooseBackups(chosen: readonly Replica[], now: number): void {
     const isBackup = (address: string): boolean =>
       chosen.some((replica) => replica.address === address && this.#backups.has(replica));
-    if (this.keepers.mayBecome(chosen.map(({ address }) => address), isBackup, now))
+    if (
+      this.keepers.mayBecome(
+        chosen.map(({ address }) => address),
+        isBackup,
+        now,
+      )
+    )
       this.#backups.add(chosen, chosen.length === 0 && this.#parts.context.mayWriteAlone());
     else this.#backups.dropAll();
   }

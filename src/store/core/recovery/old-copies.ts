@@ -2,6 +2,7 @@
 // copy would revive spent tokens and undo logouts. As with Galera's `safe_to_bootstrap`, only an operator may open it.
 
 import { encodeFields } from "../../../base/core/json-fields.js";
+import { shownStoreName } from "../../../base/core/store-names.js";
 import type { StoreContext } from "../context/store-context.js";
 import { OLD_COPIES_TABLE } from "../directory/store-directory.js";
 
@@ -9,7 +10,7 @@ type Context = Pick<StoreContext, "registry" | "directory" | "shardCount" | "rep
 
 /** Tells the operator how to open the shards that have only old copies. */
 export function oldCopiesCure(store: string): string {
-  const name = /^[\w./:-]+$/.test(store) ? store : "NAME";
+  const name = /^[\w./:-]+$/.test(store) ? shownStoreName(store) : "NAME";
   return `Start the members whose data directories have later copies. If those are gone for good, or if you have restored a backup, run gossip store accept-old ${name}`;
 }
 

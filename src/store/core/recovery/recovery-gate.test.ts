@@ -18,7 +18,7 @@ function openedEmpty(agoMs: number, wasLost = false) {
  * for. The fields are in wire order.
  */
 function fields(id: number, { hasLostTwo = false, awaited = [], givenUp = [] } = {}) {
-  return [id, hasLostTwo, awaited, givenUp, [], false];
+  return [id, hasLostTwo, awaited, givenUp, [], false, []];
 }
 
 /**
@@ -29,7 +29,7 @@ class Member {
   now = 0;
   isSeeking = false;
   changeCount = 0;
-  readonly rules = { recoveryMs: undefined };
+  readonly rules = { recoveryMs: 10_000 };
   readonly timers = new Timers();
   readonly announced: unknown[] = [];
   readonly gate: RecoveryGate;
@@ -48,6 +48,7 @@ class Member {
     };
     const context = {
       mesh: { membership },
+      isCache: () => false,
       stamps: new StampClock(membership),
       registry: {
         set: (_table, _key, bytes) => this.announced.push(decodeFields(bytes)),
@@ -186,7 +187,7 @@ describe("after a restart", () => {
   });
 
   test.each([
-    [undefined, 10_500],
+    [undefined, 120_500],
     [3_000, 3_500],
   ])(
     "a restarted member stops waiting for other members' journals on time, even if one of them returns just before the deadline (recoveryMs: %s, deadline: %i ms)",

@@ -181,7 +181,7 @@ export class RecoveryGate implements Gate {
     registry.set(
       JOURNALS_TABLE,
       directory.name,
-      encodeFields([0, false, [id], [], [], false]),
+      encodeFields([0, false, [id], [], [], false, []]),
       now,
     );
   }

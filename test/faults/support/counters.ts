@@ -1,0 +1,24 @@
+// A test program that holds a store of counters at default settings. A call that fails gives "failed".
+
+import { Peer } from "gossip";
+import { serve } from "../../support/child.js";
+
+const [address = "", seeds = ""] = process.argv.slice(2);
+const keys = [Buffer.alloc(32, 7).toString("base64")];
+const peer = await Peer.start({ address, seeds: seeds.split(","), keys });
+const store = peer.store("counters");
+
+serve({
+  holders: () => store.ready().then(() => peer.storeStats()[0].holders.length),
+  get: (key: string) =>
+    store.get(key).then(
+      (value) => value ?? 0,
+      () => "failed",
+    ),
+  increment: (key: string) =>
+    store.increment(key).then(
+      ({ value }) => value,
+      () => "failed",
+    ),
+  leave: () => peer.leave(),
+});

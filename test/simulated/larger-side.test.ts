@@ -1,0 +1,225 @@
+// Tests that only the larger side of a split goes on: for stores, shards, singletons and scheduled jobs.
+
+import { describe, expect, test } from "vitest";
+import { runCoordinator } from "../../src/adapters/cron.js";
+import { readinessOf } from "../../src/adapters/http.js";
+import { Simulator } from "../../src/simulator/index.js";
+import { testEach } from "../support/test-sets.js";
+import { cluster, range } from "./store/cluster.js";
+import { settle } from "./support/settle.js";
+
+const KEYS = range(32).map((index) => `key-${index}`);
+const FAILED = "failed";
+
+/** Starts a store in which each key has the value 1. `each` makes one call for every key at one member. */
+async function filled(count, options = {}) {
+  const started = await cluster(count, { timeoutMs: 5_000, ...options });
+  // List the oldest member first. All have started together, so it is the one with the highest address.
+  const peers = started.sim.peers.toReversed();
+  const world = { ...started, peers, stores: started.stores.toReversed() };
+  const each = (index, call) =>
+    world.run(Promise.all(KEYS.map((key) => call(world.stores[index], key).catch(() => FAILED))));
+  await each(0, (store, key) => store.set(key, 1));
+  await world.sim.runForAsync(15_000);
+  const values = async (index) => [...new Set(await each(index, (store, key) => store.get(key)))];
+  const splitOff = (count) => world.sim.partition(peers.slice(0, count), peers.slice(count));
+  return { ...world, each, values, splitOff };
+}
+
+describe("a store", () => {
+  testEach({
+    quick: [
+      [1, 1],
+      [1, 2],
+      [2, 3],
+    ],
+    slow: [
+      [2, 2],
+      [1, 4],
+      [5, 7],
+    ],
+  })(
+    "in a split of %i from %i holders, no read is stale and no acknowledged write is lost",
+    async (smaller, larger) => {
+      const { sim, stores, run, splitOff, errors } = await filled(smaller + larger);
+      const acknowledged = new Map(KEYS.map((key) => [key, 1]));
+      const [stale, served] = [[], new Set()];
+      let isOver = false;
+      const work = async (store, key) => {
+        for (let turn = 0; !isOver; turn += 1) {
+          const least = acknowledged.get(key);
+          const call =
+            turn % 4 === 3 ? store.increment(key).then(({ value }) => value) : store.get(key);
+          const value = await call.catch(() => FAILED);
+          if (value !== FAILED) {
+            const isWrong = turn % 4 === 3 ? value <= least : !(value >= least);
+            if (isWrong) stale.push(`${key} gave ${value} after ${least} at ${sim.nowMs}`);
+            acknowledged.set(key, Math.max(value, acknowledged.get(key)));
+            served.add(store);
+          }
+          await new Promise((resolve) => sim.after(200, resolve));
+        }
+      };
+      const sides = [stores[0], stores.at(-1)];
+      const load = Promise.all(KEYS.flatMap((key) => sides.map((store) => work(store, key))));
+      await sim.runForAsync(1_000);
+      splitOff(smaller);
+      await sim.runForAsync(15_000);
+      served.clear();
+      await sim.runForAsync(2_000);
+      expect(sides.map((store) => served.has(store))).toEqual([false, true]);
+      sim.heal();
+      await sim.runForAsync(8_000);
+      isOver = true;
+      await run(load);
+      const values = await run(Promise.all(KEYS.map((key) => stores[0].get(key))));
+      expect(KEYS.filter((key, index) => !(values[index] >= acknowledged.get(key)))).toEqual([]);
+      expect([stale, errors]).toEqual([[], []]);
+    },
+  );
+
+  test("an outnumbered holder fails calls at once and is not ready, until its silent holders are forgotten", async () => {
+    const { sim, peers, stores, run, values } = await filled(2);
+    const [{ peer }, vanished] = peers;
+    sim.killHost(vanished);
+    await sim.runForAsync(200_000);
+    await expect(stores[0].get("key-1")).rejects.toThrow(/1 of 2 holders.*gossip forget/);
+    expect(readinessOf(peer)).toMatchObject({ isReady: false, reason: /gossip forget/ });
+    peer.forget(vanished.address);
+    await sim.runForAsync(1_000);
+    expect(await values(0)).toEqual([1]);
+    await run(stores[0].set("key-1", 2));
+    expect(readinessOf(peer).isReady).toBe(true);
+  });
+
+  test("a member that no other answers is not ready within seconds, although it still lists the others", async () => {
+    const { sim, peers, stores, run, splitOff } = await filled(5);
+    splitOff(1);
+    await sim.runForAsync(5_000);
+    const { peer } = peers[0];
+    expect([peer.members().size, readinessOf(peer).isReady]).toEqual([5, false]);
+    await expect(run(stores[0].get("key-1"))).rejects.toThrow("gossip forget");
+  });
+
+  test("a replacement lets the older of two holders go on after the younger one has vanished", async () => {
+    const { sim, peers, open, values } = await filled(2);
+    sim.killHost(peers[1]);
+    await sim.runForAsync(20_000);
+    sim.restart(peers[1], { seeds: [peers[0].address] });
+    open(peers[1]);
+    expect(await values(0)).toContain(FAILED);
+    await sim.runForAsync(5_000);
+    expect(await values(0)).toEqual([1]);
+  });
+
+  test("a newcomer on the smaller side learns of the silent holders, and opens no shard empty", async () => {
+    const { sim, peers, stores, open, values } = await filled(6, { holderCount: 5 });
+    const [old, newcomer] = [peers[5], peers[0]];
+    sim.crash(newcomer);
+    sim.partition([old, newcomer], peers.slice(1, 5));
+    await sim.runForAsync(70_000);
+    sim.restart(newcomer, { seeds: [old.address] });
+    stores[0] = open(newcomer);
+    await sim.runForAsync(10_000);
+    expect(await values(0)).toEqual([FAILED]);
+  });
+
+  test("the larger side waits two minutes for a shard whose copies are both on the smaller side", async () => {
+    const { sim, peers, values, errors } = await filled(5);
+    sim.partition(peers.slice(0, 3), peers.slice(3));
+    await sim.runForAsync(110_000);
+    expect([(await values(0)).sort(), errors]).toEqual([[1, FAILED], []]);
+    await sim.runForAsync(20_000);
+    expect((await values(0)).sort()).toEqual([1, undefined]);
+    expect(errors[0].code).toBe("STATE_LOST");
+  });
+
+  test("a cache opens such a shard empty at once", async () => {
+    const { sim, peers, values } = await filled(5, { whenFull: "evict" });
+    sim.partition(peers.slice(0, 3), peers.slice(3));
+    await sim.runForAsync(10_000);
+    expect((await values(0)).sort()).toEqual([1, undefined]);
+  });
+
+  test.each([
+    ["one crash of two", 2, ["crash"]],
+    ["two crashes of three", 3, ["crash", "crash"]],
+    ["a scale-down from five to one", 5, ["leave", "leave", "leave", "leave"]],
+    ["a vanished host and then a scale-down", 3, ["killHost", 10_000, "leave"]],
+    ["vanished hosts minutes apart", 5, ["killHost", "killHost", 130_000, "killHost"]],
+  ])("after %s, the oldest holder refuses no call", async (_, count, steps) => {
+    const { sim, peers, each } = await filled(count);
+    for (const step of steps) {
+      if (typeof step === "number") await sim.runForAsync(step);
+      else sim[step](peers.findLast(({ isRunning, isLeaving }) => isRunning && !isLeaving));
+    }
+    for (const afterMs of [0, 15_000]) {
+      await sim.runForAsync(afterMs);
+      expect(await each(0, (store, key) => store.set(key, 2))).not.toContain(FAILED);
+    }
+  });
+
+  test('with whenSplit: "continue", both sides go on', async () => {
+    const { sim, each, splitOff } = await filled(3, { peerOptions: { whenSplit: "continue" } });
+    splitOff(1);
+    await sim.runForAsync(15_000);
+    for (const index of [0, 2])
+      expect(await each(index, (store, key) => store.set(key, 2))).not.toContain(FAILED);
+  });
+});
+
+describe.each([
+  [1, 1],
+  [1, 4],
+  [2, 3],
+])("in a split of %i from %i members", (smaller, larger) => {
+  /** Starts the members of the smaller side first, so that they hold everything when the split begins. */
+  async function split(start) {
+    const sim = new Simulator({ seed: 1, peers: smaller + larger });
+    const [peers, started] = [sim.peers.toReversed(), []];
+    for (const { peer } of peers) {
+      started.push(start(peer));
+      await sim.runForAsync(4_000);
+    }
+    await sim.runForAsync(10_000);
+    sim.partition(peers.slice(0, smaller), peers.slice(smaller));
+    await sim.runForAsync(15_000);
+    return { sim, started };
+  }
+
+  test("a singleton runs only on the larger side, and at one member after the heal", async () => {
+    const { sim, started } = await split((peer) => peer.singleton("job", () => {}));
+    const runners = () => started.flatMap(({ isRunning }, index) => (isRunning ? index : []));
+    expect(runners().map((index) => index >= smaller)).toEqual([true]);
+    expect(readinessOf(sim.peers.at(-1).peer).isReady).toBe(true);
+    sim.heal();
+    await sim.runForAsync(15_000);
+    expect(runners()).toHaveLength(1);
+  });
+
+  test("shards answer only on the larger side, and everywhere after the heal", async () => {
+    const { sim, started } = await split((peer) => {
+      const shards = peer.shards("carts", { count: 8, open: () => ({}) });
+      shards.handle("ask", {}, () => "answer");
+      return shards;
+    });
+    const ask = async (shards) => {
+      const calls = KEYS.map((key) => shards.request(key, "ask").catch(({ message }) => message));
+      return [...new Set(await settle(sim, Promise.all(calls)))];
+    };
+    expect(await ask(started[0])).toEqual([expect.stringContaining("gossip forget")]);
+    expect(await ask(started.at(-1))).toEqual(["answer"]);
+    sim.heal();
+    await sim.runForAsync(15_000);
+    expect(await ask(started[0])).toEqual(["answer"]);
+  });
+
+  test("a scheduled job runs once, on the larger side", async () => {
+    const { sim, started } = await split((peer) => runCoordinator(peer));
+    for (const job of ["a", "b", "c", "d"]) {
+      const key = `${job}:2026-01-31T03:00:00.000Z`;
+      const runs = await settle(sim, Promise.all(started.map((each) => each.shouldRun(key))));
+      expect(runs.flatMap((isRun, index) => (isRun ? index >= smaller : []))).toEqual([true]);
+    }
+  });
+});
