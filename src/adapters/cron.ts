@@ -4,14 +4,7 @@ import { type MemberFilter, withWhere } from "../membership/member-filter.js";
 import { AdapterHost } from "../peer/adapter-host.js";
 import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";
-import {
-  claimAsOwner,
-  claimAsStandIn,
-  PROBED_WITHIN_MS,
-  staysOpen,
-  WITNESSES,
-} from "./cron/claims.js";
-import { OwnerChecks } from "./cron/owner-checks.js";
+import { claimAsOwner, claimAsStandIn } from "./cron/claims.js";
 import { jobOf, Witness } from "./cron/witness.js";
 
 /** The interface that node-cron calls whenever a job is due, to decide whether this process executes the job. */
@@ -25,24 +18,14 @@ export interface RunCoordinator {
 
 /** Options of {@link runCoordinator}. */
 export interface RunCoordinatorOptions {
-  /**
-   * The members on which the job is scheduled, and among which its owner is chosen. Default: all. A job does not run if
-   * neither its owner nor the next two members in line have scheduled it. A warning is logged if a job's owner lacks
-   * the schedule.
-   */
+  /** The members that may run the job. Default: all that have scheduled it. */
   readonly where?: MemberFilter | undefined;
 }
 
 /**
- * A stand-in asks two further members. An owner that is still starting records no claim, and may reach the due time
- * seconds later by its own clock. By then a deploy may have removed both members that were next in line.
- */
-const STAND_IN_WITNESSES = WITNESSES + 2;
-
-/**
  * Returns a coordinator that runs each job on the member that owns the job's name. Before each execution, the owner
  * requests permission from the next two members in ownership order, so that no execution happens twice while the job
- * moves to another member. Those two members stand in for an owner that is still starting, or that evidently lacks
+ * moves to another member. Any member that has the job stands in for an owner that is still starting, or that lacks
  * the job. In a network split, only the larger side runs the job. An execution is lost if it is due while the job's
  * owner is dead. A job that must run exactly once needs a lock.
  *
@@ -54,43 +37,19 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
   const { where } = withWhere("runCoordinator", options, ["where"]);
   const witness = Witness.of(peer);
   const lineOf = (job: string): string[] =>
-    peer.owners(job, { count: STAND_IN_WITNESSES, where }).map(({ address }) => address);
-  const checks = new OwnerChecks(peer, (job) => lineOf(job)[0]);
+    peer.owners(job, { count: peer.limits.maxMembers, where }).map(({ address }) => address);
   const side = new AdapterHost(peer).voteOnJobs();
   const claimRun = (key: string): boolean | Promise<boolean> => {
     const job = jobOf(key);
     const line = lineOf(job);
     const [owner] = line;
     if (owner === undefined) return false;
-    const isOwner = owner === peer.address;
-    if (!isOwner) checks.onSkipped(job, owner);
     // A key without a due time does not identify one execution of the job, so it cannot be claimed.
-    if (job === key) return isOwner;
-    const run = Buffer.from(key);
-    const witnesses = line.slice(0, WITNESSES);
-    if (isOwner) {
-      // Stand-ins rely on the owner's own record, so it must not depend on a request, which fails under overload.
-      const claim = (): boolean | Promise<boolean> =>
-        witness?.grant(run, owner) !== false && claimAsOwner(peer, run, witnesses);
-      if (witness?.takeEarlyRun?.(job) !== true) return claim();
-      // A stand-in ran this job recently. If the stand-ins share this due time, they claim this run during the wait.
-      // Otherwise their earlier run replaces it. The owner skips the run in both cases, and claims it only to show
-      // the stand-ins that it has the job.
-      return staysOpen(peer, PROBED_WITHIN_MS)
-        .then((isOpen) => isOpen && claim())
-        .then(() => false);
-    }
-    const isNeeded = (): boolean => witness?.needsStandIn(run, owner) === true;
-    const mayStandIn = witnesses.includes(peer.address) && isNeeded();
-    const isOverdue = witness?.noteDue?.(run, owner, mayStandIn) ?? true;
-    if (!mayStandIn) return false;
-    return claimAsStandIn(peer, run, line, {
-      isNeeded,
-      isOverdue,
-      onOwnerLacksJob: () => checks.onOwnerLacksJob(job, owner),
-      onLeftToOwner: () =>
-        checks.onLeftToOwner(job, owner, () => witness?.awaitsOwner?.(run) ?? isNeeded()),
-    });
+    if (job === key) return owner === peer.address;
+    const run = { peer, witness, key: Buffer.from(key), line: () => lineOf(job) };
+    if (owner === peer.address) return claimAsOwner(run);
+    const mayStandIn = line.includes(peer.address) && witness.needsStandIn(run.key, owner);
+    return mayStandIn && claimAsStandIn(run, owner);
   };
   return {
     shouldRun: (key) => {

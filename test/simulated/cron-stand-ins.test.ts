@@ -2,7 +2,7 @@
 
 import { runCoordinator } from "gossip/cron";
 import { shutDown } from "gossip/http";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 
 const FIRST = "report:2030-01-01T03:00:00.000Z";
@@ -10,12 +10,12 @@ const SECOND = "report:2030-01-01T03:01:00.000Z";
 const THIRD = "report:2030-01-01T03:02:00.000Z";
 
 /**
- * Starts four members, and returns them in the job's ownership order. `due` makes a run fall due at the given places in
+ * Starts the members, and returns them in the job's ownership order. `due` makes a run fall due at the given places in
  * that line, and returns what each has decided within a second.
  */
-function start(options = {}) {
-  const sim = new Simulator({ seed: 1, peers: 4, start: "converged", options });
-  const owners = sim.peer(0).peer.owners("report", { count: 4 });
+function start(options = {}, peers = 4) {
+  const sim = new Simulator({ seed: 1, peers, start: "converged", options });
+  const owners = sim.peer(0).peer.owners("report", { count: peers });
   const line = owners.map(({ address }) => sim.peers.find((each) => each.address === address));
   const due = async (key, places, where) => {
     const decisions = places.map((place) =>
@@ -113,8 +113,7 @@ test("the other stand-in takes a run if the job's latest runner begins to shut d
 
 /** Like `start`, with members that got their coordinators a while ago. `replaceOwner` restarts the owner in that state. */
 async function startSettled() {
-  const warn = vi.fn();
-  const { sim, line, due } = start({ logger: { debug() {}, info() {}, warn, error() {} } });
+  const { sim, line, due } = start();
   const settle = () => {
     for (const { peer } of line) runCoordinator(peer);
     return sim.runForAsync(6_000);
@@ -125,49 +124,52 @@ async function startSettled() {
     return settle();
   };
   await settle();
-  const warnings = () => warn.mock.calls.filter(([, message]) => message.includes('"report"'));
-  return { sim, line, due, replaceOwner, warnings };
+  return { sim, line, due, replaceOwner };
 }
 
-test("a job whose due time differs between members runs only at its owner, also after a deploy", async () => {
-  const { sim, line, due, replaceOwner, warnings } = await startSettled();
-  for (const day of [1, 2]) {
-    for (const [minute, place] of [1, 2, 0].entries())
-      expect(await due(`report:2030-01-0${day}T03:0${minute}:00.000Z`, [place])).toEqual([
-        place === 0,
-      ]);
-    await replaceOwner();
+/** Makes the daily run fall due at the given places, a minute apart. Returns the places that ran it. */
+async function dueInTurn(due, day, places) {
+  const runners = [];
+  for (const [minute, place] of places.entries()) {
+    const [runs] = await due(`report:2030-01-0${day}T03:0${minute}:00.000Z`, [place]);
+    if (runs) runners.push(place);
   }
-  await Promise.all([...line.map(({ peer }) => peer.stop()), sim.runForAsync(100)]);
-  expect(warnings()).toEqual([]);
-});
+  return runners;
+}
 
-test("a member stands in and warns once the owner has let a period pass, and goes on after a deploy", async () => {
-  const { due, replaceOwner, warnings } = await startSettled();
-  expect(await due(FIRST, [1, 1])).toEqual([false, false]);
-  expect(await due(SECOND, [1, 2])).toEqual([true, false]);
+test("a job whose due time differs between members runs once a day, also after a deploy", async () => {
+  const { due, replaceOwner } = await startSettled();
+  expect(await dueInTurn(due, 1, [1, 2, 0, 3])).toEqual([1]);
+  expect(await dueInTurn(due, 2, [1, 2, 0, 3])).toEqual([0]);
   await replaceOwner();
-  expect(await due(THIRD, [1, 2])).toEqual([true, false]);
-  expect(warnings()).toHaveLength(1);
+  expect(await dueInTurn(due, 3, [3, 2, 0, 1])).toEqual([3]);
 });
 
-test("an owner of an earlier release, which does not tell its coordinator's age, gets a whole period", async () => {
-  const { line, due } = start();
-  line[0].peer.handle("gossip/cron", {}, () => true);
-  expect(await due(FIRST, [1])).toEqual([false]);
-  expect(await due(SECOND, [1])).toEqual([true]);
+test.each([1, 3])(
+  "the only member with the job runs it every time, at place %i in line",
+  async (place) => {
+    const { due, replaceOwner } = await startSettled();
+    expect(await due(FIRST, [place])).toEqual([true]);
+    expect(await due(SECOND, [place])).toEqual([true]);
+    await replaceOwner();
+    expect(await due(THIRD, [place])).toEqual([true]);
+  },
+);
+
+test.each([
+  ["no other member has", 0],
+  ["all members have", 12],
+])("two workers at the end of the line run a job once if %s a coordinator", async (_, count) => {
+  const { line, due } = start({}, 12);
+  for (const { peer } of line.slice(0, count)) runCoordinator(peer);
+  const decisions = await due(FIRST, [10, 11]);
+  expect(decisions.toSorted()).toEqual([false, true]);
+  const runner = 10 + decisions.indexOf(true);
+  expect(await dueInTurn(due, 2, [10, 11])).toEqual([runner]);
+  expect(await dueInTurn(due, 3, [11, 10])).toEqual([runner]);
 });
 
-test("a job that both stand-ins schedule alike runs once at each due time, even with a late clock", async () => {
-  const { due, warnings } = await startSettled();
-  expect(await due(FIRST, [2])).toEqual([false]);
-  expect(await due(FIRST, [1])).toEqual([true]);
-  expect(await due(FIRST, [0])).toEqual([false]);
-  expect(await due(SECOND, [1, 2])).toEqual([true, false]);
-  expect(warnings()).toHaveLength(1);
-});
-
-test("the owner can still claim a run that a stand-in has declined, even if the job's name is very long", async () => {
+test("a stand-in runs a job with a very long name, and the owner does not repeat the run", async () => {
   const { sim } = await startSettled();
   const job = "x".repeat(2_000);
   const [owner, standIn] = sim.peer(0).peer.owners(job, { count: 2 });
@@ -177,27 +179,19 @@ test("the owner can still claim a run that a stand-in has declined, even if the 
     decisions.push(runCoordinator(peer).shouldRun(FIRST.replace("report", job)));
     await sim.runForAsync(999);
   }
-  expect(await Promise.all(decisions)).toEqual([false, true]);
+  expect(await Promise.all(decisions)).toEqual([true, false]);
 });
 
-test.each([
-  ["after an hour", ({ sim }) => sim.runForAsync(60_000), 3_550_000],
-  ["when it stops", ({ sim, line }) => Promise.all([line[1].peer.stop(), sim.runForAsync(100)]), 0],
-])("the only stand-in warns of a run that the owner never claims, %s", async (_, end, quietMs) => {
-  const cluster = await startSettled();
-  const { sim, line, due, warnings } = cluster;
-  for (const spare of line.slice(2)) sim.crash(spare);
-  await sim.runForAsync(5_000);
-  expect(await due(FIRST, [1])).toEqual([false]);
-  await sim.runForAsync(quietMs);
-  expect(warnings()).toEqual([]);
-  await end(cluster);
-  expect(warnings()).toEqual([[expect.anything(), expect.stringContaining("option where")]]);
+test("the owner makes the run if the stand-in that it waits for shuts down", async () => {
+  const { sim, line, due } = await startSettled();
+  expect(await due(FIRST, [1])).toEqual([true]);
+  sim.after(100, () => void shutDown(line[1].peer, { servers: [] }));
+  expect(await due(SECOND, [0, 1])).toEqual([true, false]);
 });
 
 test("an owner that is due after both stand-ins does not repeat their run, but takes the later runs", async () => {
   const { due } = await startSettled();
-  expect(await due(FIRST, [1, 2])).toEqual([false, true]);
+  expect(await due(FIRST, [1, 2])).toEqual([true, false]);
   expect(await due(SECOND, [0])).toEqual([false]);
   expect(await due(FIRST.replace("-01T", "-02T"), [1, 2])).toEqual([false, false]);
   expect(await due(SECOND.replace("-01T", "-02T"), [0])).toEqual([true]);
@@ -205,8 +199,8 @@ test("an owner that is due after both stand-ins does not repeat their run, but t
 
 test("no run is skipped if the owner adds a job, with the same schedule, after a stand-in has run it", async () => {
   const { due } = await startSettled();
-  expect(await due(FIRST, [1, 2])).toEqual([false, true]);
-  expect(await due(SECOND, [0, 1, 2])).toEqual([false, false, true]);
+  expect(await due(FIRST, [1, 2])).toEqual([true, false]);
+  expect(await due(SECOND, [0, 1, 2])).toEqual([false, true, false]);
   expect(await due(THIRD, [0, 1, 2])).toEqual([true, false, false]);
 });
 
@@ -215,7 +209,7 @@ test.each([
   ["makes a run that is due", 23, true],
 ])("an owner %s %i hours after the stand-ins have run its daily job", async (_, hours, runs) => {
   const { sim, line, due } = await startSettled();
-  expect(await due(FIRST, [1, 2])).toEqual([false, true]);
+  expect(await due(FIRST, [1, 2])).toEqual([true, false]);
   for (const member of line) sim.jumpClock(member, hours * 3_600_000);
   expect(await due(SECOND, [0])).toEqual([runs]);
 });

@@ -79,7 +79,9 @@ test("a member stores and replicates a map value that fails its own schema, but 
   await flags(newer, { schema: v.number() }).set("k", 2, ALL);
   await newer.leave();
   expect([flags(older).get("k"), flags(older).has("k")]).toEqual([undefined, true]);
-  expect(logger.messages).toContainEqual(expect.stringContaining('"k" in the map "flags" is kept'));
+  expect(logger.messages).toContainEqual(
+    expect.stringContaining('a value in the map "flags" is kept'),
+  );
   expect((await flags(older).watch().next()).value).toMatchObject({ type: "invalid", key: "k" });
   const next = flags(await startPeer({ seeds: [older.address] }), { schema: v.number() });
   await next.ready();

@@ -4,107 +4,108 @@
 import { GossipError } from "../../base/core/errors.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import { CLAIM, dueKeyOf, LATEST_RUNNER, probeKeyOf, STARTING } from "./witness.js";
+import { CLAIM, LATEST_RUNNER, probeKeyOf, type Witness } from "./witness.js";
 
 /**
  * The number of members that must give permission before each execution of a job: the job's owner, and the two members
  * that are next in line to own the job. While the job moves between members, these three include both the old and the
  * new owner.
  */
-export const WITNESSES = 3;
+const WITNESSES = 3;
+/**
+ * A stand-in asks two further members. An owner that is still starting records no claim, and may reach the due time
+ * seconds later by its own clock. By then a deploy may have removed both members that were next in line.
+ */
+const STAND_IN_WITNESSES = WITNESSES + 2;
 const CLAIM_TIMEOUT_MS = 5_000;
-/** How long a stand-in waits for each member that is ahead of it in line. */
-const TURN_MS = 250;
+/** How long a member waits for those ahead of it, by its place in line. */
+const TURNS_MS = [0, 250, 500];
+const LAST_TURN_MS = 550;
 /**
  * A stand-in gives up unless all witnesses have answered a probe this long after the due time. node-cron counts the wait
  * as running, and a job may be due every second.
  */
-export const PROBED_WITHIN_MS = 950;
-/** No run has an empty key, so a claim with this key reserves nothing. */
-const PROBE = new Uint8Array(0);
+const PROBED_WITHIN_MS = 950;
 
-/** `absent` means that the member has not called `runCoordinator`, and so has neither run nor granted anything. */
-type Verdict =
-  | "granted"
-  | "refused"
-  | "absent"
-  | "unknown"
-  | typeof LATEST_RUNNER
-  | typeof STARTING;
+const REFUSED = false;
+const UNANSWERED = undefined;
+/** A string is `LATEST_RUNNER`, or the address of the job's latest runner. */
+type Answer = boolean | string | typeof UNANSWERED;
 
-/** Finds out whether a member answers claims. */
-export function probe(peer: Peer, address: string): Promise<Verdict> {
-  return ask(peer, address, PROBE);
+/** One execution of a job that is due at this member. */
+export interface Run {
+  readonly peer: Peer;
+  readonly witness: Witness;
+  readonly key: Uint8Array;
+  /** Returns the addresses of all members that may run the job now, in ownership order. */
+  line(): readonly string[];
 }
 
-/** Claims a run for the job's owner, which skips the witnesses that do not answer. */
-export async function claimAsOwner(
-  peer: Peer,
-  key: Uint8Array,
-  witnesses: readonly string[],
-): Promise<boolean> {
-  for (const witness of witnesses) {
-    if ((await ask(peer, witness, key)) === "refused") return false;
+/** Claims a run for the job's owner. */
+export async function claimAsOwner(run: Run): Promise<boolean> {
+  const { peer, witness, key } = run;
+  const standIn = witness.takeEarlyRun(key);
+  const isCovered = (): boolean => standIn !== undefined && run.line().includes(standIn);
+  if (!isCovered()) return claimPastSilence(run);
+  // A stand-in ran this job recently. If it shares this due time, it claims this run during the wait. Otherwise its
+  // earlier run replaces this one, and the owner claims it only to show that it has the job.
+  const isWon = (await staysOpen(peer, PROBED_WITHIN_MS)) && (await claimPastSilence(run));
+  witness.takeEarlyRun(key);
+  return isWon && !isCovered();
+}
+
+/** Claims a run at the owner's witnesses, and skips those that do not answer. */
+async function claimPastSilence({ peer, witness, key, line }: Run): Promise<boolean> {
+  // Stand-ins rely on the owner's own record, so it must not depend on a request, which fails under overload.
+  if (!witness.grant(key, peer.address)) return false;
+  for (const address of line().slice(0, WITNESSES)) {
+    if ((await ask(peer, address, key)) === REFUSED) return false;
   }
   return true;
-}
-
-interface StandIn {
-  isNeeded(): boolean;
-  /** Whether the owner has let a whole period of the job pass. */
-  readonly isOverdue: boolean;
-  /** Called if this stand-in wins the run although the owner has finished starting, and so probably lacks the job. */
-  onOwnerLacksJob(): void;
-  /** Called if this stand-in skips the run, because the owner may have scheduled the job for another time. */
-  onLeftToOwner(): void;
 }
 
 /**
  * Claims a run in place of the job's owner, if that is still needed after a short wait. A stand-in gives up if a witness
  * does not answer, because that witness may be running the job.
  */
-export async function claimAsStandIn(
-  peer: Peer,
-  key: Uint8Array,
-  witnesses: readonly string[],
-  { isNeeded, isOverdue, onOwnerLacksJob, onLeftToOwner }: StandIn,
-): Promise<boolean> {
-  const waitMs = TURN_MS * witnesses.indexOf(peer.address);
-  if (!(await staysOpen(peer, waitMs)) || !isNeeded()) return false;
+export async function claimAsStandIn(run: Run, owner: string): Promise<boolean> {
+  const { peer, witness, key } = run;
+  const waitMs = TURNS_MS[run.line().indexOf(peer.address)] ?? LAST_TURN_MS;
+  if (!(await staysOpen(peer, waitMs)) || !witness.needsStandIn(key, owner)) return false;
   // Probe first, because a claim that is given up halfway would keep a paused or late owner from running the job.
-  const timeoutMs = PROBED_WITHIN_MS - waitMs;
-  const probes = witnesses.map((witness) => ask(peer, witness, probeKeyOf(key), timeoutMs));
-  const verdicts = await Promise.all(probes);
-  if (verdicts.includes("unknown")) return false;
-  // Leave the job to its latest runner if that member may still run it. Only it knows whether its last run has ended.
-  if (verdicts.slice(0, WITNESSES).includes(LATEST_RUNNER)) return false;
-  // An owner that has finished starting may have scheduled the job for another time, such as a random minute. That is
-  // unlikely if the owner has claimed no run for a whole period, or if both stand-ins have the same due time.
-  const isOwnerStarting = verdicts[0] === "absent" || verdicts[0] === STARTING;
-  const [owner = ""] = witnesses;
-  if (!isOwnerStarting && !isOverdue && !(await isDueElsewhere(peer, owner, key, timeoutMs))) {
-    onLeftToOwner();
-    return false;
+  const answers = await probe(run, PROBED_WITHIN_MS - waitMs);
+  if ([...answers.values()].includes(UNANSWERED)) return false;
+  const witnesses = run.line().filter((address) => answers.has(address));
+  // Leave the job to its latest runner, because only that member knows whether its last run has ended. If this member
+  // also counts as the latest runner, as after a split, the claims decide.
+  const runner = witnesses.find((address) => answers.get(address) === LATEST_RUNNER);
+  if (runner === owner) witness.noteRunner(key, owner);
+  if (runner !== undefined && witness.latestRunner(key) !== peer.address) return false;
+  for (const address of witnesses) {
+    const answer = await ask(peer, address, key);
+    if (answer === REFUSED || answer === UNANSWERED) return false;
   }
-  for (const witness of witnesses) {
-    const verdict = await ask(peer, witness, key);
-    if (verdict === "refused" || verdict === "unknown") return false;
-  }
-  if (!isOwnerStarting) onOwnerLacksJob();
   return true;
 }
 
-/**
- * Records this stand-in's due time at the owner, and returns whether another stand-in has already recorded the same
- * time. The record is an ordinary claim under a special key.
- */
-async function isDueElsewhere(
-  peer: Peer,
-  owner: string,
-  key: Uint8Array,
-  timeoutMs: number,
-): Promise<boolean> {
-  return (await ask(peer, owner, dueKeyOf(key), timeoutMs)) === "refused";
+/** Probes a stand-in's witnesses, and then any further member that they name as the job's latest runner. */
+async function probe(run: Run, timeoutMs: number): Promise<Map<string, Answer>> {
+  const { peer, witness, key } = run;
+  const line = run.line();
+  const answers = new Map<string, Answer>();
+  const askAll = (addresses: readonly string[]): Promise<unknown> =>
+    Promise.all(
+      [...new Set(addresses)].map(async (address) => {
+        answers.set(address, await ask(peer, address, probeKeyOf(key), timeoutMs));
+      }),
+    );
+  // The first members in line may have no witness, so the stand-ins also meet at the first that have one.
+  const announced = witness.announced();
+  const withWitness = line.filter((address) => announced.has(address)).slice(0, WITNESSES);
+  await askAll([...line.slice(0, STAND_IN_WITNESSES), ...withWitness, peer.address]);
+  const named = new Set(answers.values());
+  await askAll(line.filter((address) => named.has(address) && !answers.has(address)));
+  return answers;
 }
 
 async function ask(
@@ -112,20 +113,20 @@ async function ask(
   witness: string,
   key: Uint8Array,
   timeoutMs = CLAIM_TIMEOUT_MS,
-): Promise<Verdict> {
+): Promise<Answer> {
   try {
     const answer = await peer.request(witness, CLAIM, key, { timeoutMs });
-    if (answer === LATEST_RUNNER || answer === STARTING) return answer;
-    return answer === false ? "refused" : "granted";
+    return typeof answer === "string" ? answer : answer !== REFUSED;
   } catch (error) {
     if (!(error instanceof GossipError)) throw error;
-    if (error.code === "STOPPED") return "refused";
-    return error.reason === "no-handler" || error.reason === "unsupported" ? "absent" : "unknown";
+    if (error.code === "STOPPED") return REFUSED;
+    // A member that has not called `runCoordinator` has neither run nor granted anything.
+    return error.reason === "no-handler" || error.reason === "unsupported" ? true : UNANSWERED;
   }
 }
 
 /** Resolves with true after `durationMs`, or with false as soon as the peer begins to shut down. */
-export function staysOpen(peer: Peer, durationMs: number): Promise<boolean> {
+function staysOpen(peer: Peer, durationMs: number): Promise<boolean> {
   const host = new AdapterHost(peer);
   return new Promise((resolve) => {
     if (host.isClosing) return resolve(false);

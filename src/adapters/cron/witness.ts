@@ -1,16 +1,16 @@
 // The receiving side of claims: grants each run of a scheduled job to the first member that claims it.
 
 import { setLatest } from "../../base/core/collections/latest-entries.js";
-import { AdapterHost } from "../../peer/adapter-host.js";
+import { AdapterHost, type RegistryTable } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 
-/** The name of the request that claims a run. Its value is the run's key. */
+/** The name of the request that claims a run. Its value is the run's key. With a job's name alone, it is a probe. */
 export const CLAIM = "gossip/cron";
-/** The answer to a job's probe from the member that was granted its latest run. Earlier releases answer with a boolean. */
+/** The answer to a probe from the member that made the job's latest run. Other members answer with its address. */
 export const LATEST_RUNNER = "latest-runner";
-/** The answer to a job's probe from a member that may still be scheduling its jobs. Earlier releases never give it. */
-export const STARTING = "starting";
-/** A member counts as starting for this long after its first call of `runCoordinator`. */
+/** The key of the registry entry by which a member announces that it has a witness. */
+const ANNOUNCEMENT = "witness";
+/** A member may still be scheduling its jobs for this long after its first call of `runCoordinator`. */
 const STARTING_MS = 5_000;
 /**
  * An owner skips its next run only if a stand-in ran the job within this time, so that no later day's run is skipped.
@@ -23,7 +23,7 @@ const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 const MAX_CLAIMS = 4_096;
 /** A run is identified by this many bytes at the end of its key. */
 const MAX_KEY_BYTES = 1_024;
-/** The peer's property for its witness. The symbol is global because each bundle may have its own copy of this module. */
+/** The symbol is global because each bundle may have its own copy of this module. */
 const WITNESS = Symbol.for("gossip.cron.witness");
 
 /** Returns a run's key without its due time. */
@@ -36,67 +36,68 @@ export function probeKeyOf(key: Uint8Array): Uint8Array {
   return Buffer.from(jobOf(runOf(key)));
 }
 
-/** Returns the key with which a stand-in records that a run is due. It names no real job, so it reserves no run. */
-export function dueKeyOf(key: Uint8Array): Uint8Array {
-  return Buffer.from(runOf(key).replace(DUE_TIME, "\0due$&"));
+interface Runner {
+  readonly address: string;
+  /** Tells the runner's process from a later one at the same address. */
+  readonly startedAtMs: number | undefined;
+  /** The time of the run, if this member had finished starting by then and has not been due since. */
+  ranAtMs?: number | undefined;
 }
-
-/** A run that fell due at this member before the job's owner had ever claimed the job. */
-interface AwaitedRun {
-  readonly run: string;
-  readonly ownerProcess: string;
-  /** Whether no owner has claimed the job since the due time before this run either. */
-  readonly isOverdue: boolean;
-}
-
-/** The witness may come from an older copy of this package in the same process, which lacks these methods. */
-type SharedWitness = Omit<Witness, "noteDue" | "awaitsOwner" | "takeEarlyRun"> & Partial<Witness>;
 
 /** The runs that one peer has granted. */
 export class Witness {
   readonly #peer: Peer;
+  readonly #announcements: RegistryTable;
   /** For each run, the address of the member that claimed it first. */
   readonly #runners = new Map<string, string>();
-  /** For each job, the process that was granted its latest run. */
-  readonly #latestRunners = new Map<string, string>();
-  /**
-   * For each job, the latest run that was due here without a claim by the owner. The entry survives a change of owner,
-   * so that frequent deploys cannot starve a job.
-   */
-  readonly #awaited = new Map<string, AwaitedRun>();
-  /** For each job that this member owns, when a stand-in ran it because both stand-ins had the same due time. */
-  readonly #earlyRuns = new Map<string, number>();
+  /** For each job, the member that was granted its latest run. */
+  readonly #latestRunners = new Map<string, Runner>();
   readonly #createdAtMs: number;
 
-  /** Returns the peer's only witness. Returns undefined if a bundle with an earlier release handles the peer's claims. */
-  static of(peer: Peer): SharedWitness | undefined {
-    if (!(WITNESS in peer)) Object.defineProperty(peer, WITNESS, { value: new Witness(peer) });
-    const witness: SharedWitness | true = Reflect.get(peer, WITNESS);
-    return witness === true ? undefined : witness;
+  /** Returns the peer's only witness. */
+  static of(peer: Peer): Witness {
+    const host = new AdapterHost(peer);
+    const witness = host.getShared<Witness>(WITNESS) ?? new Witness(peer);
+    host.setShared(WITNESS, witness);
+    return witness;
   }
 
   private constructor(peer: Peer) {
     this.#peer = peer;
     this.#createdAtMs = peer.environment.now();
     peer.handle(CLAIM, {}, (key, { from }) => this.#answer(key, from));
+    this.#announcements = new AdapterHost(peer).registryTable(CLAIM);
+    this.#announcements.set(ANNOUNCEMENT, new Uint8Array(0));
+  }
+
+  /** The addresses of the members that have a witness. */
+  announced(): ReadonlySet<string> {
+    return new Set(this.#announcements.ownersOf(ANNOUNCEMENT));
   }
 
   /** Returns whether `address` is the first member to claim the run. */
   grant(key: Uint8Array, address: string): boolean {
     const run = runOf(key);
     if (!this.#runners.has(run)) {
+      const { environment } = this.#peer;
+      const hasStarted = environment.now() - this.#createdAtMs >= STARTING_MS;
       setLatest(this.#runners, run, address, MAX_CLAIMS);
-      const job = jobOf(run);
-      const runner = this.#processAt(address);
-      setLatest(this.#latestRunners, job, runner, MAX_CLAIMS);
-      const awaited = this.#awaited.get(job);
-      const isStandIn = awaited?.run === run && awaited.ownerProcess !== runner;
-      if (!isStandIn) this.#awaited.delete(job);
-      const firstDueAt = this.#runners.get(runOf(dueKeyOf(key))) ?? address;
-      if (firstDueAt !== address && address !== this.#peer.address)
-        setLatest(this.#earlyRuns, job, this.#peer.environment.wallClockMs(), MAX_CLAIMS);
+      this.noteRunner(key, address, hasStarted ? environment.wallClockMs() : undefined);
     }
     return this.#runners.get(run) === address;
+  }
+
+  /** Records the member that made the latest run of the key's job. */
+  noteRunner(key: Uint8Array, address: string, ranAtMs?: number): void {
+    const runner = { address, startedAtMs: this.#startOf(address), ranAtMs };
+    setLatest(this.#latestRunners, jobOf(runOf(key)), runner, MAX_CLAIMS);
+  }
+
+  /** Returns the address of the process that made the latest run of the key's job, unless it has restarted since. */
+  latestRunner(key: Uint8Array): string | undefined {
+    const runner = this.#latestRunners.get(jobOf(runOf(key)));
+    if (runner === undefined || runner.startedAtMs !== this.#startOf(runner.address)) return;
+    return runner.address;
   }
 
   /**
@@ -104,60 +105,30 @@ export class Witness {
    * schedule, and omits a run only on purpose, as with node-cron's `noOverlap`.
    */
   needsStandIn(key: Uint8Array, owner: string): boolean {
-    const run = runOf(key);
     // With this many jobs, all witnesses may already have forgotten the owner's claim.
     if (this.#latestRunners.size >= MAX_CLAIMS) return false;
-    return (
-      !this.#runners.has(run) && this.#latestRunners.get(jobOf(run)) !== this.#processAt(owner)
-    );
+    return !this.#runners.has(runOf(key)) && this.latestRunner(key) !== owner;
   }
 
-  /** Notes that a run is due here. Returns whether the job's owners have let a whole period pass without a claim. */
-  noteDue(key: Uint8Array, owner: string, mayStandIn: boolean): boolean {
-    const run = runOf(key);
-    const job = jobOf(run);
-    if (!mayStandIn) {
-      this.#awaited.delete(job);
-      return false;
-    }
-    const earlier = this.#awaited.get(job);
-    const isOverdue = earlier !== undefined && (earlier.isOverdue || earlier.run !== run);
-    setLatest(
-      this.#awaited,
-      job,
-      { run, ownerProcess: this.#processAt(owner), isOverdue },
-      MAX_CLAIMS,
-    );
-    return isOverdue;
-  }
-
-  /** Whether this member is still waiting for an owner to claim the run's job. */
-  awaitsOwner(key: Uint8Array): boolean {
-    return this.#awaited.has(jobOf(runOf(key)));
-  }
-
-  /**
-   * Whether this owner must skip its next run, because a stand-in ran the job recently. Clears the record of that run.
-   */
-  takeEarlyRun(job: string): boolean {
-    const ranAtMs = this.#earlyRuns.get(job) ?? Number.NEGATIVE_INFINITY;
-    this.#earlyRuns.delete(job);
-    return this.#peer.environment.wallClockMs() - ranAtMs < EARLY_RUN_MS;
+  /** Returns the other member that has run the job recently, and clears the time of that run. */
+  takeEarlyRun(key: Uint8Array): string | undefined {
+    const runner = this.#latestRunners.get(jobOf(runOf(key)));
+    if (runner?.ranAtMs === undefined || runner.address === this.#peer.address) return;
+    const ageMs = this.#peer.environment.wallClockMs() - runner.ranAtMs;
+    runner.ranAtMs = undefined;
+    return ageMs < EARLY_RUN_MS ? this.latestRunner(key) : undefined;
   }
 
   #answer(key: Uint8Array, from: string): boolean | string {
-    const name = runOf(key);
-    if (DUE_TIME.test(name)) return this.grant(key, from);
-    const { address } = this.#peer;
-    const isLatestRunner = this.#latestRunners.get(name) === this.#processAt(address);
+    if (DUE_TIME.test(runOf(key))) return this.grant(key, from);
+    const runner = this.latestRunner(key);
+    if (runner !== this.#peer.address) return runner ?? true;
     // A member that shuts down stands in no more, so the others must not leave the job to it.
-    const mayRun = isLatestRunner && !new AdapterHost(this.#peer).isClosing;
-    if (mayRun && from !== address) return LATEST_RUNNER;
-    return this.#peer.environment.now() - this.#createdAtMs < STARTING_MS ? STARTING : true;
+    return from === runner || new AdapterHost(this.#peer).isClosing ? true : LATEST_RUNNER;
   }
 
-  #processAt(address: string): string {
-    return `${address} ${this.#peer.detail(address)?.startedAtMs}`;
+  #startOf(address: string): number | undefined {
+    return this.#peer.detail(address)?.startedAtMs;
   }
 }
 
