@@ -72,7 +72,7 @@ export {
   NOTABLE_BLOCKS_MS,
   RECENT_BLOCKS_MS,
 } from "../peer/event-loop-watch.js";
-export { type MemberWarning, roomRemedy, warningOf } from "../peer/member-warnings.js";
+export { roomRemedy } from "../peer/member-warnings.js";
 export type { PeerEvent } from "../peer/members/event-queue.js";
 export type { SeedAttempt } from "../peer/members/seeds.js";
 export { AcceptErrors } from "../peer/network/accept-errors.js";
@@ -94,7 +94,7 @@ export {
   withoutPrivateKey,
 } from "../peer/security/secrets.js";
 export { KEY_BYTES } from "../peer/security/shared-keys.js";
-export { isTlsOptions, type TlsOptions } from "../peer/security/tls-files.js";
+export { isTlsOptions } from "../peer/security/tls-files.js";
 export { PeerTls } from "../peer/security/tls-reload.js";
 export { dialPartners, type SelfReport } from "../peer/self-report.js";
 export { isDev, optionsFromEnv } from "../peer/settings/options-from-env.js";
@@ -137,9 +137,7 @@ export { stoppedShards } from "../shards/shard-stats.js";
 export { MAX_VALUE_BYTES } from "../store/core/model/store-frames.js";
 export { ITEM_BYTES } from "../store/core/model/store-record.js";
 export type { Subscription, TopicEvent, TopicSubscription } from "../topics/subscription.js";
-export type { Topic } from "../topics/topic.js";
 export type { RetainedMessage } from "../topics/topic-stats.js";
-export { networkOf } from "../transport/connections/address-filter.js";
 export { connectSocket, Dial } from "../transport/connections/dial.js";
 export { listenAt } from "../transport/connections/listening.js";
 export { forgetOnceClosed } from "../transport/connections/session-end.js";

@@ -28,7 +28,7 @@ export function memberWarnings(
 }
 
 /** Splits a sentence of the form "problem: remedy" at its last colon. */
-export function warningOf(sentence: string): MemberWarning {
+function warningOf(sentence: string): MemberWarning {
   const [, problem = sentence, remedy = "see its log"] = /^(.*): (.*)$/s.exec(sentence) ?? [];
   return { problem, remedy };
 }

@@ -146,7 +146,6 @@ export class PeerRuntime {
     this.ownership = new Ownership({
       members,
       mayOwn: (member) => this.engine.mayOwn(member),
-      capabilitiesOf: (member) => this.engine.capabilitiesOf(member),
       isJoining: () =>
         this.#hasGone || this.readiness.isJoining || !this.#isListed || this.join.isSeeking,
       minMembers: options.minMembers,

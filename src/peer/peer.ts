@@ -359,7 +359,7 @@ export class Peer extends PeerView implements AsyncDisposable {
       const known = knownOptions("request", options, REQUEST_OPTIONS);
       const prepared = requests.prepare(name, value, known);
       const where = requestFilter("request", known);
-      const claim = ownership.claimed(known, where, address);
+      const claim = ownership.claimed(known, where);
       answer = requests.request<Result>(address, prepared, claim);
     } catch (error) {
       answer = Promise.reject(error);

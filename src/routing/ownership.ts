@@ -62,7 +62,6 @@ export interface OwnershipContext {
   members(): MemberMap;
   /** Returns false for legacy peers, which cannot own keys. */
   mayOwn(address: string): boolean;
-  capabilitiesOf(address: string): number;
   /** Whether this peer's member list may be incomplete. While it is, no key has an owner. */
   isJoining(): boolean;
   readonly minMembers: number;
@@ -133,7 +132,6 @@ export class Ownership {
   claimed(
     { key, epoch }: Pick<RequestOptions, "key" | "epoch">,
     where: string | undefined,
-    _receiver: string,
   ): RequestOwnership | undefined {
     const isEpoch = typeof epoch === "string" && epoch !== "" && epoch.length <= MAX_EPOCH_LENGTH;
     if (epoch !== undefined && !isEpoch) {
