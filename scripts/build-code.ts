@@ -8,7 +8,6 @@ import { LICENSES_FILE, licensesText } from "./build/licenses.js";
 import { filesIn } from "./files-in.js";
 import { whenChanged } from "./when-changed.js";
 
-
 await whenChanged({
   name: "dist",
   inputs: [

@@ -150,8 +150,9 @@ class PageLayout extends MarkdownThemeContext {
         this.#type(propertyType(property)),
         oneLine(this.#comment(commentOf(property)).join(" ")),
       ],
-      ...commentedFieldsIn(property.type)
-        .flatMap((field) => rowsOf(field, `${prefix}${property.name}.`)),
+      ...commentedFieldsIn(property.type).flatMap((field) =>
+        rowsOf(field, `${prefix}${property.name}.`),
+      ),
     ];
     const rows = properties.flatMap((property) => rowsOf(property, ""));
     return rows.length > 0 ? table(["property", "type", "meaning"], rows) : "";
@@ -166,7 +167,6 @@ class PageLayout extends MarkdownThemeContext {
       .replace(/^\| /, "")
       .replaceAll("\\<`ArrayBufferLike`\\>", "");
   }
-
 
   #comment(comment: Comment | undefined): string[] {
     if (comment === undefined) return [];
@@ -223,7 +223,6 @@ function commentOf(model: DeclarationReflection): Comment | undefined {
       ?.comment
   );
 }
-
 
 function manualLink(path: string): string {
   const [file, anchor] = path.split("#");

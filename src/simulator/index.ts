@@ -1,6 +1,7 @@
 // `gossip/simulator`: runs clusters in virtual time, for tests of this package and of applications.
 
 export type { PeerRecord } from "../base/core/members/record.js";
+export type { RecordChange } from "../legacy/core/legacy-table.js";
 export type {
   MemberRecord,
   MetadataEntry,
@@ -12,7 +13,6 @@ export type { RestWatch } from "./checkers/rest.js";
 export { SubscriberAccount } from "./checkers/subscribers.js";
 export { INVARIANTS, type Invariant, type Violation } from "./checkers/violation.js";
 export type { Costs } from "./world/costs.js";
-export type { RecordChange } from "../legacy/core/legacy-table.js";
 export type { HostCounters } from "./world/host.js";
 export type { Latency, NetworkOptions } from "./world/network.js";
 export type { FaultKind, StepObserver } from "./world/observers.js";

@@ -40,4 +40,3 @@ test("every shipped dependency supports the lowest Node versions that the packag
 test("every runtime dependency in package.json has a caret range, so that an application can install patched versions", () => {
   for (const range of Object.values(GOSSIP.dependencies)) expect(range).toMatch(/^\^/);
 });
-

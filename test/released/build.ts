@@ -49,11 +49,11 @@ function packageOf({ source }: BuiltRevision): Package {
 export function entriesOf(build: BuiltRevision): Map<string, { types: string; url: string }> {
   const entries = new Map<string, { types: string; url: string }>();
   const { name, folder, exports } = packageOf(build);
-    for (const [key, target] of Object.entries(exports)) {
-      if (typeof target === "string" || key.startsWith("./internal/")) continue;
-      const { types = "", import: code = target["default"] ?? "" } = target;
-      const url = pathToFileURL(join(folder, code)).href;
-      entries.set(name + key.slice(1), { types: join(folder, types), url });
+  for (const [key, target] of Object.entries(exports)) {
+    if (typeof target === "string" || key.startsWith("./internal/")) continue;
+    const { types = "", import: code = target["default"] ?? "" } = target;
+    const url = pathToFileURL(join(folder, code)).href;
+    entries.set(name + key.slice(1), { types: join(folder, types), url });
   }
   return entries;
 }

@@ -1,13 +1,13 @@
 // Combines all invariant checkers of a simulation, except those for application features. Some run after every
 // simulated event, and others at the end of the simulation.
 
+import { type Limits, resolveLimits } from "../../base/core/limits.js";
 import type { PeerInfo } from "../../base/core/members/record.js";
 import { knownOptions } from "../../base/input/call-options.js";
+import type { RecordChange } from "../../legacy/core/legacy-table.js";
+import type { HistoryStep } from "../../membership/core/table/history.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { TableChange } from "../../membership/core/table/membership-table.js";
-import type { HistoryStep } from "../../membership/core/table/history.js";
-import { type Limits, resolveLimits } from "../../base/core/limits.js";
-import type { RecordChange } from "../../legacy/core/legacy-table.js";
 import type { FaultKind, StepObserver } from "../world/observers.js";
 import type { SimOriginal } from "../world/original.js";
 import type { SimProcess } from "../world/processes.js";

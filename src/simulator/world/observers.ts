@@ -1,10 +1,10 @@
 // Notifies observers of each step of a simulation, and records the steps in a trace.
 
 import type { PeerInfo } from "../../base/core/members/record.js";
+import type { RecordChange } from "../../legacy/core/legacy-table.js";
+import type { HistoryStep } from "../../membership/core/table/history.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { TableChange } from "../../membership/core/table/membership-table.js";
-import type { HistoryStep } from "../../membership/core/table/history.js";
-import type { RecordChange } from "../../legacy/core/legacy-table.js";
 import { SimOriginal } from "./original.js";
 import type { SimProcess } from "./processes.js";
 import type { Schedule } from "./schedule.js";

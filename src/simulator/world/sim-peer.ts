@@ -12,6 +12,7 @@ import type { PeerInfo, PeerRecord } from "../../base/core/members/record.js";
 import type { Random } from "../../base/core/random.js";
 import { UNLIMITED_MEMORY } from "../../base/system/process-memory.js";
 import type { LegacyCore } from "../../legacy/core/legacy-core.js";
+import type { RecordChange } from "../../legacy/core/legacy-table.js";
 import type { SharedPeers } from "../../legacy/core/shared-peers.js";
 import type { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
 import { MapFile } from "../../maps/map-file.js";
@@ -19,11 +20,11 @@ import type { NativeCodec } from "../../membership/codec/native-dialect.js";
 import { initialStateOf, type Snapshot } from "../../membership/core/discovery/snapshot.js";
 import type { Node } from "../../membership/core/node.js";
 import { linkMessageBytes } from "../../membership/core/replication/frame-batches.js";
+import type { HistoryStep } from "../../membership/core/table/history.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { MemberRecord } from "../../membership/core/table/member-record.js";
 import type { TableChange } from "../../membership/core/table/membership-table.js";
 import type { SharedMembers } from "../../membership/core/table/shared-members.js";
-import type { HistoryStep } from "../../membership/core/table/history.js";
 import { LegacyEngine } from "../../peer/engine/legacy-engine.js";
 import type { PeerParts, PeerSetup } from "../../peer/network/peer-setup.js";
 import {
@@ -36,7 +37,6 @@ import { StoreFolder } from "../../store/disk/store-folder.js";
 import type { HeldLog } from "../../topics/core/state/log-table.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
-import type { RecordChange } from "../../legacy/core/legacy-table.js";
 import type { Host, HostCounters } from "./host.js";
 import { SimDisk } from "./sim-disk.js";
 import { SimTransport, type SimWorld } from "./sim-transport.js";
@@ -325,8 +325,7 @@ export class SimPeer {
       ...this.#openFiles(resolved, environment),
       beginning: initialStateOf(this.#snapshot, environment.wallClockMs()),
       observer: {
-        onRecordChange: (change) =>
-          tellEach((each) => each.onRecordChange?.(this, change)),
+        onRecordChange: (change) => tellEach((each) => each.onRecordChange?.(this, change)),
         onTableChange: (change) => this.#onTableChange(change),
         onHistoryStep: (address, step) =>
           tellEach((each) => each.onHistoryStep?.(this, address, step)),

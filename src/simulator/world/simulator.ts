@@ -2,13 +2,10 @@
 // The same seed always produces the same run, step for step.
 
 import { enableAssertions } from "../../base/core/assert.js";
+import { type Limits, resolveLimits } from "../../base/core/limits.js";
 import { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
 import { NativeCodec } from "../../membership/codec/native-dialect.js";
 import { linkMessageBytes } from "../../membership/core/replication/frame-batches.js";
-import {
-  type Limits,
-  resolveLimits,
-} from "../../base/core/limits.js";
 import type { FailureDetection } from "../../peer/options/options.js";
 import { firstDifference, listEachOther } from "./agreement.js";
 import { startConverged } from "./converged-start.js";

@@ -138,7 +138,6 @@ function useWrittenText(document: Document.Parsed): void {
   });
 }
 
-
 /** Rejects duplicate keys. The parser's own check is disabled because it takes quadratic time. */
 function checkUniqueKeys(
   document: Document.Parsed,

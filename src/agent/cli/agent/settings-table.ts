@@ -1,11 +1,6 @@
 // The settings of an agent as `gossip agent --check` shows them: each value, and where it came from.
 
-import {
-  isUnspecified,
-  resolveOptions,
-  shownPath,
-  shownUrl,
-} from "gossip/internal/peer.js";
+import { isUnspecified, resolveOptions, shownPath, shownUrl } from "gossip/internal/peer.js";
 import { plainTable } from "../output/table.js";
 import {
   type AgentSettings,
