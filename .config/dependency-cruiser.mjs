@@ -28,7 +28,7 @@ const ORDER = {
   "src/verification": "checkers faults workloads .",
   "src/agent": "gen admin cli",
   "src/agent/admin": "common http cluster messaging stores doctor protocols .",
-  "src/agent/cli": "output common agent run client certs commands demo simulate .",
+  "src/agent/cli": "output common agent run client certs commands redis demo simulate .",
   dashboard: "public styles model parts views .",
   "dashboard/model": "common connection members member-table graph figures .",
   "dashboard/parts": "hooks . members actions layout",
