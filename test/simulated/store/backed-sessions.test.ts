@@ -4,6 +4,7 @@ import session from "express-session";
 import { expect, test } from "vitest";
 import { sessionStore } from "../../../src/adapters/express-session.js";
 import { Simulator } from "../../../src/simulator/index.js";
+import { settle } from "../support/settle.js";
 import { HOUR_MS, sessionWith, TIMEOUT_MS, withLogin } from "./backed-replicas.js";
 import { range } from "./cluster.js";
 
@@ -321,4 +322,25 @@ test.each([
 ])("`sessionStore` throws immediately for the invalid options %j", (options, name) => {
   const { peer } = new Simulator({ seed: 1, peers: 1 }).peer(0);
   expect(() => sessionStore(peer, options)).toThrow(`${name} is invalid`);
+});
+
+test("a session that was reloaded and saved during a split is not replaced by the other side's copy", async () => {
+  const sim = new Simulator({ seed: 3, peers: 4 });
+  const rows = new Map();
+  const backing = {
+    get: (id, done) => done(null, rows.get(id)),
+    set: (id, row, done) => done(null, void rows.set(id, row)),
+    destroy: (id, done) => done(null, void rows.delete(id)),
+  };
+  const [near, , , far] = sim.peers.map(({ peer }) =>
+    sessionStore(peer, { backing, whenFull: "evict", onError() {} }),
+  );
+  const forAll = (call) => settle(sim, Promise.all(range(100).map((id) => call(`user ${id}`))));
+  await forAll((id) => near.set(id, sessionWith({ user: "ada" })));
+  sim.partition(sim.peers.slice(0, 2), sim.peers.slice(2));
+  await sim.runForAsync(30_000);
+  await forAll((id) => near.get(id).then(() => near.set(id, sessionWith({ user: null }))));
+  sim.heal();
+  await sim.runForAsync(30_000);
+  expect((await forAll((id) => far.get(id))).filter(({ user }) => user !== null)).toEqual([]);
 });

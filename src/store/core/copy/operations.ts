@@ -197,7 +197,8 @@ function put(
   const bytes = sizeOf({ key, value });
   if (!view.hasRoom(bytes, bytes - (old ? sizeOf(old) : 0), now))
     return unchanged(answerOf(id, "full"));
-  const reliesOnOld = name === "increment" || ifVersion !== undefined;
+  // A loaded value comes from its source, so it is right even if another copy has an older one.
+  const reliesOnOld = name === "increment" || (ifVersion !== undefined && name !== "fill");
   const record: StoreRecord = {
     kind: "value",
     shard,
