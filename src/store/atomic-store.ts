@@ -8,8 +8,11 @@ import type { AtomicUser } from "./core/store-core.js";
 import type { StoreMember } from "./store-member.js";
 import { settingsOf } from "./store-options.js";
 import type { StoreTable } from "./store-table.js";
+import type { StoreOptions } from "./store-types.js";
 
-export type AtomicOptions = { readonly [Name in keyof StoreRules]?: StoreRules[Name] | undefined };
+export type AtomicOptions = {
+  readonly [Name in keyof StoreRules]?: StoreRules[Name] | undefined;
+} & Pick<StoreOptions, "onError">;
 
 export class AtomicStore {
   readonly #member: StoreMember;
@@ -29,12 +32,13 @@ export class AtomicStore {
     options: AtomicOptions,
     user: AtomicUser,
   ): AtomicStore {
-    const { whenFull } = options;
+    const { whenFull, onError } = options;
     // Such a store keeps the keys without a lifetime, so its other defaults are those of a store that refuses.
     const common = { ...options, whenFull: whenFull === "evict-expiring" ? "refuse" : whenFull };
     const rules = settingsOf(common, undefined);
     const member = table.members.get(atomicName(name)) ?? table.add(atomicName(name));
     member.core.atomicUser = user;
+    if (onError !== undefined) member.faults.setListener(onError);
     member.open({ ...rules, whenFull: whenFull ?? rules.whenFull }, !table.context.isOneOff);
     return new AtomicStore(member);
   }
