@@ -37,6 +37,8 @@ export class Renewals {
 
   onOwnLease(now: number): void {
     for (const [channel, request] of this.#refused) {
+      // This holder may need the leases of several members.
+      if (!this.#parts.leases.isValidFor(channel, now)) continue;
       this.forget(channel);
       this.#answer(channel, request, now);
     }
