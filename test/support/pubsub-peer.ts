@@ -10,7 +10,7 @@ import { ManualClock } from "./manual-clock.js";
 
 export class ScriptedPeer {
   address = "own";
-  environment = new ManualClock();
+  environment = Object.assign(new ManualClock(), { transport: { probePort() {} } });
   logger = { warn: vi.fn() };
   limits = { maxPayloadBytes: 2 ** 16, maxMembers: 10 };
   inbox = new PassThrough({ objectMode: true });

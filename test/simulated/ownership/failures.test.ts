@@ -33,7 +33,7 @@ describe("with minMembers", () => {
 describe("a paused holder", () => {
   async function pauseHolder(options = {}) {
     const scene = await startScene(3);
-    await scene.hold([0, 1], options);
+    await scene.hold([0, 1, 2], options);
     scene.pause(scene.peer(0));
     while (scene.peer(1).peer.members().size === 3) await scene.runForAsync(50);
     return scene;
@@ -64,7 +64,7 @@ describe("a paused holder", () => {
     'a shard holder that lost its shard during a %s closes its copy with the reason "conflict", and sends its next request to the new holder',
     async (stop, go) => {
       const scene = await startScene(3);
-      await scene.hold([0, 1]);
+      await scene.hold([0, 1, 2]);
       await scene.append(0, "a");
       scene[stop](scene.peer(0));
       await scene.timeUntil("1 opens");
@@ -76,7 +76,7 @@ describe("a paused holder", () => {
   );
 
   test("a resumed holder gives up its shard to the member that took over during the pause, even if that member had no majority", async () => {
-    const scene = await startScene(2);
+    const scene = await startScene(2, { whenSplit: "continue" });
     await scene.hold([0, 1]);
     scene.pause(scene.peer(0));
     await scene.timeUntil("1 opens");

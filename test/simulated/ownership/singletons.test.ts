@@ -48,7 +48,7 @@ test("a singleton restarts a throwing function with increasing backoff, and `sha
 
 test("a singleton job moves from a paused member within 5 s, and is aborted at that member soon after the member resumes", async () => {
   const scene = await startScene(3);
-  for (const index of [0, 1]) await scene.runJob(index);
+  for (const index of [0, 1, 2]) await scene.runJob(index);
   scene.pause(scene.peer(0));
   expect(await scene.timeUntil("1 starts")).toBeLessThan(5_000);
   scene.resume(scene.peer(0));

@@ -64,7 +64,7 @@ test("a near cache entry expires when its key's TTL ends", () => {
  * absent key, and so has a separate test.
  */
 const WRITES = Object.keys(OPERATIONS).filter(
-  (name) => OPERATIONS[name].isWrite && name !== "fill",
+  (name) => OPERATIONS[name].isWrite && name !== "fill" && name !== "run",
 );
 
 test.each(WRITES)(

@@ -416,7 +416,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   "Characters of the name of a request": [fixed(256, (length) => isHandled("n".repeat(length)))],
   "Requests that one handler works on at once, and that wait for it": [
     fixed(65_536, (concurrency) => isHandled("task", { concurrency })),
-    fixed(65_536, (maxWaiting) => isHandled("task", { maxWaiting })),
+    fixed(65_536, (maxWaiting) => isHandled("task", { concurrency: 1, maxWaiting })),
   ],
 };
 

@@ -215,7 +215,7 @@ export class Primary {
       else if (error.isToBlame) batch.fail(this.#refused(this.#runner.scripts.stopped()));
       return true;
     }
-    if (!(error instanceof Refusal) && !(error instanceof RangeError)) this.#host.onFault(error);
+    if (!(error instanceof Refusal) && !isTooLong(error)) this.#host.onFault(error);
     if (batch.isInUnit) batch.fail(this.#failureOf(error));
     else if (batch.mayMaintain) batch.mayMaintain = false;
     else batch.failAll(this.#failureOf(error));
@@ -223,8 +223,7 @@ export class Primary {
   }
 
   #failureOf(error: unknown): ErrorReply {
-    // A string beyond JavaScript's maximum length can only be a reply.
-    if (error instanceof RangeError) return this.#refused(replyTooLarge());
+    if (isTooLong(error)) return this.#refused(replyTooLarge());
     if (error instanceof Refusal) return this.#refused(error);
     return new Failure(
       "ERR the command met an internal error, and changed nothing: see the primary's log",
@@ -235,6 +234,11 @@ export class Primary {
     this.#host.onRefusal(refusal);
     return refusal;
   }
+}
+
+/** A string beyond JavaScript's maximum length can only be a reply. */
+function isTooLong(error: unknown): boolean {
+  return Object(error).name === "RangeError";
 }
 
 function isCommand({ kind }: Unit): boolean {
