@@ -26,7 +26,7 @@ test("a member that was declared failed during a stall closes its shard when it 
   tags: "slow",
 }, async () => {
   needsPosix("SIGSTOP");
-  const [successor] = await startCluster(2, { probeTimeoutMs: 500 });
+  const [successor] = await startCluster(2, { probeTimeoutMs: 500, whenSplit: "continue" });
   await using holder = fork(new URL("stalling-holder.js", import.meta.url), [successor.address]);
   await holder.lines.next((line) => line === "open");
   const { shards } = await standBy(successor);

@@ -28,10 +28,14 @@ export function likelyKey(
 }
 
 /** The entry of `known` that is closest to `name`; undefined if none is close. */
-export function mostLike(name: string, known: readonly string[]): string | undefined {
+export function mostLike(
+  name: string,
+  known: readonly string[],
+  maxDifference = MAX_DIFFERENCE,
+): string | undefined {
   const difference = (each: string): number =>
     leven(name.toLowerCase(), each.toLowerCase()) / Math.max(name.length, each.length);
-  const close = known.filter((each) => difference(each) <= MAX_DIFFERENCE);
+  const close = known.filter((each) => difference(each) <= maxDifference);
   return close.sort((a, b) => difference(a) - difference(b))[0];
 }
 

@@ -33,11 +33,11 @@ async function metadataAt(admin: string): Promise<Record<string, unknown>> {
 }
 
 describe("the settings of an agent", () => {
-  test("a mistyped GOSSIP_ environment variable makes the agent print a warning that suggests the correct name", async () => {
+  test("a mistyped GOSSIP_ environment variable is refused with an error that suggests the correct name", async () => {
     const env = { GOSSIP_SEED: "127.0.0.1:1", GOSSIP_PORT: "tcp://10.0.0.1:7946" };
     const { code, stderr } = await gossip(["agent", "--check"], { env });
     expect({ code, stderr }).toEqual({
-      code: 0,
+      code: 2,
       stderr: "gossip: GOSSIP_SEED is not a setting: is it GOSSIP_SEEDS?\n",
     });
   });

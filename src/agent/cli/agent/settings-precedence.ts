@@ -87,6 +87,9 @@ export function flagTextsOf(command: Command): FlagTexts {
   return texts;
 }
 
+/** A name that differs from a setting's in more of its letters may be the application's own. */
+const MAX_TYPO_SHARE = 0.3;
+
 /** Refuses an unknown environment variable whose name resembles that of a setting, unless that variable is set too. */
 export function refuseMistypedVariables(variables: Variables): void {
   refuseStrayCharacters(variables);
@@ -102,7 +105,7 @@ export function refuseMistypedVariables(variables: Variables): void {
     (name) => name.startsWith(PREFIX) && !known.includes(name),
   );
   for (const name of others.filter((each) => variables[each] && !hasStrayCharacters(each))) {
-    const likely = mostLike(name.slice(PREFIX.length), names);
+    const likely = mostLike(name.slice(PREFIX.length), names, MAX_TYPO_SHARE);
     if (likely !== undefined && !variables[`${PREFIX}${likely}`])
       throw usage(`${name} is not a setting: is it ${PREFIX}${likely}?`);
   }
