@@ -43,7 +43,8 @@ test("`gossip check` fails for a shared machine or a skipped wait for a successo
   const check = await gossip(["check", "--json"], { env });
   expect([check.code, JSON.parse(check.stdout).findings]).toMatchObject([1, risks]);
   const doctor = await gossip(["doctor", "--join", "--strict", "--json"], { env });
-  expect(JSON.parse(doctor.stdout).setup.notes).toMatchObject(risks);
+  const notes = risks.toSpliced(1, 0, { check: "two-holders" });
+  expect(JSON.parse(doctor.stdout).setup.notes).toMatchObject(notes);
 });
 
 test("`gossip check` fails for a store that nobody holds", async () => {

@@ -15,13 +15,19 @@ class Cluster {
   readonly peers: Peer[] = [];
   readonly stores = [];
 
-  async start(indexes = [0, 1, 2]): Promise<void> {
+  async start(indexes = [0, 1, 2], { isRestored = false } = {}): Promise<void> {
     for (const index of indexes) {
       const seeds = this.peers.flatMap(({ address }, other) => (other === index ? [] : address));
       const peer = await Peer.start({ address: "127.0.0.1:0", seeds, dataDir: this.dirs[index] });
       onTestFinished(() => peer.stop());
       this.peers[index] = peer;
       this.stores[index] = peer.runtime.features.stores.open("s", { onError: () => {} }, SHARDS);
+    }
+    if (isRestored) {
+      await expect
+        .poll(() => this.peers[0].storeStats()[0].holders, { timeout: 30_000 })
+        .toHaveLength(3);
+      await this.stores[0].acceptOldCopies();
     }
     for (const peer of this.peers) {
       await expect
@@ -55,7 +61,7 @@ test("a store's keys can be restored from backups of its members' data directori
 
   staging.restore(backups);
   for (const dir of staging.dirs) rmSync(join(dir, "snapshot.json"));
-  await staging.start();
+  await staging.start([0, 1, 2], { isRestored: true });
   expect(await staging.keyCount()).toBe(KEYS.length);
   await staging.stores[0].clear();
   expect(await live.keyCount()).toBe(KEYS.length);
@@ -63,6 +69,6 @@ test("a store's keys can be restored from backups of its members' data directori
   await live.stores[0].clear();
   await Promise.all(live.peers.splice(0).map((peer) => peer.leave()));
   live.restore(backups);
-  await live.start();
+  await live.start([0, 1, 2], { isRestored: true });
   expect(await live.keyCount()).toBe(KEYS.length);
 }, 120_000);
