@@ -19,7 +19,7 @@ const ORDER = {
   "src/redis": "core lua cluster clients commands whole-keys .",
   "src/redis/core": ". data commands primary",
   "src/store": "core codec disk .",
-  "src/store/core": `model compat memory copy atomic clocks liveness directory channels context recovery
+  "src/store/core": `model memory copy atomic clocks liveness directory channels context recovery
     placement cache client backup capacity holder .`,
   "src/peer": "security storage discovery options checks settings engine members network worker .",
   "src/adapters":

@@ -33,9 +33,12 @@ export function brokenInvariant({ copies, usage }: StoreCore): string | undefine
 
 /**
  * Checks the invariants that must hold across the store cores of connected members when no call or frame is in flight.
- * Returns a description of the first violation, if any.
+ * Returns a description of the first violation, if any. A shard whose move is prepared has a third copy.
  */
-export function brokenInvariantAtRest(cores: readonly StoreCore[]): string | undefined {
+export function brokenInvariantAtRest(
+  cores: readonly StoreCore[],
+  maxCopies = 2,
+): string | undefined {
   const locals = cores
     .flatMap(({ copies }) => [...copies.all.values()])
     .filter(({ listed }) => listed);
@@ -43,7 +46,7 @@ export function brokenInvariantAtRest(cores: readonly StoreCore[]): string | und
     const others = locals.filter((other) => other.copy.shard === copy.shard && other.copy !== copy);
     if (
       !isCurrent ||
-      others.length > 1 ||
+      others.length >= maxCopies ||
       others.some((other) => other.holderEpoch !== holderEpoch)
     )
       return `shard ${copy.shard} has a copy that is neither its holder's nor a backup in sync`;

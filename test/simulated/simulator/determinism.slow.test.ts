@@ -108,7 +108,7 @@ describe("trace hashes", () => {
         "4985a831d8a61689 after 9471 steps, suspicion: a quiet cluster of 50 that begins joined",
         "ec4921ad6fb9fec1 after 1242 steps, suspicion: a join of 30 through one seed",
         "55d8eba69d70b7f7 after 10654 steps, suspicion: a partition under loss, between zones, with encryption",
-        "4c6cb1cec0156444 after 14203 steps, suspicion: troubled processes among originals",
+        "4c6cb1cec0156444 after 14207 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -128,12 +128,12 @@ describe("trace hashes", () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "34398b0c78b6d289 after 12875 steps, suspicion: seed 1",
+        "5a901e27447b166f after 12875 steps, suspicion: seed 1",
         "60a3a71c82c1021b after 3939 steps, suspicion: seed 2",
         "2fe5a501cbd5547b after 10687 steps, suspicion: seed 3",
         "c4aff949651d2ea7 after 138518 steps, suspicion: seed 17",
-        "e59e13449ff6c3e2 after 34381 steps, suspicion: seed 119",
-        "8eaec7c0a8e5d30a after 13310 steps, suspicion: seed 4000000000",
+        "0946d3666f61e9f6 after 35320 steps, suspicion: seed 119",
+        "8eaec7c0a8e5d30a after 13314 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3973 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",

@@ -192,8 +192,11 @@ class History {
     this.answer();
     this.net.settle();
     this.mayCrash = !this.isSplit;
-    for (const side of [0, 1])
-      ifError(brokenInvariantAtRest(this.net.holdersOn(side).map(({ core }) => core)));
+    // The test chooses the holder, so the move that placement has prepared is never made.
+    for (const side of [0, 1]) {
+      const cores = this.net.holdersOn(side).map(({ core }) => core);
+      ifError(brokenInvariantAtRest(cores, 3));
+    }
   }
 
   play(steps) {
