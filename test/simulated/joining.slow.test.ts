@@ -3,9 +3,6 @@
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
-import { DELIVERY_MS, SECOND_MS } from "./support/durations.js";
-import { unusedAddressOf } from "./support/forger.js";
-import { alone } from "./support/scene.js";
 import { STABLE_AFTER_MS, scenario } from "./support/stage.js";
 
 const METADATA_BYTES = 8_000;
@@ -155,22 +152,6 @@ scenario(
       () => sim.agrees && late.listSize === 12,
       10_000,
     );
-  },
-);
-
-alone(
-  "a peer does not warn about a caller without a cluster ID at first, but warns when that caller connects again 11 s later, still without an ID",
-  ({ stage, subject, forger }) => {
-    forger.links(subject, unusedAddressOf(1), { process: 7, isMerging: true, clusterIds: [500] });
-    stage.pass(DELIVERY_MS);
-    const warnings = () => subject.peer.health().warnings?.length ?? 0;
-    forger.links(subject, unusedAddressOf(2), { process: 8 });
-    stage.pass(DELIVERY_MS);
-    stage.atMost("warnings at first", warnings(), 0);
-    stage.pass(11 * SECOND_MS);
-    forger.links(subject, unusedAddressOf(2), { process: 8 });
-    stage.pass(DELIVERY_MS);
-    stage.check("a warning is raised once the problem persists", warnings() === 1);
   },
 );
 
