@@ -3,7 +3,6 @@
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { RecordingLogger } from "../support/recording-logger.js";
-import { testEach } from "../support/test-sets.js";
 import { settle } from "./support/settle.js";
 
 function twoHosts(more: { minMembers?: number; allow?: () => boolean; ready?: "auto" } = {}) {
@@ -74,26 +73,36 @@ test("time during which a running member refuses a peer's connections does not c
   await settle(sim, peer.ready());
 });
 
-testEach({
-  quick: [["was the last to leave", [1, 0]]],
-  slow: [["was the first to leave", [0, 1]]],
-})(
-  "a restarted store holder that %s serves no reads until recoveryMs has passed, even if aloneAfterMs is shorter",
-  async (_, order) => {
-    const { sim, start } = twoHosts();
-    const open = (index: number) =>
-      start(index).store("sessions", { recoveryMs: 30_000, timeoutMs: 5_000, onError() {} });
-    open(1);
-    await settle(sim, open(0).set("ada", 1));
-    for (const index of order) {
-      await sim.runForAsync(20_000);
-      await settle(sim, sim.peer(index).peer.leave());
-    }
-    const store = open(0);
-    await sim.runForAsync(22_000);
-    expect(sim.peer(0).peer.health().stage).toBe("alone");
-    await expect(settle(sim, store.get("ada"))).rejects.toThrow();
-    await sim.runForAsync(5_000);
-    expect(await settle(sim, store.get("ada"))).toBe(1);
-  },
-);
+/** Lets both store holders leave in this order, and restarts the first host alone. Returns 22 s after the restart. */
+async function restartAlone(order: number[]) {
+  const { sim, start } = twoHosts();
+  const open = (index: number) =>
+    start(index).store("sessions", { recoveryMs: 30_000, timeoutMs: 5_000, onError() {} });
+  open(1);
+  await settle(sim, open(0).set("ada", 1));
+  for (const index of order) {
+    await sim.runForAsync(20_000);
+    await settle(sim, sim.peer(index).peer.leave());
+  }
+  const store = open(0);
+  await sim.runForAsync(22_000);
+  expect(sim.peer(0).peer.health().stage).toBe("alone");
+  return { sim, store };
+}
+
+test("a restarted store holder that was the last to leave serves no reads until recoveryMs has passed, even if aloneAfterMs is shorter", async () => {
+  const { sim, store } = await restartAlone([1, 0]);
+  await expect(settle(sim, store.get("ada"))).rejects.toThrow();
+  await sim.runForAsync(5_000);
+  expect(await settle(sim, store.get("ada"))).toBe(1);
+});
+
+test("a restarted store holder that was the first to leave serves its old copy only once it is accepted, even after aloneAfterMs and recoveryMs", {
+  tags: "slow",
+}, async () => {
+  const { sim, store } = await restartAlone([0, 1]);
+  await sim.runForAsync(10_000);
+  await expect(settle(sim, store.get("ada"))).rejects.toThrow("gossip store accept-old sessions");
+  await settle(sim, store.acceptOldCopies());
+  expect(await settle(sim, store.get("ada"))).toBe(1);
+});

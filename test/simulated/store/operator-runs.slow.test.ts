@@ -4,7 +4,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { MapFile } from "../../../src/maps/map-file.js";
 import { LocalCopies } from "../../../src/store/core/backup/local-copies.js";
-import { VersionVector } from "../../../src/store/core/copy/version-vector.js";
+import * as precedence from "../../../src/store/core/copy/precedence.js";
 import { Losses } from "../../../src/store/core/holder/losses.js";
 import { playOperatorRun } from "../../../src/verification/workloads/operator-run.js";
 
@@ -29,7 +29,10 @@ test("the simulation of random operator actions detects an injected bug in which
 });
 
 test("the simulation of random operator actions detects an injected bug in which an older value overwrites a later write", async () => {
-  vi.spyOn(VersionVector.prototype, "firstServedAt").mockReturnValue(Infinity);
+  vi.spyOn(precedence, "winnerOf").mockImplementation((a, b) => ({
+    record: a.record.stamp < b.record.stamp ? a.record : b.record,
+    undoesGuess: false,
+  }));
   expect((await playOperatorRun(48)).violation?.message).toMatch(/a late write was undone/);
 });
 
