@@ -63,7 +63,10 @@ test("a member keeps its near cache after a single 100 ms pause, even if that pa
 test("a store holder that was declared failed does not serve a value that has since been deleted, even if it can still reach one member", async () => {
   const shards = 5;
   const sim = new Simulator({ seed: 2, peers: 5, start: "converged" });
-  const stores = sim.peers.map(({ peer }) => peer.runtime.features.stores.open("s", {}, shards));
+  // The member that stays reachable holds nothing. Otherwise it would become the backup, and take nothing over.
+  const stores = sim.peers.map(({ peer, index }) =>
+    peer.runtime.features.stores.open("s", { hold: index !== 2 }, shards),
+  );
   const keys = KEYS.slice(0, 24);
   await sim.runForAsync(3_000);
   for (const key of keys) stores[0].set(key, 1);
