@@ -78,6 +78,32 @@ describe("a store", () => {
     },
   );
 
+  test("the smaller side acknowledges no write while it still lists a holder of the larger side", async () => {
+    const network = { latency: { oneWayMs: 20, jitterMs: 20 } };
+    const sim = new Simulator({ seed: 701, peers: 5, start: "stopped", network });
+    const stores = [];
+    for (const member of sim.peers) {
+      sim.restart(member, { seeds: [sim.peer(0).address] });
+      stores.push(member.peer.store("c", { onError() {} }));
+      await settle(sim, stores.at(-1).ready());
+    }
+    const results = [];
+    let isOver = false;
+    const work = async (store, key) => {
+      while (!isOver) {
+        const result = await store.increment(key).catch(() => undefined);
+        if (result !== undefined) results.push(`${key}: ${result.value}`);
+        await new Promise((resolve) => sim.after(100, resolve));
+      }
+    };
+    for (const key of KEYS) for (const index of [0, 4]) void work(stores[index], key);
+    await sim.runForAsync(700);
+    sim.partition(sim.peers.slice(0, 2), sim.peers.slice(2));
+    await sim.runForAsync(6_000);
+    isOver = true;
+    expect(results.filter((each, index) => results.indexOf(each) < index)).toEqual([]);
+  });
+
   test("an outnumbered holder fails calls at once and is not ready, until its silent holders are forgotten", async () => {
     const { sim, peers, stores, run, values } = await filled(2);
     const [{ peer }, vanished] = peers;

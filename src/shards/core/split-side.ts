@@ -134,10 +134,12 @@ export class SplitSide {
     return outweighs(own, [...others, ...this.#counted]);
   }
 
-  /** Whether the other live voters would go on if this one were on the other side of a split. */
-  prevailsWithout(address: string): boolean {
+  /** Whether the other live voters would go on if these were on the other side of a split. */
+  prevailsWithout(addresses: readonly string[]): boolean {
     const { blocked } = this.#context;
-    return this.prevails([...this.#live.keys()].filter((at) => at !== address && !blocked.has(at)));
+    return this.prevails(
+      [...this.#live.keys()].filter((at) => !addresses.includes(at) && !blocked.has(at)),
+    );
   }
 
   onVoter(address: string): void {

@@ -63,6 +63,13 @@ export class Keepers {
     );
   }
 
+  /** A confirmation does not wait for the excluded holders, so they may be on the other side too. */
+  #prevailsWithout(lost: string): boolean {
+    const { side, directory, mesh } = this.#parts.context;
+    const excluded = [...directory.excluded].filter((at) => at !== mesh.membership.address);
+    return side.prevailsWithout([lost, ...excluded]);
+  }
+
   /**
    * The confirmation ends when each other holder has answered or has failed. The lost keeper may still be listed then,
    * so it must not be what makes this side the larger one.
@@ -71,15 +78,13 @@ export class Keepers {
     const { context, onDue } = this.#parts;
     const onConfirmed = (): void => {
       this.#cancel = undefined;
-      if (context.side.goesOn && context.side.prevailsWithout(lost))
+      if (context.side.goesOn && this.#prevailsWithout(lost))
         this.addresses = this.addresses.filter((address) => address !== lost);
       onDue();
       context.wake();
     };
     const skips = (address: string): boolean =>
-      address === lost
-        ? context.side.prevailsWithout(lost)
-        : !context.directory.holders.has(address);
+      address === lost ? this.#prevailsWithout(lost) : !context.directory.holders.has(address);
     this.#cancel = context.confirm(onConfirmed, now, skips);
   }
 }
