@@ -98,7 +98,7 @@ test("express-slow-down gets the same results from the adapter as from its memor
   const pair = (newStore) =>
     [2, 5].map((delayAfter) =>
       load("express-slow-down").slowDown({
-        store: newStore(),
+        store: newStore(`after-${delayAfter}`),
         windowMs: WINDOW_MS,
         delayAfter,
         delayMs: () => 0,
@@ -106,7 +106,7 @@ test("express-slow-down gets the same results from the adapter as from its memor
       }),
     );
   return compare(
-    (peer) => [pair(() => undefined), pair(() => expressRateLimitStore(peer))],
+    (peer) => [pair(() => undefined), pair((prefix) => expressRateLimitStore(peer, { prefix }))],
     { index: [0, 1] },
     async (limiters, { index, key }) => {
       const request = { key };

@@ -71,7 +71,7 @@ test("unstorage shares its items between two peers", async () => {
   assert.deepEqual(await b.getItem("carts:ada"), ["tea"]);
   assert.deepEqual(await b.getItemRaw("bytes"), Uint8Array.of(255));
   assert.deepEqual(await b.getKeys("carts"), ["carts:ada"]);
-  const { expiresAt } = await first.store("items", { recoveryMs: 120_000 }).entry("carts:ada");
+  const { expiresAt } = await first.store("items").entry("carts:ada");
   assert.equal(Math.round((expiresAt - Date.now()) / 3_600_000), 1);
   await b.clear();
   assert.equal(await a.hasItem("bytes"), false);
