@@ -62,7 +62,7 @@ test("a member keeps its near cache after a single 100 ms pause, even if that pa
 
 test("a store holder that was declared failed does not serve a value that has since been deleted, even if it can still reach one member", async () => {
   const shards = 5;
-  const sim = new Simulator({ seed: 2, peers: 5, start: "converged" });
+  const sim = new Simulator({ seed: 4, peers: 5, start: "converged" });
   // The member that stays reachable holds nothing. Otherwise it would become the backup, and take nothing over.
   const stores = sim.peers.map(({ peer, index }) =>
     peer.runtime.features.stores.open("s", { hold: index !== 2 }, shards),
@@ -77,10 +77,11 @@ test("a store holder that was declared failed does not serve a value that has si
   const isOwn = (key) => directory.holderOf(shardOf(hashOf(key), shards)) === holder.address;
   const ownKeys = keys.filter(isOwn);
   // Keep the holder's read lease alive with regular reads.
-  every(sim, 10, () => stores[0].get(ownKeys[0]).catch(() => {}));
+  every(sim, 50, () => stores[0].get(ownKeys[0]).catch(() => {}));
   sim.refuse(others, [holder]);
   sim.partition(others, [holder]);
   while (sim.peer(1).listSize === 5 && sim.nowMs < 30_000) await sim.runForAsync(10);
+  expect(sim.peer(1).listSize).toBe(4);
   const deleted = [];
   const reads = [];
   const deleteAndRead = async (key: string) => {
