@@ -106,6 +106,8 @@ test.each([2, 3])(
       await expectSame(pair, commands, `seed ${SEED}, after ${count} commands`);
       count += commands.length;
     }
+    // The random steps flush rarely, so that the keys can grow.
+    await expectSame(pair, [["FLUSHALL"], ["DBSIZE"]], "at the end");
     expect([...figures.refusals.keys()]).toEqual(["NOSUCH"]);
     const unused = [...COMMANDS.keys()].filter((name) => !figures.commands.has(name));
     expect(unused.filter((name) => !NOT_RANDOM.test(name))).toEqual([]);
