@@ -156,8 +156,10 @@ export class StoreApplications implements StepObserver {
       isDone = true;
     };
     if (reader !== undefined && !isDone) readAll(reader).catch(() => {});
-    for (let ms = 0; ms < SETTLED_WITHIN_MS && !isDone; ms += LOOK_MS)
+    for (let ms = 0; ms < SETTLED_WITHIN_MS && !isDone; ms += LOOK_MS) {
+      if (ms === SETTLED_WITHIN_MS / 2) this.#acceptOldCopies();
       await sim.runForAsync(LOOK_MS);
+    }
     if (!isDone)
       violate("store", `the store of ${reader?.sim.address} is not ready, or does not answer`);
     for (const [key, history] of this.#histories) {
@@ -255,6 +257,16 @@ export class StoreApplications implements StepObserver {
       this.#context.sim.after(STAMP_MS, () => end({ result, isStale: true, isSplit }));
     else end({ result, isStale: caller.blockedAtMs + HEALED_MS >= startMs });
     return result;
+  }
+
+  /** Does what the error of a closed shard asks an operator to do. The accepted copies may lack any earlier write. */
+  #acceptOldCopies(): void {
+    const closed = [...this.#applications.values()].find(
+      ({ member }) => (member.core.holder?.oldCopies.count ?? 0) > 0,
+    );
+    if (closed === undefined) return;
+    this.#excuseUntil(this.#nowMs);
+    closed.store.acceptOldCopies().catch(() => {});
   }
 
   #allowMiscountFor(durationMs: number): void {

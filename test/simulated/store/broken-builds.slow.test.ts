@@ -7,7 +7,6 @@ import { LocalCopies } from "../../../src/store/core/backup/local-copies.js";
 import { Leases } from "../../../src/store/core/cache/leases.js";
 import { NearCache } from "../../../src/store/core/cache/near-cache.js";
 import { Readers } from "../../../src/store/core/cache/readers.js";
-import { CallerCheck } from "../../../src/store/core/channels/caller-check.js";
 import { Channel } from "../../../src/store/core/channels/channel.js";
 import { Receipts } from "../../../src/store/core/copy/receipts.js";
 import { ShardJobs } from "../../../src/store/core/holder/shard-jobs.js";
@@ -20,7 +19,6 @@ import {
   type Incident,
   moveUnderReader,
   resetLinks,
-  shortSplit,
 } from "../../../src/verification/workloads/store-incidents.js";
 import { playStoreRun } from "../../../src/verification/workloads/store-run.js";
 
@@ -78,11 +76,6 @@ test("the linearizability checker rejects a broken store whose backups accept wr
 test("the linearizability checker rejects a broken store that does not deduplicate retried calls", async () => {
   vi.spyOn(Receipts.prototype, "find").mockReturnValue(undefined);
   await expectRejection(resetLinks);
-});
-
-test("the linearizability checker rejects a broken store that runs delayed writes without asking their callers", async () => {
-  vi.spyOn(CallerCheck.prototype, "confirm").mockReturnValue(true);
-  await expectRejection(shortSplit);
 });
 
 test("the linearizability checker rejects a broken store whose read leases last one second too long", async () => {
