@@ -1,6 +1,7 @@
-// Loads the journals of stores that the application has not opened. The application might not open a store until its
-// first use, but other members may already be waiting for the journal's data.
+// Loads the journals of stores that this member does not hold, because other members may be waiting for their data. The
+// application might not open a store until its first use, or might now open it with `hold: false`.
 
+import type { StoreMember } from "./store-member.js";
 import { hasShare, type StoreTable } from "./store-table.js";
 import { MAX_UNOPENED_STORES } from "./stores-context.js";
 
@@ -19,7 +20,13 @@ export class JournalOffers {
     // The journal that has disappeared may have had the only copies on disk. So if this member keeps copies of the
     // store without having opened it (the role `heir`), start journaling them here.
     if (isGone && member?.role === "heir" && hasShare(member)) void member.load();
-    void this.#offer(name);
+    void (member?.role === "caller" ? this.#offerIfMissed(member) : this.#offer(name));
+  }
+
+  /** A caller loads no other journal, because the holders would then wait for this member after each full stop. */
+  async #offerIfMissed(member: StoreMember): Promise<void> {
+    const id = await this.#table.context.storeFolder?.id().catch(() => undefined);
+    if (id !== undefined && member.core.gate.isMissed(id)) await member.load();
   }
 
   async #offer(name: string): Promise<void> {

@@ -7,6 +7,7 @@ import type { MemberEvent } from "../../membership/core/table/member.js";
 import { keyHashOf } from "../../routing/core/owner-set.js";
 import type { FaultKind, StepObserver } from "../../simulator/world/observers.js";
 import type { SimProcess } from "../../simulator/world/processes.js";
+import type { SimDisk } from "../../simulator/world/sim-disk.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Store } from "../../store/store.js";
 import type { StoreMember } from "../../store/store-member.js";
@@ -32,6 +33,8 @@ const HEALED_MS = 3_000;
 /** The longest time that members need to notice a split. A process that starts or ends meanwhile may tip the balance. */
 const NOTICED_MS = 15_000;
 const SETTLED_WITHIN_MS = 60_000;
+/** The default of `recoveryMs`, for which a shard may wait for a lost holder. */
+const RECOVERY_MS = 120_000;
 const LOOK_MS = 500;
 const KILLS: ReadonlySet<FaultKind> = new Set(["crash", "kill-host", "restart"]);
 const STANDSTILLS: ReadonlySet<FaultKind> = new Set(["pause", "sleep", "block"]);
@@ -65,6 +68,8 @@ export class StoreApplications implements StepObserver {
    * copy by a holder (an `adopt` frame). `stamp` is the copy's highest write timestamp.
    */
   readonly #stamps = new WeakMap<object, { readonly round: number; readonly stamp: number }>();
+  /** The disks on which ended processes have held the store, or kept its journal. */
+  readonly #formerDisks = new Set<SimDisk>();
   #splitAtMs = Number.NEGATIVE_INFINITY;
   #endedAtMs = Number.NEGATIVE_INFINITY;
   /** Until this time both sides of a split may go on, because its sides do not count the same holders. */
@@ -107,6 +112,7 @@ export class StoreApplications implements StepObserver {
         ? ended.member.directory.hasTaker
         : this.#isFullyReplicated(ended);
     if (!isSafe || this.#isSplitSince(this.#nowMs)) this.#excuseUntil(this.#nowMs);
+    if (ended.member.role === "holder" || ended.member.journal) this.#formerDisks.add(sim.files);
     this.#endedAtMs = this.#nowMs;
     this.#applications.delete(sim);
   }
@@ -142,7 +148,7 @@ export class StoreApplications implements StepObserver {
 
   /**
    * Runs the final checks after the cluster has settled, and then stops all stores. If any member is willing to hold
-   * shards, the store must become ready. The calls to each key must be linearizable.
+   * shards, the store must become ready, and needs an operator only if a holder is lost. The calls to each key must be linearizable.
    */
   async checkAndStop(): Promise<void> {
     const { sim, violate } = this.#context;
@@ -156,8 +162,10 @@ export class StoreApplications implements StepObserver {
       isDone = true;
     };
     if (reader !== undefined && !isDone) readAll(reader).catch(() => {});
-    for (let ms = 0; ms < SETTLED_WITHIN_MS && !isDone; ms += LOOK_MS) {
-      if (ms === SETTLED_WITHIN_MS / 2) this.#acceptOldCopies();
+    const isHolderLost = this.#isHolderLost;
+    const withinMs = SETTLED_WITHIN_MS + (isHolderLost ? RECOVERY_MS : 0);
+    for (let ms = 0; ms < withinMs && !isDone; ms += LOOK_MS) {
+      if (isHolderLost) this.#acceptOldCopies();
       await sim.runForAsync(LOOK_MS);
     }
     if (!isDone)
@@ -257,6 +265,12 @@ export class StoreApplications implements StepObserver {
       this.#context.sim.after(STAMP_MS, () => end({ result, isStale: true, isSplit }));
     else end({ result, isStale: caller.blockedAtMs + HEALED_MS >= startMs });
     return result;
+  }
+
+  /** Whether a former holder is gone for good, or has returned with another disk. */
+  get #isHolderLost(): boolean {
+    const present = Array.from(this.#applications.keys(), ({ files }) => files);
+    return [...this.#formerDisks].some((disk) => !present.includes(disk));
   }
 
   /** Does what the error of a closed shard asks an operator to do. The accepted copies may lack any earlier write. */

@@ -13,14 +13,14 @@ async function world(options = {}) {
   const sim = new Simulator({ seed: 1, peers: 3, start: "stopped", options: { dataDir: "data" } });
   const [stores, errors] = [[], []];
   const onError = ({ message }) => errors.push(message);
-  const start = async (indexes, how = {}) => {
+  const start = async (indexes, { hold = true, ...how } = {}) => {
     const seeds = [...sim.running, ...indexes.map((index) => sim.peer(index))].map(
       ({ address }) => address,
     );
     for (const index of indexes) {
       sim.restart(sim.peer(index), { seeds, ...how });
       const { stores: all } = sim.peer(index).peer.runtime.features;
-      stores[index] = all.open("tokens", { onError, timeoutMs: 2_000, ...options }, SHARDS);
+      stores[index] = all.open("tokens", { hold, onError, timeoutMs: 2_000, ...options }, SHARDS);
     }
     await sim.runForAsync(12_000);
   };
@@ -107,4 +107,14 @@ test("after two crashes beside a running holder, the return of either member ope
   await end("crash", [1, 2]);
   await start([1]);
   expect(await each(0, "get")).toEqual([1]);
+});
+
+test("the member that stopped last returns its keys, even if it no longer holds the store", async () => {
+  const { start, end, each } = await world();
+  await end("leave", [0, 1]);
+  await each(2, "set", 2);
+  await end("leave", [2]);
+  await start([0, 1]);
+  await start([2], { hold: false });
+  expect(await each(0, "get")).toEqual([2]);
 });

@@ -32,6 +32,7 @@ class Member {
   readonly rules = { recoveryMs: 10_000 };
   readonly timers = new Timers();
   readonly announced: unknown[] = [];
+  readonly copies = new Map([["self", { state: "current" }]]);
   readonly gate: RecoveryGate;
   readonly #journals: Map<string, string>;
   readonly #statuses = new Map<string, string>();
@@ -58,6 +59,7 @@ class Member {
         name: "s",
         holders: this.#journals,
         journals: this.#journals,
+        copiesOf: () => this.copies,
         hasAllCopies: () => this.#hasAllCopies,
       },
       shardCount: 1,
@@ -317,6 +319,15 @@ describe("journal announcements", () => {
       fields(0, { hasLostTwo: true, awaited: [2, 3] }),
       "withdrawn",
     ]);
+  });
+
+  test("a member tells newcomers to wait for a member that has left, but only with a shard's last copy", () => {
+    const member = new Member([2, 3]).begin(1);
+    member.lose(2, "left");
+    expect(member.announced.at(-1)).toEqual(fields(1));
+    member.copies.clear();
+    member.lose(3, "left");
+    expect(member.announced.at(-1)).toEqual(fields(1, { awaited: [2, 3] }));
   });
 
   test("a member announces at most 200 journals of other members that it is waiting for, and at most 200 that it has stopped waiting for", () => {

@@ -154,6 +154,11 @@ export class RecoveryGate implements Gate {
     return this.#awaited.has(id);
   }
 
+  /** Whether members are waiting for the journal with this id, or have waited for it in vain. */
+  isMissed(id: number): boolean {
+    return this.#awaited.has(id) || this.#givenUp.has(id);
+  }
+
   /** Whether another running member announces the journal with this id. */
   isAnnounced(id: number): boolean {
     return [...this.#others.values()].some((other) => other.id === id);
@@ -213,12 +218,8 @@ export class RecoveryGate implements Gate {
     const isNew = !wasLost && since > this.#context.stamps.at(now) - 1_000 * EARLY_START_MS;
     const mayHaveOpenedEarly = isNew && this.#isSomeoneStarting;
     const hasAllWrites = wasCurrent || (isComplete && !copy.isRecovered && !this.#hasLostTwo);
-    const isListed = (): boolean =>
-      [...this.#context.directory.copiesOf(copy.shard).values()].some(
-        ({ state }) => state !== "partial",
-      );
-    if ((hasAllWrites || (this.#lacksOnlySpare && isListed())) && !mayHaveOpenedEarly)
-      return "open";
+    const isSpared = this.#lacksOnlySpare && this.#isListed(copy.shard);
+    if ((hasAllWrites || isSpared) && !mayHaveOpenedEarly) return "open";
     return this.#awaited.size > 0 ? "wait" : "unsure";
   }
 
@@ -305,6 +306,17 @@ export class RecoveryGate implements Gate {
     return directory.holders.has(mesh.membership.address);
   }
 
+  /** Whether some running member has a complete copy of the shard. */
+  #isListed(shard: number): boolean {
+    const copies = [...this.#context.directory.copiesOf(shard).values()];
+    return copies.some(({ state }) => state !== "partial");
+  }
+
+  get #lacksShard(): boolean {
+    const { shardCount } = this.#context;
+    return Array.from({ length: shardCount }).some((_, shard) => !this.#isListed(shard));
+  }
+
   get #waitEndsAtMs(): number {
     return this.#wait?.endsAtMs ?? Infinity;
   }
@@ -371,14 +383,15 @@ export class RecoveryGate implements Gate {
 
   /**
    * Publishes this member's journal state in the registry if it has changed. The state includes the absent journals
-   * that this member waits for, but only after a restart, after `standIn`, or after two members have failed. After a
-   * single failure or a leave that is unnecessary, because every member observes the event itself.
+   * that this member waits for, but only after a restart, after `standIn`, after two members have failed, or while a
+   * shard has no copy. Otherwise even a newcomer finds each shard's latest writes at the running members.
    */
   #announce(awaited: readonly number[], now: number): void {
     const { registry, directory } = this.#context;
     if (this.#ownId === undefined) return;
     const hasLostTwo = this.#failed.size > 1;
-    const told = this.#isStarting || hasLostTwo ? awaited : [];
+    const isTold = awaited.length > 0 && (this.#isStarting || hasLostTwo || this.#lacksShard);
+    const told = isTold ? awaited : [];
     const givenUp = [...this.#givenUp].filter((id) => this.#roster.has(id));
     const lists = [told, givenUp, [...this.#standsFor]].map((ids) => ids.slice(0, MAX_ANNOUNCED));
     const asked = [...this.#others.values()].flatMap((other) => [
