@@ -43,6 +43,8 @@ export interface ShutdownPart {
   readonly starting?: Promise<void> | undefined;
   readonly noticeMs?: number | undefined;
   readonly timeoutMs?: number | undefined;
+  /** How long a successor may need to start serving after it has taken the keys. A last holder serves meanwhile. */
+  readonly successorStartMs?: number | undefined;
   /** The advice that ends a warning about work that missed its deadline. */
   readonly cure?: string;
   /** Tells the caller's clients that this process takes no more work. */
@@ -176,7 +178,8 @@ export class Shutdown {
     const waitMs = deadlines.leftMs("successor", Math.min(successorWaitMs, this.#timeoutMs));
     if (waitMs === 0) wait.abort();
     void pause(waitMs, wait.signal).then(() => wait.abort());
-    deadlines.postpone(await runtime.awaitSuccessor(wait.signal, deadlines.routingMs));
+    const extraMs = (this.#first.successorStartMs ?? 0) + deadlines.routingMs;
+    deadlines.postpone(await runtime.awaitSuccessor(wait.signal, extraMs));
   }
 
   /** Returns the time that it took. */

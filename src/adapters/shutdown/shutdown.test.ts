@@ -107,6 +107,13 @@ test.each([
 
 const endsAfter = (durationMs) => (response) => setTimeout(() => response.end(), durationMs);
 
+test("a last holder keeps serving while its successor starts a program", async () => {
+  const peer = stubPeer(() => {}, {});
+  const awaitSuccessor = vi.spyOn(peer.runtime, "awaitSuccessor");
+  await new Shutdown({ peer, noticeMs: 0, successorStartMs: 15_000 }, WAITING).ended;
+  expect(awaitSuccessor).toHaveBeenCalledWith(expect.anything(), 20_000);
+});
+
 test.each(["onDrain", "onShutdown"])("a shutdown warns if it cuts %s", async (name) => {
   const warnings = [];
   const peer = stubPeer((step, message) => step === "warning" && warnings.push(message), {});

@@ -22,6 +22,8 @@ import type { GivenSettings } from "./settings-precedence.js";
 import { type Ending, endAs, firstStopSignal, REPEAT_MS } from "./stop-signals.js";
 
 const NEVER = new Promise<never>(() => {});
+/** A replica starts its program only once it has the keys, and nothing tells when that program begins to serve. */
+const PROGRAM_START_MS = 15_000;
 
 /** The program that an agent runs. */
 export interface Program {
@@ -139,7 +141,8 @@ class Agent {
       if (redis !== undefined) await closeRedis(redis);
     };
     program?.onShutdown();
-    const part = { peer, noticeMs: hasNotice ? undefined : shortNoticeMs, drain };
+    const noticeMs = hasNotice ? undefined : shortNoticeMs;
+    const part = { peer, noticeMs, drain, successorStartMs: program && PROGRAM_START_MS };
     const shutdown = new Shutdown(part, { awaitsSuccessor });
     this.#shutdown = shutdown;
     const timer = setTimeout(() => outOfTime.abort(), shutdown.leftMs("leave"));
