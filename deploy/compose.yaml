@@ -7,7 +7,7 @@ name: shop
 x-peer: &peer
   GOSSIP_LISTEN: 0.0.0.0:7946
   GOSSIP_SEEDS: store-1:7946,store-2:7946,store-3:7946
-  # Choose a unique name for a new cluster. Keep it afterwards, because a renamed cluster starts empty.
+  # Choose a unique name for a new cluster. Keep it afterwards, because a data directory refuses another name.
   GOSSIP_CLUSTER: shop
   # Without a value, Compose takes it from your environment. Make it with "gossip keys generate".
   GOSSIP_KEYS:
@@ -66,7 +66,7 @@ configs:
     content: |
       dataDir: /data/gossip
       stores:
-        sessions: { recoveryMs: 2 min }
+        sessions:
         rate-limits:
         cache:
 

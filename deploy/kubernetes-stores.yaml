@@ -32,7 +32,7 @@ metadata:
 data:
   gossip.yaml: |
     listen: 0.0.0.0:7946
-    # Choose a unique name for a new cluster. Keep it afterwards, because a renamed cluster starts empty.
+    # Choose a unique name for a new cluster. Keep it afterwards, because a data directory refuses another name.
     cluster: shop
     seeds:
       - store-agents:7946
@@ -43,8 +43,7 @@ data:
     # The volume keeps the keys, and the new pod starts only after this one has ended.
     successorWait: 0s
     stores:
-      # After a crash of all pods, their volumes may take a while to attach.
-      sessions: { maxBytes: 256 MiB, recoveryMs: 2 min }
+      sessions: { maxBytes: 256 MiB }
       rate-limits: { maxBytes: 64 MiB }
       cache: { maxBytes: 256 MiB }
     # Every pod can read the figures. Keys, values and actions need the token.
@@ -108,7 +107,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
-            # With this, pods of one node are not each other's backups.
+            # Pods of one node must not be each other's backups. The default, the kernel's boot ID, cannot tell the nodes
+            # apart if they share a kernel, as in kind, or if each pod has its own, as in a sandbox.
             - name: GOSSIP_METADATA
               value: machine=$(NODE_NAME)
             # As a variable it also serves the commands that kubectl exec runs.

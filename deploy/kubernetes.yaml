@@ -63,7 +63,7 @@ data:
   gossip.yaml: |
     # If pods have IPv6 addresses: "[::]:7946" here, "[::]:7980" for admin, and see GOSSIP_ADVERTISE below.
     listen: 0.0.0.0:7946
-    # Choose a unique name for a new cluster. Keep it afterwards, because a renamed cluster starts empty.
+    # Choose a unique name for a new cluster. Keep it afterwards, because a data directory refuses another name.
     cluster: production
     seeds:
       - gossip:7946

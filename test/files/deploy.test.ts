@@ -273,7 +273,7 @@ test("deploy/compose.yaml makes the agents, not the example shop, hold the sessi
     expect(await settingsOf(["agent"], { env })).toMatchObject({
       cluster: { value: shop.environment.GOSSIP_CLUSTER },
       seeds: { value: Object.keys(agents).map((each) => `${each}:7946`) },
-      stores: { value: { sessions: { recoveryMs: 120_000 }, "rate-limits": {}, cache: {} } },
+      stores: { value: { sessions: {}, "rate-limits": {}, cache: {} } },
     });
     expect(agent.environment.GOSSIP_SEEDS).toBe(shop.environment.GOSSIP_SEEDS);
     expect(agent.environment.GOSSIP_GRACE_PERIOD).toBe(agent.stop_grace_period);
