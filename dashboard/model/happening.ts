@@ -7,6 +7,7 @@ import {
   type WatchEventsResponse,
 } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { agentNowMs } from "./common/clock.js";
+import { counted } from "./common/format.js";
 import { EVENTS_KEPT, FLUSH_PERIOD_MS, SPREADING_MS } from "./common/limits.js";
 import { epochMs, memberView } from "./members/member-view.js";
 import { healthName, PHASE_NAMES } from "./members/status.js";
@@ -79,22 +80,27 @@ function happeningFrom(answer: WatchEventsResponse, nowMs: number): Happening | 
   const type = event === undefined ? undefined : TYPES.get(event.type);
   if (event === undefined || type === undefined) return undefined;
   const member = event.member === undefined ? undefined : memberView(event.member);
-  const reason =
-    type === "dropped"
-      ? `${event.dropped} events are missing: the page was too slow`
-      : event.reason;
+  const reason = type === "dropped" ? gapText(event.dropped) : event.reason;
   const state = STATE_NAMES.get(event.state) ?? healthName(event.state);
   const isChange = type === "updated" && state !== "";
   const isNamedByState = isChange || type === "moved";
+  const label = type === "dropped" && event.dropped === 0 ? "Restarted" : HAPPENING_NAMES[type];
   return {
     id: nextId++,
     type: isChange && event.state !== "serving" ? "unavailable" : type,
-    label: isNamedByState ? state : HAPPENING_NAMES[type],
+    label: isNamedByState ? state : label,
     atMs: epochMs(event.at) ?? nowMs,
     address: member?.address ?? "",
     title: member?.title ?? "",
     reason: isNamedByState ? reason : [state, reason].filter((part) => part !== "").join(": "),
   };
+}
+
+/** An agent that has restarted cannot count the missing events, and sends 0. */
+function gapText(dropped: number): string {
+  if (dropped === 0)
+    return "The agent restarted. It knows no events from the time when it was down.";
+  return `${counted(dropped, "event is", "events are")} missing: the page was too slow, or away for too long.`;
 }
 
 /** The events received since the list was last updated, newest first. */

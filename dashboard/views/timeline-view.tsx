@@ -1,6 +1,7 @@
 // The Timeline view: the cluster's recent events, plotted on a time axis and listed in a table, newest first.
 
 import { useComputed, useSignal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { counted, timeOfDay } from "../model/common/format.js";
 import {
@@ -16,15 +17,14 @@ import { Empty, View } from "../parts/layout/view.js";
 import { MemberLink } from "../parts/members/member-link.js";
 import { NamedText } from "../parts/members/named-text.js";
 import { isNarrow } from "../parts/narrow.js";
+import { StepButton } from "../parts/pager.js";
 import { SpacerBody } from "../parts/spacer-body.js";
 import { EventStrip } from "./event-strip.js";
 
-/**
- * The row heights, which must match the style sheet. Rows are taller in a narrow window, where the reason is shown
- * below the event.
- */
+/** The height of a row in a wide window, which must match the style sheet. */
 const ROW_PX = 44;
-const NARROW_ROW_PX = 84;
+/** A narrow window shows this many events at first, and as many more at each request. */
+const NARROW_ROWS = 100;
 
 export function TimelineView() {
   const hidden = useSignal<ReadonlySet<HappeningType>>(new Set());
@@ -37,12 +37,18 @@ export function TimelineView() {
   return (
     <View
       title="Timeline"
-      fills
+      fills={!isNarrow.value}
       about="Joins, updates, suspicions, failures, moves of stores and lost state."
     >
       <TypeFilter hidden={hidden.value} onToggle={toggle} />
-      <EventStrip shown={shown.value} />
-      <EventList shown={shown.value} />
+      {isNarrow.value ? (
+        <NarrowList shown={shown.value} />
+      ) : (
+        <>
+          <EventStrip shown={shown.value} />
+          <WideList shown={shown.value} />
+        </>
+      )}
     </View>
   );
 }
@@ -55,9 +61,12 @@ interface TypeFilterProps {
 function TypeFilter({ hidden, onToggle }: TypeFilterProps) {
   const counts = new Map<HappeningType, number>();
   for (const { type } of happenings.value) counts.set(type, (counts.get(type) ?? 0) + 1);
+  // A narrow window has no room for the kinds that have not happened.
+  const isOffered = (type: HappeningType): boolean =>
+    counts.has(type) || (type !== "dropped" && !isNarrow.value);
   return (
     <fieldset class="filters" aria-label="Show events by kind">
-      {HAPPENING_TYPES.filter((type) => type !== "dropped" || counts.has(type)).map((type) => (
+      {HAPPENING_TYPES.filter(isOffered).map((type) => (
         <button
           key={type}
           type="button"
@@ -74,11 +83,48 @@ function TypeFilter({ hidden, onToggle }: TypeFilterProps) {
   );
 }
 
-function EventList({ shown }: { readonly shown: readonly Happening[] }) {
+function WideList({ shown }: { readonly shown: readonly Happening[] }) {
   const scroller = useRef<HTMLElement>(null);
-  const rows = useVirtualRows(scroller, shown.length, isNarrow.value ? NARROW_ROW_PX : ROW_PX);
+  const { items, abovePx, belowPx } = useVirtualRows(scroller, shown.length, ROW_PX);
   return (
     <section class="table-box" ref={scroller} aria-label="Table of events">
+      <EventTable shown={shown}>
+        <SpacerBody px={abovePx} />
+        <EventRows shown={shown} start={items[0]?.index ?? 0} count={items.length} />
+        <SpacerBody px={belowPx} />
+      </EventTable>
+    </section>
+  );
+}
+
+/** Each row is as tall as its text, and the page scrolls. */
+function NarrowList({ shown }: { readonly shown: readonly Happening[] }) {
+  const count = useSignal(NARROW_ROWS);
+  const showOlder = (): void => {
+    count.value += NARROW_ROWS;
+  };
+  return (
+    <section class="card" aria-label="Table of events">
+      <EventTable shown={shown}>
+        <EventRows shown={shown} start={0} count={count.value} />
+      </EventTable>
+      {shown.length > NARROW_ROWS && (
+        <StepButton isPossible={count.value < shown.length} onStep={showOlder}>
+          Older events
+        </StepButton>
+      )}
+    </section>
+  );
+}
+
+interface EventTableProps {
+  readonly shown: readonly Happening[];
+  readonly children: ComponentChildren;
+}
+
+function EventTable({ shown, children }: EventTableProps) {
+  return (
+    <>
       <table class="events" aria-rowcount={shown.length + 1}>
         <caption class="visually-hidden">{counted(shown.length, "event")}, newest first</caption>
         <thead>
@@ -91,19 +137,26 @@ function EventList({ shown }: { readonly shown: readonly Happening[] }) {
             </th>
           </tr>
         </thead>
-        <SpacerBody px={rows.abovePx} />
-        <tbody>
-          {rows.items.map(({ index }) => {
-            const event = shown[index];
-            return event === undefined ? null : (
-              <EventRow key={event.id} event={event} index={index} />
-            );
-          })}
-        </tbody>
-        <SpacerBody px={rows.belowPx} />
+        {children}
       </table>
       {shown.length === 0 ? <Empty>Nothing has happened that this agent remembers.</Empty> : null}
-    </section>
+    </>
+  );
+}
+
+interface EventRowsProps {
+  readonly shown: readonly Happening[];
+  readonly start: number;
+  readonly count: number;
+}
+
+function EventRows({ shown, start, count }: EventRowsProps) {
+  return (
+    <tbody>
+      {shown.slice(start, start + count).map((event, index) => (
+        <EventRow key={event.id} event={event} index={start + index} />
+      ))}
+    </tbody>
   );
 }
 

@@ -2,4 +2,11 @@
 
 export { setLatest } from "../base/core/collections/latest-entries.js";
 export { MAX_KEY_BYTES } from "../base/core/payload.js";
+export { REDIS_STORE } from "../redis/core/batch-format.js";
+export {
+  type FoundKey,
+  type KeySearch,
+  readValuePage,
+  searchKeys,
+} from "../redis/whole-keys/key-search.js";
 export { RedisKeys } from "../redis/whole-keys/redis-keys.js";

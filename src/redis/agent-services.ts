@@ -20,6 +20,7 @@ import { COMMANDS, CONTAINERS } from "./commands/command-table.js";
 import { answerMessageQuestions } from "./commands/messages.js";
 import { answerServerQuestions } from "./commands/server.js";
 import { REDIS_STORE, SIGNAL, UNIT } from "./core/batch-format.js";
+import { totalsIn } from "./core/data/keyspace.js";
 import { expandedFlags } from "./core/notification-flags.js";
 import { unpack } from "./core/packing.js";
 import { Primary } from "./core/primary/primary.js";
@@ -96,6 +97,7 @@ export class AgentServices implements Services {
           const primary = new Primary(view, host);
           return (request, from) => primary.run(request, from);
         },
+        countKeys: (counts) => totalsIn(counts).keys,
         onSignal: (text) => this.#onSignal(text),
         onRouteChanged: () => this.follower.catchUpSoon(),
       },

@@ -43,10 +43,13 @@ export class AtomicStore {
     return new AtomicStore(member);
   }
 
+  static isHeld(table: StoreTable, name: string): boolean {
+    return table.viewOf(atomicName(name)).holders.size > 0;
+  }
+
   /** Returns the store without opening it, or undefined if no member holds it. */
   static visit(table: StoreTable, name: string): AtomicStore | undefined {
-    const isHeld = table.viewOf(atomicName(name)).holders.size > 0;
-    const member = isHeld ? table.heirOf(atomicName(name)) : undefined;
+    const member = AtomicStore.isHeld(table, name) ? table.heirOf(atomicName(name)) : undefined;
     return member && new AtomicStore(member);
   }
 

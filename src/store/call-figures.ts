@@ -36,7 +36,8 @@ export class CallFigures {
     return { failures: Object.fromEntries(this.#failures), durations: this.durations.figures };
   }
 
-  onAnswered({ name }: Operation, { value }: Answer): void {
+  onAnswered({ name, isPeek }: Operation, { value }: Answer): void {
+    if (isPeek) return;
     if (name === "get" && value === undefined) this.misses += 1;
     else if (name === "get") this.hits += 1;
     else if (OPERATIONS[name].isWrite) this.writes += 1;

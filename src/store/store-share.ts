@@ -66,8 +66,9 @@ export function shareOf({
   const { holder, usage, shortage } = core;
   const { fullness, refusesCopies } = shortage.allowance;
   const journalState = journal?.fault === undefined ? "working" : "stale";
+  const counts = holder?.classCounts;
   return {
-    keys: holder?.keyCount ?? 0,
+    keys: (counts && core.atomicUser?.countKeys(counts)) ?? holder?.keyCount ?? 0,
     bytes: usage.recordBytes + usage.receiptBytes,
     maxBytes: rules.maxBytes,
     fullness: Math.max(fullness, holder?.budget.fullness ?? 0),

@@ -110,22 +110,32 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     key: string,
     lagMs: number,
   ): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
-    return this.#member.caller.call(
-      () => {
-        const operation = this.#operation("get", key);
-        operation.expiryLagMs = lagMs;
-        return operation;
-      },
-      (answer, now) => {
-        if (answer.value === undefined) return undefined;
-        const value = this.#decode(key, answer.value) as ReceivedValue<Schema, Value>;
-        return {
-          value,
-          version: answer.version,
-          expiresAt: this.#member.caller.expiryOf(answer, now),
-        };
-      },
-    );
+    return this.#entry(key, () => {
+      const operation = this.#operation("get", key);
+      operation.expiryLagMs = lagMs;
+      return operation;
+    });
+  }
+
+  /** @internal Like `entry`, but changes neither the counts of hits and misses, nor the eviction order. */
+  peek(key: string): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
+    const make = () => ({ ...this.#operation("get", key), expiryLagMs: 0, isPeek: true });
+    return this.#entry(key, make);
+  }
+
+  #entry(
+    key: string,
+    make: () => Operation,
+  ): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
+    return this.#member.caller.call(make, (answer, now) => {
+      if (answer.value === undefined) return undefined;
+      const value = this.#decode(key, answer.value) as ReceivedValue<Schema, Value>;
+      return {
+        value,
+        version: answer.version,
+        expiresAt: this.#member.caller.expiryOf(answer, now),
+      };
+    });
   }
 
   /**

@@ -5,9 +5,12 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { startAgent, type TestAgent } from "../support/agent.js";
 import { testFolder } from "../support/folder.js";
+import { freePorts } from "../support/hosts.js";
 import {
+  expectReadable,
   expectUsable,
   goToView,
+  isFocused,
   openPage,
   PHONE,
   rowOf,
@@ -37,7 +40,7 @@ test("the dashboard shows a join, a metadata update and a crash, and its Forget 
   await page.getByRole("dialog").getByLabel("Name").fill("never");
   await page.keyboard.press("Escape");
   await page.getByRole("dialog").waitFor({ state: "detached" });
-  expect(await setInfo.evaluate((button) => button === document.activeElement)).toBe(true);
+  expect(await isFocused(setInfo)).toBe(true);
   await submitDialog(page, "Set info", { "Value of zone": "bergen" });
   await rowOf(page, "anna").getByText("bergen").waitFor();
 
@@ -83,4 +86,28 @@ test("on a phone, the dashboard shows why the agent could not join a cluster, pr
 
   await submitDialog(page, "Leave");
   expect(await agent.ended()).toBe(0);
+});
+
+test("at 390 by 720, the dashboard shows every column of a store and whole events, and its timeline says that the agent restarted", async () => {
+  const flags = ["--admin", `127.0.0.1:${(await freePorts(1))[0]}`, "--store", "carts"];
+  await using other = await start("bo");
+  await using agent = await start("anna", "--seed", other.address, ...flags);
+  const viewport = { width: 390, height: 720 };
+  const page = await openPage(`http://${agent.admin}/#/stores`, { ...PHONE, viewport });
+  await page.locator('[data-label="Shards without backup"]').getByText("64 shards").waitFor();
+  await expectReadable(page.locator(".table-card td"));
+
+  await goToView(page, "Timeline");
+  await page.locator('tr[data-type="joined"]').waitFor();
+  agent.signal("SIGKILL");
+  await agent.ended();
+  await using _again = await start("anna", "--seed", other.address, ...flags);
+  const restart = page.locator("tr").filter({ hasText: "The agent restarted." });
+  await restart.getByText("Restarted", { exact: true }).waitFor();
+  expect(await page.content()).not.toContain("too slow");
+  await expectReadable(page.locator(".events td"));
+  const second = await page.locator("tr[data-type]").nth(1).boundingBox();
+  const places = await page.getByRole("navigation").boundingBox();
+  expect(second.y + second.height).toBeLessThan(places.y);
+  await expectUsable(page);
 });

@@ -10,6 +10,7 @@ import { SMALL_MAPS, sicken } from "../support/sick-application.js";
 import {
   expectUsable,
   goToView,
+  isFocused,
   openPage,
   PHONE,
   rowOf,
@@ -25,7 +26,7 @@ test("the dashboard's start page shows the problems that `gossip doctor` finds a
   await sicken(app);
   const page = await openPage((await serve(agent)).url);
   const finding = page.getByRole("listitem").filter({ hasText: 'shards "carts"' });
-  await finding.getByText(/At peer1.*repair that cause/).waitFor();
+  await finding.filter({ hasText: /peer1: shards.*Remedy: repair that cause/ }).waitFor();
   await page.getByRole("link", { name: /\d+ findings/ }).waitFor();
   await rowIn(page, "Shards and singletons", /billing.*Stopped.*no such column/).waitFor();
   await rowIn(page, "Stores", /cache.*64 shards/).waitFor();
@@ -96,12 +97,13 @@ test("the dashboard's Stores view shows usage by key prefix, paginated keys and 
   await page.getByRole("button", { name: "user:", exact: true }).click();
   await rowIn(page, "Usage by prefix", /Other prefixes.*1,000/).waitFor();
   await keys.getByText("1 to 20 of 1,010").waitFor();
-  // Click Next from inside the page, because fifty clicks through Playwright would take seconds.
-  await keys.getByRole("button", { name: "Next" }).evaluate(async (next: HTMLElement) => {
-    for (let turn = 0; turn < 50; turn += 1) await next.click();
-  });
+  const next = keys.getByRole("button", { name: "Next" });
+  await next.focus();
+  for (let turn = 0; turn < 50; turn += 1) await page.keyboard.press("Enter");
   await keys.getByText("1,001 to 1,010 of 1,010").waitFor();
   expect(await keys.getByRole("listitem").first().textContent()).toBe(userKey(1_000));
+  expect(await isFocused(next)).toBe(true);
+  expect(peer.storeStats()[0].own).toMatchObject({ hits: 0, misses: 0 });
   await page.getByLabel("Prefix", { exact: true }).fill("nobody");
   await page.keyboard.press("Enter");
   await keys.getByText("No key has this prefix.").waitFor();

@@ -162,6 +162,6 @@ export const USAGE_ROWS = 10;
 
 /**
  * The dashboard measures a store's usage automatically only up to this many keys. For a larger store the user has to
- * request it, because measuring reads every value.
+ * request it, because measuring visits every key.
  */
 export const KEYS_MEASURED_UNASKED = 10_000;

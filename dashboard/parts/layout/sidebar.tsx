@@ -4,7 +4,7 @@
 import { counted } from "../../model/common/format.js";
 import { chooseTheme, isDark } from "../../model/common/theme.js";
 import { connection, health } from "../../model/connection/connection.js";
-import { diagnosis, toneOf } from "../../model/diagnosis.js";
+import { diagnosis, isOutdated, notesOf, toneOf } from "../../model/diagnosis.js";
 import { JOIN_STATE_WORDS, joinStateOf } from "../../model/members/join-state.js";
 import { self } from "../../model/members/member-snapshot.js";
 import { healthName } from "../../model/members/status.js";
@@ -119,15 +119,25 @@ function AgentCard() {
   );
 }
 
-/** A badge with the result of the latest `gossip doctor` checks of the cluster. */
+/** The result of the latest `gossip doctor` checks of the cluster, in brief. */
 function Verdict() {
   if (diagnosis.value === undefined) return <p class="muted">Not examined yet</p>;
-  const { findings } = diagnosis.value;
-  const [worst] = findings;
+  const { findings, setup } = diagnosis.value;
+  const notes = notesOf(diagnosis.value);
+  const [worst] = [...findings, ...notes];
+  if (findings.length === 0 && isOutdated.value) return <p class="muted">Examining again</p>;
+  const words = findings.length > 0 ? counted(findings.length, "finding") : "No findings";
+  const volatile = setup?.survivals.filter(({ stopOfAll }) => !stopOfAll) ?? [];
   return (
-    <a class={`badge ${worst ? toneOf(worst.severity) : "is-live"}`} href="#/overview">
-      <span class="badge-mark" aria-hidden="true" />
-      {worst ? counted(findings.length, "finding") : "In good health"}
-    </a>
+    <>
+      <a class={`badge ${worst ? toneOf(worst.severity) : "is-live"}`} href="#/overview">
+        <span class="badge-mark" aria-hidden="true" />
+        {words}
+        {notes.length > 0 && `, ${counted(notes.length, "note")}`}
+      </a>
+      {volatile.length > 0 && (
+        <p class="muted">A stop of all holders loses {counted(volatile.length, "store")}.</p>
+      )}
+    </>
   );
 }

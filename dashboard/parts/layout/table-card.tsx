@@ -10,6 +10,8 @@ interface TableCardProps<Row> {
   readonly note?: string;
   /** What to show when there are no rows. */
   readonly empty: string;
+  /** Whether a narrow window shows each row as a block of labelled cells, so that no column is off the screen. */
+  readonly stacks?: boolean;
   readonly rows: readonly Row[];
   /**
    * The function that renders each column's cell, keyed by the column's heading. The first column is the row header.
@@ -18,7 +20,8 @@ interface TableCardProps<Row> {
 }
 
 /** Shows at most `CARD_ROWS` rows, with a note if there are more. */
-export function TableCard<Row>({ title, note, empty, rows, columns }: TableCardProps<Row>) {
+export function TableCard<Row>(props: TableCardProps<Row>) {
+  const { title, note, empty, stacks, rows, columns } = props;
   const cells = Object.entries(columns);
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
@@ -27,7 +30,7 @@ export function TableCard<Row>({ title, note, empty, rows, columns }: TableCardP
       {rows.length === 0 ? (
         <Empty>{empty}</Empty>
       ) : (
-        <table class="plain-table">
+        <table class={stacks ? "plain-table is-stacked" : "plain-table"}>
           <thead>
             <tr>
               {cells.map(([name]) => (
@@ -46,7 +49,9 @@ export function TableCard<Row>({ title, note, empty, rows, columns }: TableCardP
                       {cell(row)}
                     </th>
                   ) : (
-                    <td key={name}>{cell(row)}</td>
+                    <td key={name} data-label={name}>
+                      {cell(row)}
+                    </td>
                   ),
                 )}
               </tr>

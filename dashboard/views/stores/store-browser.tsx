@@ -3,20 +3,13 @@
 
 import { useCallback, useState } from "preact/hooks";
 import type { StoreSummary } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
-import { counted } from "../../model/common/format.js";
-import { KEYS_MEASURED_UNASKED } from "../../model/common/limits.js";
-import { escapeInvisible } from "../../model/common/stored-text.js";
-import {
-  admin,
-  isTokenMissing,
-  reasonOf,
-  rememberToken,
-} from "../../model/connection/admin-client.js";
+import { admin } from "../../model/connection/admin-client.js";
 import { health } from "../../model/connection/connection.js";
 import { hrefTo } from "../../model/route.js";
-import { TokenField } from "../../parts/actions/dialog.js";
 import { useCall } from "../../parts/hooks/use-call.js";
-import { Empty } from "../../parts/layout/view.js";
+import { KeyButton } from "../../parts/key-button.js";
+import { RedisContents } from "./redis-contents.js";
+import { type Search, SearchCard } from "./search-card.js";
 import { EntryDialog } from "./store-entry.js";
 import { KeyList } from "./store-keys.js";
 import { UsageCards } from "./store-usage.js";
@@ -33,7 +26,12 @@ interface StoreBrowserProps {
 export function StoreBrowser({ store, isChosen }: StoreBrowserProps) {
   if (health.value === undefined) return null;
   const { storeBrowsing, readOnly } = health.value;
-  if (storeBrowsing && isChosen) return <Contents key={store.name} store={store} />;
+  if (storeBrowsing && isChosen)
+    return store.redis ? (
+      <RedisContents store={store} />
+    ) : (
+      <Contents key={store.name} store={store} />
+    );
   return (
     <section class="card">
       <h2>Contents of {store.name}</h2>
@@ -52,95 +50,62 @@ export function StoreBrowser({ store, isChosen }: StoreBrowserProps) {
 }
 
 function Contents({ store }: { readonly store: StoreSummary }) {
-  const { name, keys } = store;
-  // Each search is a new object, so that repeating a search reads the store again.
-  const [search, setSearch] = useState({ prefix: "" });
+  const [search, setSearch] = useState<Search>({ text: "" });
   const [shownKey, setShownKey] = useState<string>();
-  const readKeys = (signal: AbortSignal) =>
-    admin.getStoreKeyPage({ store: name, ...search }, { signal });
-  const { answer, error } = useCall(useCallback(readKeys, [name, search]));
-  const choosePrefix = (prefix: string): void => setSearch({ prefix });
-  const scope = { store: name, prefix: search.prefix, onKey: setShownKey };
+  const request = { store: store.name, prefix: search.text };
+  const readKeys = (signal: AbortSignal) => admin.getStoreKeyPage(request, { signal });
+  const outcome = useCall(useCallback(readKeys, [search]));
+  const { answer } = outcome;
+  const choosePrefix = (text: string): void => setSearch({ text });
+  const isAll = search.text === "";
   return (
     <>
-      <section class="card">
-        <h2>Contents of {name}</h2>
-        <SearchForm search={search} needsToken={isTokenMissing(error)} onSearch={choosePrefix} />
-        {answer === undefined && error === undefined && (
-          <Empty>Scanning the keys. The store has {counted(keys, "key")}.</Empty>
-        )}
-        <p class="failure" role="alert">
-          {error !== undefined && escapeInvisible(reasonOf(error))}
-        </p>
-      </section>
+      <SearchCard
+        store={store}
+        label="Prefix"
+        placeholder="All keys"
+        search={search}
+        outcome={outcome}
+        onSearch={choosePrefix}
+        onReset={isAll ? undefined : () => choosePrefix("")}
+      />
       {answer !== undefined && (
         <>
           <UsageCards
-            {...scope}
-            startsAtOnce={isHarmlessToMeasure(store, answer.keys.length + answer.remaining)}
-            onPrefix={choosePrefix}
+            measure={(limit, signal) => admin.measureStoreUsage({ ...request, limit }, { signal })}
+            keys={answer.keys.length + answer.remaining}
+            isAll={isAll}
+            prefixCell={({ usage }, at) => (
+              <KeyButton text={usage?.groups[at]?.prefix ?? ""} onChoose={choosePrefix} />
+            )}
+            keyCell={({ usage }, at) => (
+              <KeyButton text={usage?.largest[at]?.key ?? ""} onChoose={setShownKey} />
+            )}
           />
-          <KeyList {...scope} first={answer} />
+          <KeyList
+            first={answer}
+            empty={isAll ? "The store is empty." : "No key has this prefix."}
+            fetchAfter={(after, signal) => admin.getStoreKeyPage({ ...request, after }, { signal })}
+          >
+            {(keys) => (
+              <ul class="key-list">
+                {keys.map((key) => (
+                  <li key={key}>
+                    <KeyButton text={key} onChoose={setShownKey} />
+                  </li>
+                ))}
+              </ul>
+            )}
+          </KeyList>
         </>
       )}
       {shownKey !== undefined && (
-        <EntryDialog store={name} entryKey={shownKey} onClose={() => setShownKey(undefined)} />
+        <EntryDialog
+          store={store.name}
+          entryKey={shownKey}
+          onClose={() => setShownKey(undefined)}
+        />
       )}
     </>
-  );
-}
-
-/**
- * Whether the store's size by key prefix may be measured without asking the user first. Measuring reads every value,
- * which puts load on the holders and changes the eviction order of a full store.
- */
-function isHarmlessToMeasure({ evictions }: StoreSummary, keys: number): boolean {
-  return keys <= KEYS_MEASURED_UNASKED && evictions === 0;
-}
-
-interface SearchFormProps {
-  readonly search: { readonly prefix: string };
-  readonly needsToken: boolean;
-  onSearch(prefix: string): void;
-}
-
-function SearchForm({ search, needsToken, onSearch }: SearchFormProps) {
-  const [typed, setTyped] = useState({ search, text: "" });
-  // Whether the user has typed in the field since the last search. If not, the field shows the current prefix with
-  // invisible characters escaped, and submitting searches for the unescaped prefix.
-  const isEdited = typed.search === search;
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault();
-    if (!(event.currentTarget instanceof HTMLFormElement)) return;
-    const token = new FormData(event.currentTarget).get("token");
-    if (typeof token === "string") rememberToken(token);
-    onSearch(isEdited ? typed.text : search.prefix);
-  };
-  return (
-    <form class="key-form" onSubmit={submit}>
-      <label class="field">
-        <span>Prefix</span>
-        <input
-          value={isEdited ? typed.text : escapeInvisible(search.prefix)}
-          onInput={({ currentTarget }) => setTyped({ search, text: currentTarget.value })}
-          placeholder="All keys"
-          autocomplete="off"
-          spellcheck={false}
-        />
-      </label>
-      <button type="submit" class="button is-primary">
-        Show
-      </button>
-      {search.prefix !== "" && (
-        <button type="button" class="button" onClick={() => onSearch("")}>
-          All keys
-        </button>
-      )}
-      {needsToken && (
-        <div class="token-row">
-          <TokenField />
-        </div>
-      )}
-    </form>
   );
 }

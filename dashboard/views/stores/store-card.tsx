@@ -20,6 +20,7 @@ export function StoreCard({ answer, placeholder, shown }: StoreCardProps) {
       title="Stores"
       {...(unanswered > 0 && { note: `The sums lack ${counted(unanswered, "member")}.` })}
       empty={answer === undefined ? placeholder : "No member holds a store."}
+      stacks
       rows={stores}
       columns={{
         Store: ({ name }) => (
@@ -27,6 +28,9 @@ export function StoreCard({ answer, placeholder, shown }: StoreCardProps) {
             {name}
           </a>
         ),
+        "Closed shards": ({ closedShards }) => shards(closedShards, "failed"),
+        "Shards without backup": ({ shardsWithoutBackup }) => shards(shardsWithoutBackup, "warned"),
+        "Lost shards": ({ lostShards }) => shards(lostShards, "failed"),
         "Fullest holder": ({ fullness, evicting }) => (
           <Fullness fullness={fullness} isEvicting={evicting} />
         ),
@@ -40,9 +44,6 @@ export function StoreCard({ answer, placeholder, shown }: StoreCardProps) {
         "Reads that hit": ({ hits, misses }) =>
           hits + misses === 0 ? UNKNOWN : `${Math.round((100 * hits) / (hits + misses))} %`,
         "Evicted keys": ({ evictions }) => count(evictions),
-        "Closed shards": ({ closedShards }) => shards(closedShards, "failed"),
-        "Shards without backup": ({ shardsWithoutBackup }) => shards(shardsWithoutBackup, "warned"),
-        "Lost shards": ({ lostShards }) => shards(lostShards, "failed"),
       }}
     />
   );

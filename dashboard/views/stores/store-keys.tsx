@@ -1,25 +1,29 @@
 // A paginated list of a store's keys, in sorted order. Each request scans the store, so one request fetches the keys of
 // many pages.
 
+import type { ComponentChildren } from "preact";
 import { useCallback, useState } from "preact/hooks";
-import type { GetStoreKeyPageResponse } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
-import { count } from "../../model/common/format.js";
 import { PAGE_KEYS } from "../../model/common/limits.js";
-import { admin, reasonOf } from "../../model/connection/admin-client.js";
+import { reasonOf } from "../../model/connection/admin-client.js";
 import { useCall } from "../../parts/hooks/use-call.js";
-import { KeyButton } from "../../parts/key-button.js";
 import { Empty } from "../../parts/layout/view.js";
+import { Pager } from "../../parts/pager.js";
 
-type Fetched = Pick<GetStoreKeyPageResponse, "keys" | "remaining">;
-
-interface KeyListProps {
-  readonly store: string;
-  readonly prefix: string;
-  readonly first: Fetched;
-  onKey(key: string): void;
+interface Fetched<Key> {
+  readonly keys: readonly Key[];
+  readonly remaining: number;
 }
 
-export function KeyList({ store, prefix, first, onKey }: KeyListProps) {
+interface KeyListProps<Key> {
+  readonly first: Fetched<Key>;
+  /** What to show if there are no keys. */
+  readonly empty: string;
+  fetchAfter(key: Key, signal: AbortSignal): Promise<Fetched<Key>>;
+  /** Renders the keys of one page. */
+  children(keys: readonly Key[]): ComponentChildren;
+}
+
+export function KeyList<Key>({ first, empty, fetchAfter, children }: KeyListProps<Key>) {
   const [{ keys, remaining }, setFetched] = useState(first);
   const [start, setStart] = useState(0);
   const total = keys.length + remaining;
@@ -27,53 +31,28 @@ export function KeyList({ store, prefix, first, onKey }: KeyListProps) {
   const after = end > keys.length ? keys.at(-1) : undefined;
   const fetchMore = async (signal: AbortSignal): Promise<void> => {
     if (after === undefined) return;
-    const next = await admin.getStoreKeyPage({ store, prefix, after }, { signal });
+    const next = await fetchAfter(after, signal);
     setFetched((known) => ({ keys: [...known.keys, ...next.keys], remaining: next.remaining }));
   };
-  const { error } = useCall(useCallback(fetchMore, [store, prefix, after]));
+  const { error } = useCall(useCallback(fetchMore, [after]));
   const page = keys.slice(start, end);
   const placeholder = (): string => {
     if (error !== undefined) return reasonOf(error);
     if (after !== undefined) return "Scanning the keys …";
-    if (start > 0) return "There are no further keys.";
-    return prefix === "" ? "The store is empty." : "No key has this prefix.";
+    return start > 0 ? "There are no further keys." : empty;
   };
   return (
     <section class="card" aria-label="Keys">
       <h2>Keys</h2>
-      {page.length === 0 ? (
-        <Empty>{placeholder()}</Empty>
-      ) : (
-        <ul class="key-list">
-          {page.map((key) => (
-            <li key={key}>
-              <KeyButton text={key} onChoose={onKey} />
-            </li>
-          ))}
-        </ul>
-      )}
+      {page.length === 0 ? <Empty>{placeholder()}</Empty> : children(page)}
       {total > 0 && (
-        <div class="card-foot">
-          <p class="muted" aria-live="polite">
-            {page.length > 0 && `${count(start + 1)} to ${count(end)} of ${count(total)}`}
-          </p>
-          <button
-            type="button"
-            class="button"
-            disabled={start === 0}
-            onClick={() => setStart(start - PAGE_KEYS)}
-          >
-            Previous
-          </button>
-          <button
-            type="button"
-            class="button"
-            disabled={end >= total || after !== undefined}
-            onClick={() => setStart(end)}
-          >
-            Next
-          </button>
-        </div>
+        <Pager
+          start={start}
+          pageLength={PAGE_KEYS}
+          total={total}
+          isWaiting={after !== undefined}
+          onStart={setStart}
+        />
       )}
     </section>
   );

@@ -1,51 +1,66 @@
 // The usage of a store by prefix, and its largest entries, as `gossip store usage` prints them.
 
-import { useCallback, useState } from "preact/hooks";
+import type { ComponentChildren } from "preact";
+import { useCallback, useRef, useState } from "preact/hooks";
 import type { KeyGroup, StoreUsage } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { bytes, count, counted } from "../../model/common/format.js";
-import { USAGE_ROWS } from "../../model/common/limits.js";
-import { admin, reasonOf } from "../../model/connection/admin-client.js";
+import { KEYS_MEASURED_UNASKED, USAGE_ROWS } from "../../model/common/limits.js";
+import { reasonOf } from "../../model/connection/admin-client.js";
 import { useCall } from "../../parts/hooks/use-call.js";
-import { KeyButton } from "../../parts/key-button.js";
 import { TableCard } from "../../parts/layout/table-card.js";
 
 const TITLE = "Usage by prefix";
 const APPROXIMATE =
   "There are too many prefixes to count each, so small ones may be missing or too low.";
 
-interface UsageProps {
-  readonly store: string;
-  readonly prefix: string;
-  /**
-   * Whether the usage is measured as soon as the component is mounted, without waiting for the user to click Measure.
-   */
-  readonly startsAtOnce: boolean;
-  onPrefix(prefix: string): void;
-  onKey(key: string): void;
+/** One message of a measurement. Only the last has the usage. */
+interface Progress {
+  readonly keys: number;
+  readonly usage?: StoreUsage | undefined;
 }
 
-export function UsageCards(props: UsageProps) {
-  const [isWanted, setWanted] = useState(props.startsAtOnce);
-  if (isWanted) return <Measurement {...props} onStop={() => setWanted(false)} />;
-  const text =
-    "Measuring reads every value. The store counts those reads as hits, and as recent use.";
-  return <Prompt text={text} button="Measure" onClick={() => setWanted(true)} />;
+interface UsageProps<Step extends Progress> {
+  measure(limit: number, signal: AbortSignal): AsyncIterable<Step>;
+  /** The number of the keys to measure, and whether they are all the store's. */
+  readonly keys: number;
+  readonly isAll: boolean;
+  /** Renders the prefix of a group, or the key of one of the largest entries. */
+  prefixCell(result: Step, index: number): ComponentChildren;
+  keyCell(result: Step, index: number): ComponentChildren;
 }
 
-function Measurement({ onStop, ...props }: UsageProps & { onStop(): void }) {
-  const { store, prefix } = props;
+export function UsageCards<Step extends Progress>(props: UsageProps<Step>) {
+  const [isWanted, setWanted] = useState(props.keys <= KEYS_MEASURED_UNASKED);
+  const frame = useRef<HTMLDivElement>(null);
+  // The frame takes the focus, because the pressed button disappears.
+  const toggle = (): void => {
+    frame.current?.focus({ preventScroll: true });
+    setWanted(!isWanted);
+  };
+  const text = `Measuring ${counted(props.keys, "key")} puts load on the holders.`;
+  return (
+    <div ref={frame} class="focus-frame" tabIndex={-1}>
+      {isWanted ? (
+        <Measurement {...props} onStop={toggle} />
+      ) : (
+        <Prompt text={text} button="Measure" onClick={toggle} />
+      )}
+    </div>
+  );
+}
+
+function Measurement<Step extends Progress>({
+  onStop,
+  ...props
+}: UsageProps<Step> & { onStop(): void }) {
   const [keysRead, setKeysRead] = useState(0);
-  const measure = async (signal: AbortSignal): Promise<StoreUsage | undefined> => {
-    let result: StoreUsage | undefined;
-    const request = { store, prefix, limit: USAGE_ROWS };
-    for await (const { keys, usage } of admin.measureStoreUsage(request, { signal })) {
-      setKeysRead(keys);
-      result = usage;
-    }
+  const measure = async (signal: AbortSignal): Promise<Step | undefined> => {
+    let result: Step | undefined;
+    for await (result of props.measure(USAGE_ROWS, signal)) setKeysRead(result.keys);
     return result;
   };
-  const { answer, error } = useCall(useCallback(measure, [store, prefix]));
-  if (answer !== undefined) return <Tables {...props} usage={answer} />;
+  const { answer, error } = useCall(useCallback(measure, []));
+  if (answer?.usage) return <Tables {...props} result={answer} usage={answer.usage} />;
   if (error !== undefined)
     return <Prompt text={`Measuring failed: ${reasonOf(error)}`} button="Back" onClick={onStop} />;
   return <Prompt text={`${counted(keysRead, "key")} read …`} button="Stop" onClick={onStop} />;
@@ -65,11 +80,17 @@ function Prompt(props: { readonly text: string; readonly button: string; onClick
   );
 }
 
-function Tables({ usage, prefix, onPrefix, onKey }: UsageProps & { readonly usage: StoreUsage }) {
+interface TablesProps<Step extends Progress> extends UsageProps<Step> {
+  readonly result: Step;
+  readonly usage: StoreUsage;
+}
+
+function Tables<Step extends Progress>(props: TablesProps<Step>) {
+  const { result, usage, isAll, prefixCell, keyCell } = props;
   const total = `${counted(usage.keys, "key")}, ${bytes(usage.bytes)} without backups.`;
   const label = (group: KeyGroup) => {
-    if (group.kind === "prefix") return <KeyButton text={group.prefix} onChoose={onPrefix} />;
-    const unprefixed = prefix === "" ? "No prefix" : "No further prefix";
+    if (group.kind === "prefix") return prefixCell(result, usage.groups.indexOf(group));
+    const unprefixed = isAll ? "No prefix" : "No further prefix";
     return <span class="muted">{group.kind === "other" ? "Other prefixes" : unprefixed}</span>;
   };
   return (
@@ -91,7 +112,7 @@ function Tables({ usage, prefix, onPrefix, onKey }: UsageProps & { readonly usag
         empty="There are no keys."
         rows={usage.largest}
         columns={{
-          Key: ({ key }) => <KeyButton text={key} onChoose={onKey} />,
+          Key: (entry) => keyCell(result, usage.largest.indexOf(entry)),
           Size: (entry) => bytes(entry.bytes),
         }}
       />

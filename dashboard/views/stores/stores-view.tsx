@@ -15,6 +15,7 @@ import { View } from "../../parts/layout/view.js";
 import { MemberLink } from "../../parts/members/member-link.js";
 import { StoreBrowser } from "./store-browser.js";
 import { StoreCard } from "./store-card.js";
+import { SurvivalCard } from "./survival-card.js";
 
 const RESERVE = "A holder is full below its size limit: the rest is for a failed member's copies.";
 
@@ -28,6 +29,7 @@ export function StoresView({ chosen }: { readonly chosen: string | undefined }) 
       title="Stores"
       about="Each member counts from its start. The charts show the chosen store while this page is open."
     >
+      <SurvivalCard />
       <StoreCard {...polled} shown={store?.name} />
       {store && <Holders store={store} />}
       {store && <StoreBrowser store={store} isChosen={store.name === chosen} />}
@@ -43,6 +45,7 @@ function Holders({ store }: { readonly store: StoreSummary }) {
       title={`Holders of ${store.name}`}
       note={silent > 0 ? `${counted(silent, "holder")} did not answer.` : RESERVE}
       empty="No holder has answered."
+      stacks
       rows={store.shares}
       columns={{
         Holder: ({ address }) => <MemberLink address={address} />,

@@ -65,12 +65,16 @@ export function shownKey({ database, key }: Place): string {
 export function placeOf(shown: string): Place {
   const [prefix = "", number = "0"] = /^␛#(\d+):/.exec(shown) ?? [];
   const [database, text] = [Number(number), shown.slice(prefix.length)];
-  if (database >= DATABASE_COUNT)
-    throw invalid(`the database is ${number}: use 0 to ${DATABASE_COUNT - 1}`);
+  checkDatabase(database);
   if (text === EMPTY_KEY) return { database, key: "" };
   const bytesOfMatch = (match: string, hex: string | undefined): string =>
     hex === undefined ? bytesOf(match) : String.fromCharCode(Number.parseInt(hex, 16));
   return { database, key: text.replace(/␛([\da-f]{2})|\P{ASCII}/gu, bytesOfMatch) };
+}
+
+export function checkDatabase(database: number): void {
+  if (database >= DATABASE_COUNT)
+    throw invalid(`the database is ${database}: use 0 to ${DATABASE_COUNT - 1}`);
 }
 
 export function jsonOf({ type, items, state, expiresAt }: Content): unknown {

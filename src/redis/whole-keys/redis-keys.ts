@@ -34,6 +34,11 @@ export class RedisKeys {
     this.#link = link;
   }
 
+  /** Whether `name` names the Redis keys, and a member holds them. */
+  static areNamed(peer: Peer, name: string): boolean {
+    return name === REDIS_STORE && AtomicStore.isHeld(peer.runtime.usable.stores.table, name);
+  }
+
   /** Returns undefined unless `name` names the Redis keys, and a member holds them. This member's role does not change. */
   static visit(peer: Peer, name: string): RedisKeys | undefined {
     if (name !== REDIS_STORE) return undefined;
@@ -41,12 +46,17 @@ export class RedisKeys {
     return store && new RedisKeys(new PrimaryLink(store, peer.environment, () => {}));
   }
 
-  /** Yields the shown keys that begin with the prefix. A failover can make it repeat some. */
-  async *keys({ prefix = "" }: { readonly prefix?: string }): AsyncGenerator<string> {
+  /** Resolves with the number of keys in each database. */
+  async counts(): Promise<number[]> {
     const { databases }: KeyspaceFigures = JSON.parse(
       await this.#link.ask(UNIT.figures, []).catch(rethrow),
     );
-    for (const [database, { keys: count }] of databases.entries()) {
+    return databases.map(({ keys }) => keys);
+  }
+
+  /** Yields the shown keys that begin with the prefix. A failover can make it repeat some. */
+  async *keys({ prefix = "" }: { readonly prefix?: string }): AsyncGenerator<string> {
+    for (const [database, count] of (await this.counts()).entries()) {
       for (let cursor = count > 0 ? "" : "0"; cursor !== "0"; ) {
         const [next = "0", ...keys] = await this.call("list", [cursor], database);
         yield* keys
@@ -65,6 +75,16 @@ export class RedisKeys {
     }
     const message = "a key of over 32 MiB kept changing while it was read: stop its writers";
     throw new GossipError("REQUEST_FAILED", message);
+  }
+
+  sizeOf(shown: string): Promise<number | undefined> {
+    return this.sizeAt(placeOf(shown));
+  }
+
+  /** Resolves with what MEMORY USAGE says. The value stays at the primary. */
+  async sizeAt({ database, key }: Place): Promise<number | undefined> {
+    const [bytes] = await this.call("size", [key], database);
+    return bytes === undefined ? undefined : Number(bytes);
   }
 
   /** Writes a key whole, and resolves with whether it has. The version of an absent key is 0. */

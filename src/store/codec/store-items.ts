@@ -40,6 +40,7 @@ const CALL = {
   id: 0x40,
   claimId: 0x48,
   timeoutMs: 0x50,
+  isPeek: 0x58,
   oldestId: 0x60,
   wantsGrant: 0x68,
   updateAgeMs: 0x70,
@@ -61,6 +62,7 @@ export function writeCall(writer: ByteWriter, call: Call): void {
   writer.number(CALL.id, call.id);
   writer.number(CALL.claimId, call.claimId);
   writer.number(CALL.timeoutMs, call.timeoutMs);
+  writer.flag(CALL.isPeek, operation.isPeek === true);
   writer.number(CALL.oldestId, call.oldestId);
   writer.flag(CALL.wantsGrant, call.wantsGrant);
   writer.number(CALL.updateAgeMs, operation.updateAgeMs ?? 0);
@@ -98,6 +100,7 @@ function operationOf(item: ItemFields): Operation {
     ifVersion: ifVersion < 0 ? undefined : ifVersion,
     expiryLagMs: Infinity,
     updateAgeMs: item.number(CALL.updateAgeMs) || undefined,
+    isPeek: item.number(CALL.isPeek) !== 0 || undefined,
   };
 }
 

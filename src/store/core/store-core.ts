@@ -50,6 +50,8 @@ const MAX_UNREAD_FRAMES = 65_536;
 /** The user of an atomic store at one member. Its callbacks must not throw, and must not call the store at once. */
 export interface AtomicUser {
   readonly program: Program;
+  /** Returns how many of the user's keys the records hold. One key may take many records. */
+  countKeys(classCounts: Int32Array): number;
   onSignal(text: string): void;
   /** Called when the holder or the link to it may have changed, so that signals may have been lost. */
   onRouteChanged(): void;

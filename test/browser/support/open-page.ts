@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import type { BrowserContextOptions, Page } from "playwright-core";
+import type { BrowserContextOptions, Locator, Page } from "playwright-core";
 import { afterAll, expect, onTestFinished } from "vitest";
 import { launchBrowser } from "./browser.js";
 import { startMockAdmin } from "./mock-admin.js";
@@ -59,6 +59,25 @@ export async function goToView(page: Page, name: string): Promise<void> {
 /** Locates a member's row in the members table. */
 export function rowOf(page: Page, name: string) {
   return page.locator("table.members tbody tr").filter({ hasText: name });
+}
+
+export function isFocused(element: Locator): Promise<boolean> {
+  return element.evaluate((each) => each === document.activeElement);
+}
+
+/** Asserts that each element lies within the window's width, and that none of its text is cut off. */
+export async function expectReadable(elements: Locator): Promise<void> {
+  await elements.first().waitFor();
+  const cut = await elements.evaluateAll((all) =>
+    all
+      .filter((each) => {
+        const isClipped =
+          each.scrollWidth > each.clientWidth || each.scrollHeight > each.clientHeight;
+        return isClipped || each.getBoundingClientRect().right > innerWidth;
+      })
+      .map((each) => each.textContent),
+  );
+  expect(cut).toEqual([]);
 }
 
 /** Clicks the button `name` to open its dialog, unless a dialog is already open. Then fills in `fields` and submits. */

@@ -187,7 +187,9 @@ test("`gossip doctor` counts a failed check only with --strict, and only a one-o
   expect(ordinary.found).toContain("warning store single");
   expect(plain.found.join()).not.toMatch(/lost-signal|store/);
   expect(plain.setup.notes[0]).toMatchObject({ severity: "note", check: "lost-signal" });
-  expect(plain.setup.survivals).toEqual([{ store: "sessions", oneCrash: true, stopOfAll: true }]);
+  expect(plain.setup.survivals).toEqual([
+    { store: "sessions", oneCrash: true, stopOfAll: true, text: expect.stringContaining("one") },
+  ]);
   expect(strict.found).toContain("warning lost-signal single");
   expect(strict.code).not.toBe(0);
 });

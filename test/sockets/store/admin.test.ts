@@ -3,8 +3,10 @@
 import { randomBytes } from "node:crypto";
 import { Code } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
+import { browsed } from "../../../src/agent/admin/stores/browsed-store.js";
 import { measureUsage } from "../../../src/agent/admin/stores/store-contents.js";
 import { EventType } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
+import { Eviction } from "../../../src/store/core/capacity/eviction.js";
 import { eventually } from "../../support/eventually.js";
 import { freePorts } from "../../support/hosts.js";
 import { startCluster, startPeer } from "../../support/peers.js";
@@ -64,6 +66,10 @@ test.each([
       await expect(client[call](KEY)).rejects.toThrow(missing);
     for (const call of ["listStoreKeys", "exportStore", "measureStoreUsage"])
       await expect(first(client[call](KEY))).rejects.toThrow(missing);
+    const noRedis = missing.includes("unknown") ? '"redis" is unknown' : missing;
+    for (const call of ["getRedisKeyPage", "getRedisValuePage"])
+      await expect(client[call]({})).rejects.toThrow(noRedis);
+    await expect(first(client.measureRedisUsage({}))).rejects.toThrow(noRedis);
     expect(peer.storeStats().map(({ name }) => name)).toEqual(["cart"]);
   },
 );
@@ -146,7 +152,7 @@ testEach({
     await eventually(() => expect(agent.storeStats()[0].shardsWithoutBackup).toBe(0));
     // Call the scan directly instead of through the admin service. With no connection to buffer its output, the scan
     // pauses at its first progress report.
-    const visited = agent.runtime.usable.stores.visit("carts");
+    const visited = browsed(agent.runtime.usable.stores.visit("carts"));
     const scan = measureUsage(
       agent,
       visited,
@@ -223,4 +229,18 @@ test("the admin method WatchEvents includes store move events only if withStores
   await expect.poll(() => latestEvents({ latest: 100, withStores: true })).toContainEqual(move);
   expect(await latestEvents({ latest: 100 })).not.toContainEqual(move);
   expect(await latestEvents({ latest: 1 })).toHaveLength(1);
+});
+
+test("reads through the admin service count neither as hits or misses, nor as uses that delay an eviction", async () => {
+  const { store, client } = await startHolders(1, { whenFull: "evict" });
+  await store.set("ada", 1);
+  const onRead = vi.spyOn(Eviction.prototype, "onRead");
+  await client.getStoreEntry(KEY);
+  await expect(client.getStoreEntry({ ...KEY, key: "absent" })).rejects.toThrow("has no key");
+  expect(await usageOf(client)).toMatchObject({ keys: 1 });
+  for await (const _ of client.exportStore({ store: "carts" }));
+  expect((await client.listStores({})).stores).toMatchObject([{ hits: 0, misses: 0 }]);
+  expect(onRead).not.toHaveBeenCalled();
+  await store.get("ada");
+  expect(onRead).toHaveBeenCalled();
 });

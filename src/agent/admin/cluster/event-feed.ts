@@ -74,9 +74,10 @@ function gap(
 ): WatchEventsResponse {
   const reason =
     dropped === 0
-      ? "the cursor is from an earlier run of the agent, so the missed events are unknown"
+      ? "the agent has restarted, so the missed events are unknown"
       : "the watcher was too slow, or away for too long";
-  const at = timestampOf(Date.now());
+  // The events that follow are from the past, so the marker takes the first one's time.
+  const at = timestampOf(log.since(position)[0]?.at ?? Date.now());
   return create(WatchEventsResponseSchema, {
     event: { type: EventType.DROPPED, at, reason, dropped },
     cursor: log.cursorOf(position),

@@ -18,7 +18,7 @@ export interface AdminLimits {
    */
   readonly maxCalls: number;
   /**
-   * The maximum number of concurrent streams and `PollMessages`, `AskAll` and `GetStoreKeyPage` calls, in total.
+   * The maximum number of concurrent streams and `PollMessages`, `AskAll` and key page calls, in total.
    * `Handle` and reflection streams do not count. Default 64.
    */
   readonly maxWatchers: number;

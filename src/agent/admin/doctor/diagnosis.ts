@@ -21,6 +21,7 @@ import type { ReportingMember } from "./reporting-members.js";
 import { risksOf } from "./risks.js";
 import { setupNotes } from "./setup-notes.js";
 import { survivalOf } from "./survival.js";
+import { survivalText } from "./verdict-text.js";
 import { capacityFindings, memoryLimitsOf, workFindings } from "./work-findings.js";
 
 const MAX_AT_ONCE = 128;
@@ -132,6 +133,7 @@ export class Diagnosis {
       oneCrash,
       stopOfAll,
       ...(backed && { backed }),
+      text: survivalText({ store, oneCrash, stopOfAll, backed }),
     }));
     return create(DiagnoseResponseSchema, {
       findings,

@@ -146,7 +146,7 @@ function longestCrashLoops(reports: ReadonlyMap<string, Reported>): Map<string, 
 }
 
 function* crashProblems(
-  { address, status }: MemberDetail,
+  { address, status, changedAtMs }: MemberDetail,
   loop: CrashLoop | undefined,
   failureReasonOf: AgentView["failureReasonOf"],
 ): Generator<Problem> {
@@ -162,7 +162,7 @@ function* crashProblems(
       ". If it still runs, see its log for a blocked event loop, and check its network";
     const remedy = reason?.includes("answer") ? usual + ifSilent : usual;
     // A backup that is still missing has its own finding.
-    yield ["failed", "warning", problem, remedy, HARMLESS];
+    yield ["failed", "warning", problem, remedy, { ...HARMLESS, at: timestampOf(changedAtMs) }];
   }
 }
 

@@ -1,11 +1,19 @@
 // What the admin service needs of a store. The Redis keys offer it too, although their store has other records.
 
+import { isUint8Array } from "node:util/types";
 import type { Store, StoreEntry } from "gossip";
+import { ITEM_BYTES } from "gossip/internal/peer.js";
+
+/** A stored value begins with a byte that names its encoding. */
+const ENCODING_BYTES = 1;
 
 export interface BrowsedStore {
   readonly name: string;
   keys(options: { readonly prefix: string }): AsyncIterable<string>;
+  /** Counts neither as a hit, nor as a use of the key. */
   entry(key: string): Promise<StoreEntry<unknown> | undefined>;
+  /** Resolves with the bytes that one copy of the entry counts towards `maxBytes`. */
+  sizeOf(key: string): Promise<number | undefined>;
   /** Without `expiresAt`, the key gets the store's default lifetime. */
   put(key: string, value: unknown, options: PutOptions): Promise<boolean>;
   delete(key: string): Promise<boolean>;
@@ -21,7 +29,11 @@ export function browsed(store: Store): BrowsedStore {
   return {
     name: store.name,
     keys: (options) => store.keys(options),
-    entry: (key) => store.entry(key),
+    entry: (key) => store.peek(key),
+    async sizeOf(key) {
+      const entry = await store.peek(key);
+      return entry && ITEM_BYTES + key.length + ENCODING_BYTES + valueBytes(entry.value);
+    },
     put(key, value, { expiresAt, ifVersion }) {
       const ttlMs = expiresAt === undefined ? undefined : Math.max(1, expiresAt - Date.now());
       return store.set(key, value, { ttlMs, ifVersion });
@@ -29,4 +41,8 @@ export function browsed(store: Store): BrowsedStore {
     delete: (key) => store.delete(key),
     acceptOldCopies: (options) => store.acceptOldCopies(options),
   };
+}
+
+function valueBytes(value: unknown): number {
+  return isUint8Array(value) ? value.length : Buffer.byteLength(JSON.stringify(value));
 }

@@ -9,6 +9,7 @@ import type { ResolvedAdminOptions } from "../common/options.js";
 import { sentValue, timeoutMsOf, valueMessage } from "../common/values.js";
 import type { WatcherSlots } from "../common/watcher-slots.js";
 import { type BrowsedStore, browsed } from "./browsed-store.js";
+import { redisMethods } from "./redis-contents.js";
 import { keyPage, measureUsage } from "./store-contents.js";
 import { LinePieces } from "./store-lines.js";
 import { exportStore, importLines, keyPages } from "./store-transfer.js";
@@ -41,6 +42,8 @@ export function storeMethods(peer: Peer, slots: WatcherSlots, options: ResolvedA
   }
 
   return {
+    ...redisMethods(peer, slots, storeOf),
+
     async getStoreEntry({ store, key }) {
       const entry = await (await storeOf(store)).entry(key);
       if (entry === undefined) {

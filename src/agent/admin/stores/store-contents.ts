@@ -1,7 +1,6 @@
 // Scans a store to show what is in it: its usage by prefix, and sorted pages of its keys.
 
-import { isUint8Array } from "node:util/types";
-import { ITEM_BYTES, kept, monotonicMs, type Peer } from "gossip/internal/peer.js";
+import { kept, monotonicMs, type Peer } from "gossip/internal/peer.js";
 import type {
   GetStoreKeyPageRequest,
   MeasureStoreUsageRequest,
@@ -11,7 +10,7 @@ import { compareTexts, FirstItems } from "./first-items.js";
 import { keyPages, nextReadsAtOnce } from "./store-transfer.js";
 import { DEFAULT_USAGE_ROWS, MAX_USAGE_ROWS, type Usage, UsageTally } from "./usage-tally.js";
 
-const MAX_PAGE_KEYS = 1_000;
+export const MAX_PAGE_KEYS = 1_000;
 /**
  * The maximum number of keys that are read together to measure a store's usage. It is larger than for an export,
  * because each value is discarded as soon as it is measured.
@@ -23,26 +22,22 @@ const MAX_BATCH_KEYS = 1_024;
  */
 const BATCHES_AT_ONCE = 4;
 const PROGRESS_PERIOD_MS = 200;
-/** A stored value begins with a byte that names its encoding. */
-const ENCODING_BYTES = 1;
 
 /**
- * Measures a store's usage, and yields progress updates followed by the result. A scan returns only keys, so each value
- * has to be read.
+ * Measures a store's usage, and yields progress updates followed by the result. A scan returns only keys, so each entry
+ * has to be measured.
  */
 export async function* measureUsage(
   peer: Peer,
-  store: BrowsedStore,
-  { prefix, limit }: MeasureStoreUsageRequest,
+  store: Pick<BrowsedStore, "name" | "keys" | "sizeOf">,
+  { prefix, limit }: Pick<MeasureStoreUsageRequest, "prefix" | "limit">,
   signal: AbortSignal,
 ): AsyncGenerator<{ keys: number; usage?: Usage }> {
   const tally = new UsageTally(prefix, Math.min(limit || DEFAULT_USAGE_ROWS, MAX_USAGE_ROWS));
   const measure = async (key: string): Promise<number> => {
-    // Use `entry`, because `get` would fill the near cache.
-    const entry = await store.entry(key);
+    const bytes = await store.sizeOf(key);
     // The key has expired or was deleted since the scan listed it.
-    if (entry === undefined) return 0;
-    const bytes = entryBytes(key, entry.value);
+    if (bytes === undefined) return 0;
     tally.add(key, bytes);
     return bytes;
   };
@@ -66,12 +61,6 @@ export async function* measureUsage(
     if (isLastPage) await Promise.all(batches);
   }
   yield { keys: tally.keys, usage: tally.result() };
-}
-
-/** Returns the bytes that one copy of the entry counts towards `maxBytes`. */
-function entryBytes(key: string, value: unknown): number {
-  const valueBytes = isUint8Array(value) ? value.length : Buffer.byteLength(JSON.stringify(value));
-  return ITEM_BYTES + key.length + ENCODING_BYTES + valueBytes;
 }
 
 /**

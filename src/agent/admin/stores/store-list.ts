@@ -3,6 +3,7 @@
 
 import { create } from "@bufbuild/protobuf";
 import { type Peer, STORES_QUESTION } from "gossip/internal/peer.js";
+import { RedisKeys } from "gossip/internal/redis-keys.js";
 import * as v from "valibot";
 import {
   type ListStoresResponse,
@@ -44,6 +45,7 @@ export async function listStores(
         shards,
         closedShards,
         shardsWithoutBackup,
+        ...(RedisKeys.areNamed(peer, name) && { redis: true }),
       }),
     );
   if (stores.length === 0) return { stores, unanswered: 0 };

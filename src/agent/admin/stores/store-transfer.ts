@@ -31,7 +31,7 @@ const PIECE_BYTES = 1_048_576;
  */
 export async function* keyPages(
   peer: Peer,
-  store: BrowsedStore,
+  store: Pick<BrowsedStore, "name" | "keys">,
   prefix: string,
   signal: AbortSignal,
   pageKeys = PAGE_KEYS,

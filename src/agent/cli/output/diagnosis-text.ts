@@ -1,6 +1,7 @@
 // Prints the parts of a diagnosis that `gossip doctor` and `gossip check` share.
 
 import { printable } from "gossip/internal/peer.js";
+import { survivalText } from "../../admin/doctor/verdict-text.js";
 import type { Finding, StoreSurvival } from "../../gen/gossip/admin/v1/admin_pb.js";
 
 /**
@@ -30,14 +31,5 @@ function memberText({ address, name }: Finding): string {
 }
 
 export function showSurvival(survival: StoreSurvival): void {
-  console.log(printable(`store "${survival.store}" survives ${survivalText(survival)}`));
-}
-
-function survivalText({ oneCrash, stopOfAll, backed }: StoreSurvival): string {
-  // State the condition, because a peer cannot tell whether its data directory is deleted with its container.
-  const ifKept = backed ? "" : " if their data directories outlive them (an emptyDir does not)";
-  if (oneCrash && stopOfAll) return `one crash, and a stop of all its holders${ifKept}`;
-  if (oneCrash) return "one crash, but not a stop of all its holders";
-  if (stopOfAll) return `a graceful stop of all its holders${ifKept}, but not a crash`;
-  return "neither a crash nor a stop of all its holders";
+  console.log(printable(survivalText(survival)));
 }

@@ -132,6 +132,7 @@ export function valueText({ kind }: MetadataValue): string {
 /** Formats a cluster event for one line of output, without the timestamp that precedes it. */
 export function eventLine({ type, member, reason, dropped, state }: Event): string {
   if (type === EventType.DROPPED) {
+    if (dropped === 0) return `dropped    ${printable(reason)}`;
     return `dropped    ${dropped} events, since they came faster than they were read`;
   }
   const name = member?.info?.name ?? "";

@@ -28,7 +28,7 @@ function encodingOf(value: Value): string {
 }
 
 /** Returns about the bytes that the value counts against `maxBytes`. */
-function bytesOf({ address, text, sequences }: Value): number {
+export function storedBytesOf({ address, text, sequences }: Value): number {
   let bytes = ITEM_BYTES + address.key.length + text.length;
   for (const sequence of sequences)
     bytes += sequence.bytes + sequence.size + (sequence.loadedPages - 1) * ITEM_BYTES;
@@ -42,7 +42,7 @@ function describing(arity: number, describe: (value: Value) => Reply): Command {
   });
 }
 
-const USAGE = describing(-3, bytesOf);
+const USAGE = describing(-3, storedBytesOf);
 
 export const OBJECT_COMMANDS: Commands = {
   "object|encoding": describing(3, encodingOf),

@@ -150,14 +150,7 @@ export class Keyspace implements ValueHost {
   /** Like {@link countsOf}, for all databases together. */
   totals(): { keys: number; expiring: number } {
     this.save();
-    const counts = this.#view.counts();
-    const totals = { keys: 0, expiring: 0 };
-    for (let database = 0; database < DATABASE_COUNT; database += 1) {
-      const { keys, expiring } = countsIn(counts, database);
-      totals.keys += keys;
-      totals.expiring += expiring;
-    }
-    return totals;
+    return totalsIn(this.#view.counts());
   }
 
   /**
@@ -265,6 +258,17 @@ export class Keyspace implements ValueHost {
     this.write(address.headKey, undefined);
     this.#host.onChanged(address);
   }
+}
+
+/** Counts the keys of all databases, from the counts of the records by class. */
+export function totalsIn(counts: Int32Array): { keys: number; expiring: number } {
+  const totals = { keys: 0, expiring: 0 };
+  for (let database = 0; database < DATABASE_COUNT; database += 1) {
+    const { keys, expiring } = countsIn(counts, database);
+    totals.keys += keys;
+    totals.expiring += expiring;
+  }
+  return totals;
 }
 
 function countsIn(counts: Int32Array, database: number): { keys: number; expiring: number } {

@@ -1,13 +1,16 @@
-// Reads and writes keys of any type in pieces, for `gossip store`, exports and the upgrade from release 0.11.0.
+// Reads and writes keys of any type in pieces, for `gossip store`, the dashboard, exports and the upgrade from release 0.11.0.
 //
 // A key's items are a string's text, a list's or a set's items, a hash's fields and values, a sorted set's members and
 // scores, or a stream's stored entries. A stream's state is all its other stored content, packed.
 
+import { patternTest } from "../commands/collections.js";
+import { storedBytesOf } from "../commands/objects.js";
 import type { Session } from "../commands/session.js";
 import { NameMap } from "../data/name-map.js";
 import { SortedSet } from "../data/sorted-set.js";
 import { HIDDEN_DATABASE, type Type } from "../data/stored-format.js";
-import { lengthOf, textOf, writeRange } from "../data/text.js";
+import { ID_BYTES, idText } from "../data/stream-id.js";
+import { lengthOf, readRange, textOf, writeRange } from "../data/text.js";
 import type { Value } from "../data/value.js";
 import { narrowed } from "../numbers.js";
 import { pack, unpack } from "../packing.js";
@@ -16,6 +19,8 @@ import { fail, outOfMemory, pairsOf } from "../replies.js";
 /** A key of up to this size is read in one step, and so as it is at one moment. */
 const PIECE_BYTES = 32 * 1_048_576;
 const SCANNED_RECORDS = 1_000;
+/** The bounds of a page. It has only the start of a longer text, and the first texts of a stream's entry with more. */
+const PAGE = { items: 20, stringBytes: 16_384, textBytes: 4_096, itemTexts: 101 };
 /** An unfinished key is dropped after this time. */
 const DRAFT_MS = 600_000;
 const UPGRADED_KEY = "upgraded";
@@ -26,6 +31,40 @@ export const FOR_UPGRADE = "upgrade";
 function listKeys({ keyspace, database }: Session, [cursor]: readonly string[]): string[] {
   const step = keyspace.scan(database, Number(cursor), SCANNED_RECORDS);
   return [String(step.cursor), ...step.found.map(({ key }) => key)];
+}
+
+/** Like `listKeys`, for the keys that match a pattern or equal it. Each key follows its type. */
+function matchKeys(db: Session, [cursor, pattern = "*"]: readonly string[]): string[] {
+  const matches = patternTest(pattern);
+  const step = db.keyspace.scan(db.database, Number(cursor), SCANNED_RECORDS);
+  const found = step.found.filter(({ key }) => key === pattern || matches(key));
+  return [String(step.cursor), ...found.flatMap(({ type, key }) => [type, key])];
+}
+
+/**
+ * Returns a key's type, length and expiry time, the length of a full page, and the page's items. A page of a string is
+ * one item. An item is packed: the number of its texts, and each text's length and start. An absent key gives nothing.
+ */
+function readPage(db: Session, [key = "", from]: readonly string[]): string[] {
+  const value = db.keyspace.peek(db.database, key);
+  if (value === undefined) return [];
+  const { type, expiresAtMs = "" } = value;
+  const length = type === "string" ? lengthOf(value) : value.size;
+  const step = type === "string" ? PAGE.stringBytes : PAGE.items;
+  const [start, end] = [Number(from), Math.min(Number(from) + step, length)];
+  const page = [type, String(length), String(expiresAtMs), String(step)];
+  if (type === "string") {
+    const text = readRange(value, start, end);
+    return [...page, pack(["1", String(text.length), text])];
+  }
+  for (let index = start; index < end; index += 1) {
+    const texts = textsAt(value, index);
+    const starts = texts
+      .slice(0, PAGE.itemTexts)
+      .flatMap((text) => [String(text.length), text.slice(0, PAGE.textBytes)]);
+    page.push(pack([String(texts.length), ...starts]));
+  }
+  return page;
 }
 
 /**
@@ -51,6 +90,14 @@ function readKey({ keyspace, database }: Session, [key = "", from]: readonly str
     }
   }
   return found;
+}
+
+/** Returns an item as Redis's commands show it. */
+function textsAt(value: Value, index: number): readonly string[] {
+  const item = itemsAt(value, index);
+  const [first = "", score = ""] = item;
+  if (value.type === "stream") return [idText(first), ...unpack(first, ID_BYTES)];
+  return value.type === "zset" ? [first, score.replace("Infinity", "inf")] : item;
 }
 
 function itemsAt(value: Value, index: number): readonly string[] {
@@ -126,7 +173,14 @@ function markUpgraded({ keyspace }: Session): void {
 /** The operations by name. Each returns the fields of its reply. */
 export const WHOLE_KEY_OPERATIONS = {
   list: listKeys,
+  match: matchKeys,
   read: readKey,
+  page: readPage,
+  /** What MEMORY USAGE says, or nothing for an absent key. */
+  size: ({ keyspace, database }: Session, [key = ""]: readonly string[]): string[] => {
+    const value = keyspace.peek(database, key);
+    return value === undefined ? [] : [String(storedBytesOf(value))];
+  },
   add: (db: Session, words: readonly string[]): string[] => {
     addToDraft(db, words);
     return [];

@@ -124,6 +124,11 @@ export class Holder implements Waiter {
     return [...this.#open.values()].reduce((sum, { copy }) => sum + copy.records.valueCount, 0);
   }
 
+  /** The counts of an atomic store's records by class, if its shard is open here. */
+  get classCounts(): Int32Array | undefined {
+    return this.#open.get(0)?.copy.records.classCounts();
+  }
+
   get shardCount(): number {
     return this.#open.size;
   }
@@ -215,12 +220,13 @@ export class Holder implements Waiter {
   }
 
   /** Records a use of a key for the eviction order. Returns false for a scan, or if the shard is not open here. */
-  onUsed({ name, shard, key }: Pick<Operation, "name" | "shard" | "key">, now: number): boolean {
+  onUsed(use: Pick<Operation, "name" | "shard" | "key" | "isPeek">, now: number): boolean {
+    const { name, shard, key, isPeek } = use;
     const held = this.#open.get(shard);
     const { isScan, isWrite } = OPERATIONS[name];
     if (held === undefined || isScan) return false;
     if (isWrite) this.eviction.onWritten(held, key, now);
-    else this.eviction.onRead(held, key, now);
+    else if (!isPeek) this.eviction.onRead(held, key, now);
     return true;
   }
 
