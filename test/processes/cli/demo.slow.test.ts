@@ -26,6 +26,7 @@ test("`gossip demo --once` exits after one run even on a terminal, and serves th
   expect(stdout).toMatch(/^Dashboard: http:.*\n\(Something else listens at 127\.0\.0\.1:7980/);
   expect(stdout).toMatch(/kill -9.* is dead.*singleton runs at another.*reads all 200 sessions/s);
   expect(stdout).toMatch(/ioredis connects to (\w+).*kill -9.*to alice, and gets "hello from \1"/s);
+  expect(stdout).toMatch(/While the jobs run.*kill -9.*each of the 100 jobs once/s);
   expect(stdout).toMatch(/All went as it should\.\n$/);
 });
 

@@ -1,9 +1,12 @@
 // The demo's Redis client, which is ioredis as published. Only the demo loads this file.
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { thrownText } from "gossip/internal/peer.js";
 import { Redis } from "ioredis";
 import { CommandFailed } from "../common/command-failed.js";
 import type { DemoAgent } from "./demo-agent.js";
+
+const JOB_MS = 4;
 
 /** Connects ioredis to the Redis port of one demo process, runs `act`, and disconnects. */
 export async function withRedisClient<T>(
@@ -23,4 +26,14 @@ export async function withRedisClient<T>(
   } finally {
     client.disconnect();
   }
+}
+
+/** Works through a list of jobs, as a queue's worker does, and returns the jobs in the order in which they ran. */
+export async function runJobs(client: Redis, queue: string): Promise<string[]> {
+  const done: string[] = [];
+  for (let job = await client.lpop(queue); job !== null; job = await client.lpop(queue)) {
+    await sleep(JOB_MS);
+    done.push(job);
+  }
+  return done;
 }

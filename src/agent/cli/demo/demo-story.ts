@@ -14,6 +14,7 @@ import type { PrintEvent } from "./demo-output.js";
 const STEP_TIMEOUT_MS = 60_000;
 const POLL_PERIOD_MS = 20;
 const SESSIONS = 200;
+const JOBS = 100;
 
 /** The processes, output and pacing that the demo script uses. */
 export interface Stage {
@@ -86,7 +87,7 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
   });
 }
 
-/** Writes sessions and a Redis key, kills a process, and checks what survives. Returns the killed process's name. */
+/** Writes sessions, a Redis key and jobs, kills a process, and checks what survives. Returns the killed process's name. */
 async function playCrash(stage: Stage, round: number): Promise<string> {
   const { cast } = stage;
   const { scene, step } = narrator(stage, round);
@@ -99,14 +100,26 @@ async function playCrash(stage: Stage, round: number): Promise<string> {
   const victim = await withStepTimeout("the singleton runs", singletonHolder(cast));
   const { name, address } = victim;
   // Load the client only now, so that the other commands start without it.
-  const { withRedisClient } = await import("./demo-redis.js");
+  const { runJobs, withRedisClient } = await import("./demo-redis.js");
   const [key, greeting] = [`greeting:${round}`, `hello from ${name}`];
   await scene(`The Redis client ioredis connects to ${name}, and sends SET ${key} "${greeting}".`);
   await step("redis-write", `${name} has answered OK`, () =>
     withRedisClient(victim, (client) => client.set(key, greeting)),
   );
 
-  await scene(`${name} holds sessions, runs the singleton "billing", and is killed (kill -9).`);
+  const [queue, jobs] = [`jobs:${round}`, users.slice(0, JOBS).map((user) => `mail ${user}`)];
+  await scene(`It adds ${JOBS} jobs to a queue, for a worker at alice.`);
+  await step("jobs-added", "the jobs are kept at two processes", () =>
+    withRedisClient(victim, (client) => client.rpush(queue, ...jobs)),
+  );
+
+  await scene(
+    `While the jobs run, ${name} is killed (kill -9), with sessions and the singleton "billing".`,
+  );
+  await alice.call("serveRedis");
+  const working = withRedisClient(alice, (client) => runJobs(client, queue));
+  // A later step awaits the worker, and reports its failure.
+  working.catch(() => {});
   await step("crash", `the other four have noticed that ${name} is dead`, async () => {
     await victim.end("kill");
     await everyone((agent) => agent.call("seesStatus", address, "failed"));
@@ -124,6 +137,10 @@ async function playCrash(stage: Stage, round: number): Promise<string> {
       if (found !== greeting) throw wrong(`GET ${key} gave ${found}`);
     },
   );
+  await step("jobs", `the worker has run each of the ${JOBS} jobs once, in order`, async () => {
+    const done = await working;
+    if (done.join() !== jobs.join()) throw wrong(`the worker ran these jobs: ${done}`);
+  });
   return name;
 }
 
