@@ -6,6 +6,7 @@ import { basename, resolve } from "node:path";
 import { type BuildOptions, type Plugin, transform } from "esbuild";
 import { commonJsCopies, REQUIRE } from "./commonjs.js";
 import { type Bundle, bundle, INSTALLED, MANIFEST } from "./dist.js";
+import { LUA_ENGINE, luaEngineWithTicks } from "./lua-engine.js";
 
 const LIBRARY = resolve("src/index.ts");
 const LIBRARY_ENTRIES = Object.values(MANIFEST.exports)
@@ -23,9 +24,6 @@ const AGENT_ENTRIES = [
 
 /** The thread of `detector: "worker"`. */
 const WORKER = "peer/worker/worker-main";
-
-/** The agent reads this file at the first Redis script. Its package's JavaScript is not used. */
-const LUA_ENGINE = "node_modules/lua-redis-wasm/dist/redis_lua.wasm";
 
 const FOR_NODE: BuildOptions = {
   platform: "node",
@@ -93,7 +91,8 @@ export async function bundleCode(): Promise<Bundle> {
   ]);
   const parts = [library, ...others];
   const modules = parts.flatMap(({ files }) => files);
-  const lua = { path: "dist/redis/lua.wasm", contents: readFileSync(LUA_ENGINE) };
+  // The agent reads this file at the first Redis script.
+  const lua = { path: "dist/redis/lua.wasm", contents: await luaEngineWithTicks() };
   return {
     files: [...modules, ...(await commonJsCopies(modules)), lua],
     inputs: [...parts.flatMap(({ inputs }) => inputs), LUA_ENGINE],

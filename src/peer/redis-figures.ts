@@ -3,10 +3,10 @@
 export interface RedisFigures {
   /** The number of commands by name. */
   readonly commands: ReadonlyMap<string, number>;
-  /** The number of refusals by kind, such as `BLPOP` or `a value of over 1 MiB`. */
+  /** The number of refusals by kind, such as `PFADD` or `a value of over 32 MiB`. */
   readonly refusals: ReadonlyMap<string, number>;
   readonly openConnections: number;
   readonly acceptedConnections: number;
-  /** The kinds of refusal that occurred in the last hour. */
+  /** The kinds of refusal that occurred in the last five minutes. */
   recentRefusals(): string[];
 }

@@ -11,14 +11,17 @@ import { Channels } from "./cluster/channels.js";
 import { ClusterFigures } from "./cluster/cluster-figures.js";
 import { EventFollower } from "./cluster/event-follower.js";
 import { Figures } from "./cluster/figures.js";
+import { Monitors } from "./cluster/monitors.js";
 import { microsecondClock, WakeTimer } from "./cluster/primary-clocks.js";
 import { PrimaryLink } from "./cluster/primary-link.js";
+import { SLOW_LOG, SlowLog } from "./cluster/slow-log.js";
 import { bytesOf } from "./cluster/text-bytes.js";
+import { Traffic } from "./cluster/traffic.js";
 import type { Services } from "./commands/agent-command.js";
 import { answerClientQuestions } from "./commands/clients.js";
 import { COMMANDS, CONTAINERS } from "./commands/command-table.js";
+import { answerInfoQuestions } from "./commands/info.js";
 import { answerMessageQuestions } from "./commands/messages.js";
-import { answerServerQuestions } from "./commands/server.js";
 import { REDIS_STORE, SIGNAL, UNIT } from "./core/batch-format.js";
 import { totalsIn } from "./core/data/keyspace.js";
 import { expandedFlags } from "./core/notification-flags.js";
@@ -44,6 +47,10 @@ export interface ServiceOptions {
 export class AgentServices implements Services {
   readonly environment: Services["environment"];
   readonly figures: Figures;
+  readonly traffic = new Traffic();
+  readonly slowLog: SlowLog;
+  readonly monitors: Monitors;
+  readonly hasDisk: boolean;
   readonly link: PrimaryLink;
   readonly roster: AgentRoster;
   readonly clusterFigures: ClusterFigures;
@@ -68,26 +75,19 @@ export class AgentServices implements Services {
     this.#lastId = IDS_OF_AGENT * (environment.uniqueId() % 2 ** 22);
     this.figures = new Figures(peer.logger, environment);
     this.roster = new AgentRoster(peer, (addresses) => hub.leaveOut(addresses));
+    const nowMicros = microsecondClock(environment);
+    this.hasDisk = peer.runtime.setup.options.dataDir !== undefined;
+    this.monitors = new Monitors(this.roster, environment, nowMicros);
+    this.slowLog = new SlowLog(this.roster, (id) => {
+      const client = this.clients.get(id);
+      return client === undefined ? null : [client.output.address, client.name ?? ""];
+    });
     this.channels = new Channels(hub, onBuffered, () => {
       this.#wakeTimer.stop();
       this.follower.stop();
     });
     this.#wakeTimer = new WakeTimer(environment, () => this.link.ask(UNIT.unblock, [], true));
-    const host: PrimaryHost = {
-      random: environment.random,
-      scripts: new LuaRunner(options.enginePath, environment),
-      counts: this.figures.primary,
-      notificationFlags: expandedFlags(options.notifications ?? "") ?? "",
-      nowMicros: microsecondClock(environment),
-      sha256: (key) => createHash("sha256").update(key, "latin1").digest("base64url"),
-      audienceOf: (channel, isSharded) =>
-        this.channels.countOf(channel, isSharded ? "sharded" : "channels", true),
-      relay: (channel, text) => this.channels.relay(channel, text),
-      wakeAt: (atMs) => this.#wakeTimer.set(atMs),
-      onRefusal: (refusal) => this.figures.onRefusal(refusal),
-      onFault: (error) =>
-        peer.logger.error({ err: error }, "redis: a command met an internal error"),
-    };
+    const host = this.#primaryHostOf(peer, options, nowMicros);
     this.#store = AtomicStore.open(
       peer.runtime.usable.stores.table,
       REDIS_STORE,
@@ -115,7 +115,7 @@ export class AgentServices implements Services {
       onEntry: (entry) => this.channels.deliver(entry),
       onLost: () => this.channels.onLost(),
     });
-    for (const answer of [answerClientQuestions, answerMessageQuestions, answerServerQuestions])
+    for (const answer of [answerClientQuestions, answerMessageQuestions, answerInfoQuestions])
       answer(this);
     this.#upgrade = new Upgrade(peer, this.roster, new RedisKeys(this.link), options.store ?? {});
     peer.runtime.redis = this.figures;
@@ -130,6 +130,36 @@ export class AgentServices implements Services {
   newClientId(): number {
     this.#lastId += 1;
     return this.#lastId;
+  }
+
+  #primaryHostOf(peer: Peer, options: ServiceOptions, nowMicros: () => number): PrimaryHost {
+    const { environment } = peer;
+    return {
+      random: environment.random,
+      scripts: new LuaRunner(options.enginePath, environment),
+      counts: this.traffic,
+      notificationFlags: expandedFlags(options.notifications ?? "") ?? "",
+      nowMicros,
+      sha256: (key) => createHash("sha256").update(key, "latin1").digest("base64url"),
+      audienceOf: (channel, isSharded) =>
+        this.channels.countOf(channel, isSharded ? "sharded" : "channels", true),
+      relay: (channel, text) => this.channels.relay(channel, text),
+      wakeAt: (atMs) => this.#wakeTimer.set(atMs),
+      onScriptCall: (name, database, words) => {
+        this.traffic.onCommand(name, environment.now());
+        this.monitors.onCommand(name, database, "lua", words);
+      },
+      onRun: (name, words, micros, hasFailed, lane) => {
+        const counts = this.traffic.of(name);
+        counts.usec += micros;
+        if (hasFailed) counts.failed_calls += 1;
+        if (micros >= SLOW_LOG.micros)
+          void this.slowLog.add(nowMicros(), micros, words, Number.parseInt(lane, 10));
+      },
+      onRefusal: (refusal) => this.figures.onRefusal(refusal),
+      onFault: (error) =>
+        peer.logger.error({ err: error }, "redis: a command met an internal error"),
+    };
   }
 
   #onSignal(text: string): void {

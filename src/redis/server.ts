@@ -106,6 +106,7 @@ export class RedisServer implements ConnectionHost {
     this.#services.figures.warnOnce(
       "closed the connection with the largest buffers, because all together passed 128 MiB: look for a client that does not read its replies or messages",
     );
+    this.#services.traffic.evictedClients += 1;
     largest.destroy();
   }
 
@@ -118,6 +119,7 @@ export class RedisServer implements ConnectionHost {
     const { figures } = this.#services;
     if (this.#connections.size >= LIMITS.connections) {
       figures.warnOnce(`refused a connection, because ${LIMITS.connections} are open`);
+      this.#services.traffic.rejectedConnections += 1;
       socket
         .on("error", () => {})
         .end("-ERR max number of clients reached\r\n", () => socket.destroy());

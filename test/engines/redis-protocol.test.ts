@@ -6,24 +6,32 @@ import { startBroker } from "../../bench/messages/brokers.js";
 import { COMMANDS } from "../../src/redis/commands/command-table.js";
 import { connectTo, startRedisServers } from "../support/redis/servers.js";
 import { seededRandom } from "../support/seeded-random.js";
+import { ChangingAgents } from "./support/changing-agents.js";
 import { CommandMaker } from "./support/redis-commands.js";
 
 const COUNT = Number(process.env["REDIS_COMMANDS"] ?? 15_000);
 const SEED = Number(process.env["REDIS_SEED"] ?? 1);
+/** The agents go through an incident after each such number of commands. */
+const INCIDENT_COMMANDS = Math.min(10_000, COUNT / 5);
 /** The commands that the random test need not cover. Later tests compare them, or their replies describe the server. */
 const NOT_RANDOM =
-  /subscribe|^(info|auth|command.*|client.(id|info|list|kill|unblock)|config.*|role|wait|quit|reset)$/;
+  /subscribe|^(info|auth|command.*|client.(id|info|list|kill|unblock)|config.*|slowlog.*|latency.*|function.*|monitor|role|wait|quit|reset)$/;
 
-async function startBoth(protocol) {
+async function startRedis() {
   const { server, address } = await startBroker("redis");
   onTestFinished(() => server[Symbol.asyncDispose]());
-  const ours = await startRedisServers(2);
-  const connect = async () => {
-    const pair = [await ours.connect(), await connectTo(address)];
-    for (const client of pair) await client.call("HELLO", protocol);
-    return pair;
-  };
-  return { connect, figures: ours.peers[0].runtime.redis };
+  return address;
+}
+
+async function connectBoth(ours, address, protocol) {
+  const pair = [await ours.connect(), await connectTo(address)];
+  for (const client of pair) await client.call("HELLO", protocol);
+  return pair;
+}
+
+async function startBoth(protocol) {
+  const [address, ours] = [await startRedis(), await startRedisServers(2)];
+  return { connect: () => connectBoth(ours, address, protocol) };
 }
 
 function mapLeaves(reply, change) {
@@ -96,23 +104,31 @@ async function expectSame(pair, commands, context = "") {
 }
 
 test.each([2, 3])(
-  "random commands, transactions and scripts get the replies of Redis in RESP%i",
+  "random commands, transactions and scripts get the replies of Redis in RESP%i, through failovers and restarts",
   async (protocol) => {
-    const { connect, figures } = await startBoth(protocol);
-    const pair = await connect();
+    const [address, agents] = [await startRedis(), await ChangingAgents.start()];
+    let pair = await connectBoth(agents, address, protocol);
     const maker = new CommandMaker(seededRandom(10 * SEED + protocol));
-    for (let count = 0; count < COUNT; ) {
+    for (let [count, incidentAt] = [0, INCIDENT_COMMANDS]; count < COUNT; ) {
+      if (count > incidentAt) {
+        for (const client of pair) client.socket.destroy();
+        await agents.nextIncident();
+        pair = await connectBoth(agents, address, protocol);
+        incidentAt += INCIDENT_COMMANDS;
+      }
       const commands = maker.step();
       await expectSame(pair, commands, `seed ${SEED}, after ${count} commands`);
       count += commands.length;
     }
     // The random steps flush rarely, so that the keys can grow.
     await expectSame(pair, [["FLUSHALL"], ["DBSIZE"]], "at the end");
-    expect([...figures.refusals.keys()]).toEqual(["NOSUCH"]);
-    const unused = [...COMMANDS.keys()].filter((name) => !figures.commands.has(name));
+    const namesOf = (table) => new Set(agents.figures.flatMap((each) => [...each[table].keys()]));
+    expect([...namesOf("refusals")]).toEqual(["NOSUCH"]);
+    const used = namesOf("commands");
+    const unused = [...COMMANDS.keys()].filter((name) => !used.has(name));
     expect(unused.filter((name) => !NOT_RANDOM.test(name))).toEqual([]);
   },
-  180_000 + 2 * COUNT,
+  180_000 + 5 * COUNT,
 );
 
 const LUA = String.raw`
@@ -244,4 +260,12 @@ test("COMMAND gives each command's arity and the positions of its keys", async (
     }),
   );
   expect(ours).toEqual(theirs);
+});
+
+test("INFO has every section and field of Redis", async () => {
+  const pair = await (await startBoth(2)).connect();
+  const [ours, theirs] = await Promise.all(
+    pair.map(async (client) => (await client.call("INFO")).match(/# \w+|^\w+(?=:)/gm)),
+  );
+  expect(theirs.filter((name) => !ours.includes(name))).toEqual([]);
 });

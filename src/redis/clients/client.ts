@@ -63,7 +63,10 @@ export class Client {
     this.activeAtMs = this.createdAtMs;
     this.isAuthenticated = services.password === undefined;
     this.queue = new CommandQueue(services, this.id, {
-      onReply: (text) => output.write(text),
+      onReply: (text) => {
+        if (text[0] === "-") services.traffic.onError(text);
+        output.write(text);
+      },
       onProgress: () => this.#onProgress(),
       isCongested: () => output.isCongested,
       onBlocked: () => services.follower.keepAlive(),
@@ -145,6 +148,7 @@ export class Client {
   async reset(): Promise<void> {
     this.watches = "";
     this.transaction = undefined;
+    this.services.monitors.remove(this.output);
     await this.#subscriptions?.close();
     this.name = undefined;
     this.protocol = 2;
@@ -195,7 +199,7 @@ export class Client {
   }
 
   #commandOf(words: Words): CommandOf<Client> | PrimaryCommand {
-    const { commands, containers } = this.services;
+    const { commands, containers, figures, traffic, monitors } = this.services;
     const name = nameOf(words, containers);
     const command = commands.get(name) ?? failUnknown(words, name, containers);
     this.lastCommand = command.name;
@@ -206,7 +210,9 @@ export class Client {
       fail(
         `Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
       );
-    this.services.figures.onCommand(command.name);
+    figures.onCommand(command.name);
+    traffic.onCommand(command.name, this.activeAtMs);
+    monitors.onCommand(command.name, this.database, this.output.address, words);
     return command;
   }
 
@@ -214,7 +220,11 @@ export class Client {
     const { transaction } = this;
     if (transaction !== undefined && !NEVER_QUEUED.has(command.name)) {
       // They would change the format of the replies within EXEC's reply.
-      if (command.name === "hello" || (!("access" in command) && SUBSCRIBING.test(command.name)))
+      if (
+        command.name === "hello" ||
+        command.name === "monitor" ||
+        (!("access" in command) && SUBSCRIBING.test(command.name))
+      )
         throw new Refusal(`${command.name.toUpperCase()} in a transaction`, "send it before MULTI");
       transaction.add(command, words);
       return this.queue.addReply("+QUEUED\r\n");
@@ -231,6 +241,7 @@ export class Client {
 
   /** Answers a request that could not even be queued. As in Redis, that makes a transaction fail. */
   #reject(error: ErrorReply): void {
+    if (this.lastCommand !== "NULL") this.services.traffic.of(this.lastCommand).rejected_calls += 1;
     if (this.transaction !== undefined) this.transaction.isAborted = true;
     if (this.lastCommand !== "exec") return this.reply(error);
     this.transaction = undefined;

@@ -48,7 +48,7 @@ export class CommandQueue implements Lane {
   #sentCount = 0;
   #waitCount = 0;
   /** Set while the first command is blocked, also during its retries. */
-  #wait: { cancelTimer(): void; end: Reply | undefined } | undefined;
+  #wait: { cancelTimer: (() => void) | undefined; end: Reply | undefined } | undefined;
   #isWoken = false;
   #isPaused = false;
 
@@ -68,6 +68,10 @@ export class CommandQueue implements Lane {
 
   get isBlocked(): boolean {
     return this.#wait !== undefined;
+  }
+
+  get hasTimeout(): boolean {
+    return this.#wait?.cancelTimer !== undefined;
   }
 
   get isWrite(): boolean {
@@ -199,7 +203,7 @@ export class CommandQueue implements Lane {
     const { environment, blocked } = this.#services;
     const cancelTimer =
       timeoutMs === 0 || timeoutMs > MAX_TIMER_MS
-        ? () => {}
+        ? undefined
         : environment.setTimer(() => this.unblock(), timeoutMs);
     this.#wait = { cancelTimer, end: undefined };
     blocked.add(this);
@@ -207,7 +211,7 @@ export class CommandQueue implements Lane {
   }
 
   #endWait(): void {
-    this.#wait?.cancelTimer();
+    this.#wait?.cancelTimer?.();
     this.#wait = undefined;
     this.#waitCount += 1;
     this.#services.blocked.delete(this);

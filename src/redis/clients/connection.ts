@@ -53,6 +53,8 @@ export class Connection implements ClientOutput {
       if (!this.#takesInput || this.#stage === "closing" || this.#stage === "ended") return;
       this.#parser.push(chunk);
       this.#client.activeAtMs = services.environment.now();
+      services.traffic.reads += 1;
+      services.traffic.input.add(chunk.length, this.#client.activeAtMs);
       this.#advance();
     });
     const drain = (): void => this.drain();
@@ -125,6 +127,7 @@ export class Connection implements ClientOutput {
     const { length } = frame.bytes;
     const release = frame.hold();
     this.#sharedBytes += length;
+    this.#onWritten(length);
     this.#socket.write(frame.bytes, () => {
       this.#sharedBytes -= length;
       release();
@@ -146,8 +149,15 @@ export class Connection implements ClientOutput {
     const socket = this.#socket;
     const chunk = socket.writableLength > 0 ? Buffer.from(this.#output, "latin1") : this.#output;
     if (socket.writable) socket.write(chunk, "latin1");
+    this.#onWritten(chunk.length);
     this.#output = "";
     this.#countBytes();
+  }
+
+  #onWritten(bytes: number): void {
+    const { traffic, environment } = this.#client.services;
+    traffic.writes += 1;
+    traffic.output.add(bytes, environment.now());
   }
 
   #advance(): void {

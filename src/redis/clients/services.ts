@@ -6,6 +6,9 @@ import type { Channels, SharedFrame } from "../cluster/channels.js";
 import type { ClusterFigures } from "../cluster/cluster-figures.js";
 import type { EventFollower } from "../cluster/event-follower.js";
 import type { Figures } from "../cluster/figures.js";
+import type { Monitors } from "../cluster/monitors.js";
+import type { SlowLog } from "../cluster/slow-log.js";
+import type { Traffic } from "../cluster/traffic.js";
 import type { PrimaryCommand } from "../core/commands/command-table.js";
 import type { Reply } from "../core/replies.js";
 import type { QueueServices } from "./command-queue.js";
@@ -16,6 +19,11 @@ export type Words = readonly string[];
 export interface SharedServices<Client> extends QueueServices {
   readonly environment: Environment;
   readonly figures: Figures;
+  readonly traffic: Traffic;
+  readonly slowLog: SlowLog;
+  readonly monitors: Monitors;
+  /** Whether the agent keeps the keys on a disk too. */
+  readonly hasDisk: boolean;
   readonly clusterFigures: ClusterFigures;
   readonly channels: Channels;
   readonly follower: EventFollower;

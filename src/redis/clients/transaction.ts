@@ -3,7 +3,7 @@
 import { PRIMARY_COMMANDS, type PrimaryCommand } from "../core/commands/command-table.js";
 import { LIMITS } from "../core/limits.js";
 import { databaseOf } from "../core/numbers.js";
-import { pack } from "../core/packing.js";
+import { detached, pack } from "../core/packing.js";
 import { caught, Refusal, type Reply } from "../core/replies.js";
 import type { CommandOf, Words } from "./services.js";
 
@@ -20,7 +20,7 @@ export class Transaction<Client> {
   database: number | undefined;
 
   add(given: CommandOf<Client> | PrimaryCommand, words: Words): void {
-    const packed = pack(words);
+    const packed = detached(pack(words));
     this.bytes += packed.length;
     if (this.bytes > LIMITS.commandBytes) {
       this.commands.length = 0;

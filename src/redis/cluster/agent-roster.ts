@@ -1,12 +1,15 @@
 // The agents that serve Redis's protocol, and the questions with which one of them covers all, as for CLIENT LIST.
 
+import { createHash } from "node:crypto";
 import { AdapterHost, type RegistryTable } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 
 const TABLE = "redis-agents";
 const REQUEST = "gossip/redis";
-/** An agent that takes longer is left out, so that a paused agent delays no client for long. */
-const TIMEOUT_MS = 500;
+/** An agent that takes longer is left out. A paused one is usually declared failed within this time. */
+const TIMEOUT_MS = 4_000;
+/** The timeout for INFO, which clients send when they connect. */
+export const QUICK_TIMEOUT_MS = 500;
 
 /** A question's task and its answer are JSON. */
 export interface Question<Task, Answer> {
@@ -16,12 +19,17 @@ export interface Question<Task, Answer> {
 }
 
 export class AgentRoster {
+  /** Differs for each start of an agent. It has the form of Redis's `run_id`. */
+  readonly runId: string;
   readonly #peer: Peer;
   readonly #table: RegistryTable;
   readonly #handlers = new Map<string, (task: never) => unknown>();
 
   /** `onChange` gets the addresses of all agents, now and after each change. */
   constructor(peer: Peer, onChange: (addresses: readonly string[]) => void) {
+    this.runId = createHash("sha1")
+      .update(`${peer.address} ${peer.environment.uniqueId()}`)
+      .digest("hex");
     this.#peer = peer;
     this.#table = new AdapterHost(peer).registryTable(TABLE);
     this.#table.set(TABLE, new Uint8Array());
@@ -42,14 +50,16 @@ export class AgentRoster {
   }
 
   /** Returns the answers of all agents that answer in time. This agent's comes first. */
-  async ask<Task, Answer>({ name }: Question<Task, Answer>, task: Task): Promise<Answer[]> {
+  async ask<Task, Answer>(
+    { name }: Question<Task, Answer>,
+    task: Task,
+    timeoutMs = TIMEOUT_MS,
+  ): Promise<Answer[]> {
     const peer = this.#peer;
     const own = this.#handlers.get(name)?.(task as never);
     const requests = this.addresses
       .filter((address) => address !== peer.address)
-      .map((address) =>
-        peer.request(address, REQUEST, encoded([name, task]), { timeoutMs: TIMEOUT_MS }),
-      );
+      .map((address) => peer.request(address, REQUEST, encoded([name, task]), { timeoutMs }));
     const results = await Promise.allSettled(requests);
     const others = results.flatMap((each) =>
       each.status === "fulfilled" ? [parsed(each.value as Uint8Array)] : [],

@@ -1,20 +1,30 @@
 // Collects the figures of the keyspace and of all agents, so that INFO describes the cluster as one server.
 
+import { setLatest } from "../../base/core/collections/latest-entries.js";
 import type { Environment } from "../../transport/host/environment.js";
 import { type KeyspaceFigures, UNIT } from "../core/batch-format.js";
-import type { AgentRoster, Question } from "./agent-roster.js";
+import { type AgentRoster, QUICK_TIMEOUT_MS, type Question } from "./agent-roster.js";
 import type { PrimaryLink } from "./primary-link.js";
+import type { Counts } from "./traffic.js";
 
 /** Clients send INFO when they connect. While no primary answers, they get the last known figures after this time. */
 const PRIMARY_WAIT_MS = 1_000;
 
-/** One agent's figures. Each is summed over all agents. */
+/** Beyond this many agents, the totals of the one that was heard least recently are forgotten. */
+const MAX_AGENTS = 1_000;
+
 export interface AgentFigures {
-  readonly counts: Readonly<Record<string, number>>;
-  readonly commands: Readonly<Record<string, number>>;
+  /** Differs for each start of an agent. */
+  readonly runId: string;
+  readonly totals: Counts;
+  /** Current values, which are summed over the agents. */
+  readonly shares: Counts;
+  /** Current values, of which the highest counts. */
+  readonly peaks: Counts;
 }
 
-export interface AllFigures extends AgentFigures {
+export interface AllFigures {
+  readonly counts: Counts;
   readonly keyspace: KeyspaceFigures;
 }
 
@@ -26,12 +36,16 @@ export class ClusterFigures {
   readonly #link: PrimaryLink;
   readonly #roster: AgentRoster;
   readonly #environment: Environment;
+  readonly #totals: Record<string, number> = {};
+  readonly #totalsOf = new Map<string, Record<string, number>>();
   #known: KeyspaceFigures = {
     databases: [],
     usedBytes: 0,
     maxBytes: 0,
     whenFull: "refuse",
     backupCount: 0,
+    scriptCount: 0,
+    scriptBytes: 0,
   };
 
   constructor(link: PrimaryLink, roster: AgentRoster, environment: Environment) {
@@ -57,19 +71,27 @@ export class ClusterFigures {
         )
         .finally(cancel);
     });
-    const agents = await this.#roster.ask(FIGURES, null);
+    const agents = await this.#roster.ask(FIGURES, null, QUICK_TIMEOUT_MS);
     await refreshed;
-    return {
-      keyspace: this.#known,
-      counts: sumOf(agents.map(({ counts }) => counts)),
-      commands: sumOf(agents.map(({ commands }) => commands)),
-    };
+    for (const agent of agents) this.#addGrowthOf(agent);
+    const counts = { ...this.#totals };
+    for (const { shares, peaks } of agents) {
+      for (const [name, count] of Object.entries(shares))
+        counts[name] = (counts[name] ?? 0) + count;
+      for (const [name, count] of Object.entries(peaks))
+        counts[name] = Math.max(counts[name] ?? 0, count);
+    }
+    return { keyspace: this.#known, counts };
   }
-}
 
-function sumOf(tables: readonly Readonly<Record<string, number>>[]): Record<string, number> {
-  const sums = new Map<string, number>();
-  for (const [name, count] of tables.flatMap((table) => Object.entries(table)))
-    sums.set(name, (sums.get(name) ?? 0) + count);
-  return Object.fromEntries(sums);
+  /** A total must not fall when an agent ends or is late, because Prometheus would take that for a restart from 0. */
+  #addGrowthOf({ runId, totals }: AgentFigures): void {
+    const known = this.#totalsOf.get(runId) ?? {};
+    for (const [name, count] of Object.entries(totals)) {
+      const growth = Math.max(0, count - (known[name] ?? 0));
+      known[name] = (known[name] ?? 0) + growth;
+      this.#totals[name] = (this.#totals[name] ?? 0) + growth;
+    }
+    setLatest(this.#totalsOf, runId, known, MAX_AGENTS);
+  }
 }

@@ -3,17 +3,16 @@
 import { type Logger, warnOnce } from "../../base/logger.js";
 import type { Clock } from "../../base/time/clock.js";
 import type { RedisFigures } from "../../peer/redis-figures.js";
-import type { PrimaryCounts } from "../core/primary/primary-host.js";
 import type { Refusal } from "../core/replies.js";
 
 /** Clients choose the names of unknown commands, so the kinds of refusal need a bound. */
 const MAX_KINDS = 100;
-const RECENT_MS = 3_600_000;
+/** `gossip check` fails for this long after a refusal. */
+const RECENT_MS = 300_000;
 
 export class Figures implements RedisFigures {
   readonly commands = new Map<string, number>();
   readonly refusals = new Map<string, number>();
-  readonly primary: PrimaryCounts = { hits: 0, misses: 0, expiredKeys: 0, evictedKeys: 0 };
   readonly startedAtMs: number;
   openConnections = 0;
   acceptedConnections = 0;

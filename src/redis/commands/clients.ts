@@ -57,7 +57,8 @@ function lineOf(client: Client): string {
   const secondsSince = (atMs: number): number =>
     Math.floor((client.services.environment.now() - atMs) / 1_000);
   const names = isSubscribed ? client.subscriptions.names : undefined;
-  const flags = `${isSubscribed ? "P" : ""}${transaction ? "x" : ""}${queue.isBlocked ? "b" : ""}`;
+  const isMonitor = client.services.monitors.has(output);
+  const flags = `${isMonitor ? "O" : ""}${isSubscribed ? "P" : ""}${transaction ? "x" : ""}${queue.isBlocked ? "b" : ""}`;
   const fields = {
     id: client.id,
     addr: output.address,

@@ -44,8 +44,12 @@ function unsubscribing(kind: Kind): Command {
   });
 }
 
-async function namesOf({ roster, channels }: Services, kind: Kind): Promise<string[]> {
-  const ofAgents = await roster.ask(NAMES, kind);
+export async function namesOf(
+  { roster, channels }: Services,
+  kind: Kind,
+  timeoutMs?: number,
+): Promise<string[]> {
+  const ofAgents = await roster.ask(NAMES, kind, timeoutMs);
   return [...new Set([...ofAgents.flat(), ...channels.announcedNamesOf(kind)])];
 }
 

@@ -1,120 +1,19 @@
-// INFO, CONFIG and ROLE, which describe the cluster as one server.
+// The commands that configure and watch the cluster as one server.
 
-import { totalmem } from "node:os";
-import { VERSION } from "../../gen/version.js";
 import type { Client } from "../clients/client.js";
 import type { Words } from "../clients/services.js";
-import { type AllFigures, FIGURES } from "../cluster/cluster-figures.js";
+import { SLOW_LOG } from "../cluster/slow-log.js";
 import { UNIT } from "../core/batch-format.js";
 import { patternTest } from "../core/commands/collections.js";
 import { DATABASE_COUNT } from "../core/data/stored-format.js";
 import { LIMITS } from "../core/limits.js";
 import { expandedFlags, shownFlags } from "../core/notification-flags.js";
+import { indexOf } from "../core/numbers.js";
 import { fail, failArity, flatten, OK, pairsOf, Refusal, type Reply } from "../core/replies.js";
-import { type AgentCommands, atOnce, inTurn, type Services } from "./agent-command.js";
-import { REDIS_VERSION } from "./connection.js";
+import { type AgentCommands, atOnce, inTurn } from "./agent-command.js";
+import { info, POLICIES } from "./info.js";
 
 const NOTIFICATIONS = "notify-keyspace-events";
-const POLICIES: Readonly<Record<string, string>> = {
-  refuse: "noeviction",
-  evict: "allkeys-lru",
-  "evict-expiring": "volatile-lru",
-};
-
-type Section = Readonly<Record<string, string | number | undefined>>;
-
-export function answerServerQuestions({ roster, figures, clients, blocked }: Services): void {
-  roster.handle(FIGURES, () => ({
-    counts: {
-      ...figures.primary,
-      clients: clients.size,
-      blocked: blocked.size,
-      connections: figures.acceptedConnections,
-    },
-    commands: Object.fromEntries(figures.commands),
-  }));
-}
-
-/** Prints a size as Redis does. */
-function humanOf(bytes: number): string {
-  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return power === 0 ? `${bytes}B` : `${(bytes / 1_024 ** power).toFixed(2)}${" KMGT"[power]}`;
-}
-
-function sizesOf(sizes: Readonly<Record<string, number>>): Section {
-  const fields = Object.entries(sizes).flatMap(([name, bytes]) => [
-    [name, bytes],
-    [`${name}_human`, humanOf(bytes)],
-  ]);
-  return Object.fromEntries(fields);
-}
-
-function sectionsOf({ services, output }: Client, all: AllFigures): Record<string, Section> {
-  const { counts, commands, keyspace } = all;
-  const seconds = Math.floor((services.environment.now() - services.figures.startedAtMs) / 1_000);
-  const databases = [...keyspace.databases.entries()].filter(([, { keys }]) => keys > 0);
-  return {
-    Server: {
-      redis_version: REDIS_VERSION,
-      redis_mode: "standalone",
-      gossip_version: VERSION,
-      os: `${process.platform} ${process.arch}`,
-      process_id: process.pid,
-      tcp_port: output.localAddress.split(":").at(-1),
-      uptime_in_seconds: seconds,
-      uptime_in_days: Math.floor(seconds / 86_400),
-    },
-    Clients: {
-      connected_clients: counts["clients"],
-      maxclients: LIMITS.connections,
-      blocked_clients: counts["blocked"],
-    },
-    Memory: {
-      ...sizesOf({
-        used_memory: keyspace.usedBytes,
-        used_memory_peak: services.clusterFigures.peakBytes,
-        total_system_memory: totalmem(),
-        maxmemory: keyspace.maxBytes,
-      }),
-      maxmemory_policy: POLICIES[keyspace.whenFull],
-      mem_fragmentation_ratio: "1.00",
-    },
-    Persistence: { loading: 0 },
-    Stats: {
-      total_connections_received: counts["connections"],
-      total_commands_processed: Object.values(commands).reduce((sum, count) => sum + count, 0),
-      expired_keys: counts["expiredKeys"],
-      evicted_keys: counts["evictedKeys"],
-      keyspace_hits: counts["hits"],
-      keyspace_misses: counts["misses"],
-    },
-    Replication: { role: "master", connected_slaves: keyspace.backupCount },
-    Commandstats: Object.fromEntries(
-      Object.entries(commands).map(([name, count]) => [`cmdstat_${name}`, `calls=${count}`]),
-    ),
-    Cluster: { cluster_enabled: 0 },
-    Keyspace: Object.fromEntries(
-      databases.map(([index, { keys, expiring }]) => [
-        `db${index}`,
-        `keys=${keys},expires=${expiring},avg_ttl=0`,
-      ]),
-    ),
-  };
-}
-
-async function info(client: Client, names: Words): Promise<Reply> {
-  const wanted = new Set(names.map((name) => name.toLowerCase()));
-  const isWanted = (title: string): boolean =>
-    [title.toLowerCase(), "all", "everything"].some((name) => wanted.has(name)) ||
-    (title !== "Commandstats" && (wanted.size === 0 || wanted.has("default")));
-  const texts = Object.entries(sectionsOf(client, await client.services.clusterFigures.ofAll()))
-    .filter(([title]) => isWanted(title))
-    .map(([title, fields]) => {
-      const lines = Object.entries(fields).map(([name, value]) => `${name}:${value}\r\n`);
-      return `# ${title}\r\n${lines.join("")}`;
-    });
-  return { type: "verbatim", text: texts.join("\r\n") };
-}
 
 async function configGet({ services }: Client, patterns: Words): Promise<Reply> {
   const [keyspace, flags] = await Promise.all([
@@ -122,12 +21,19 @@ async function configGet({ services }: Client, patterns: Words): Promise<Reply> 
     services.link.ask(UNIT.notifications, []),
   ]);
   const settings = {
+    appendonly: services.hasDisk ? "yes" : "no",
     databases: DATABASE_COUNT,
+    "latency-monitor-threshold": 0,
+    "latency-tracking": "no",
+    "lua-time-limit": LIMITS.scriptMs,
     maxclients: LIMITS.connections,
     maxmemory: keyspace.maxBytes,
     "maxmemory-policy": POLICIES[keyspace.whenFull],
     [NOTIFICATIONS]: shownFlags(flags),
     "proto-max-bulk-len": LIMITS.valueBytes,
+    save: "",
+    "slowlog-log-slower-than": SLOW_LOG.micros,
+    "slowlog-max-len": SLOW_LOG.entries,
     timeout: 0,
   };
   const tests = patterns.map((pattern) => patternTest(pattern.toLowerCase()));
@@ -153,9 +59,32 @@ async function configSet({ services }: Client, args: Words): Promise<Reply> {
   return OK;
 }
 
+async function slowCommands({ services }: Client, [given = "10"]: Words): Promise<Reply> {
+  const problem = "count should be greater than or equal to -1";
+  const count = indexOf(given, problem);
+  if (count < -1) fail(problem);
+  const entries = (await services.slowLog.entries()).slice(0, count < 0 ? undefined : count);
+  return entries.map(({ atMicros, micros, words, client }) => [
+    atMicros,
+    Math.floor(atMicros / 1e6),
+    micros,
+    words,
+    ...client,
+  ]);
+}
+
 export const SERVER_COMMANDS: AgentCommands = {
   info: inTurn(-1, info),
   "config|get": inTurn(-3, configGet),
   "config|set": inTurn(-4, configSet),
   role: atOnce(1, () => ["master", 0, []]),
+  "slowlog|get": inTurn(-2, slowCommands),
+  "slowlog|len": inTurn(2, async ({ services }) => (await services.slowLog.entries()).length),
+  "slowlog|reset": inTurn(2, ({ services }) => services.slowLog.reset().then(() => OK)),
+  monitor: inTurn(1, ({ services, output }) => services.monitors.add(output).then(() => OK)),
+  // Exporters and test tools send these unasked. Each gets Redis's answer for a feature that is off or unused.
+  "latency|latest": atOnce(2, () => []),
+  "latency|histogram": atOnce(-2, () => ({ type: "map", items: [] })),
+  "function|list": atOnce(-2, () => []),
+  "function|flush": atOnce(-2, () => OK),
 };

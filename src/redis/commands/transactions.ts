@@ -9,6 +9,9 @@ import { pack } from "../core/packing.js";
 import { ErrorReply, encodeReply, fail, NOTHING, OK, type Reply } from "../core/replies.js";
 import { type AgentCommands, atOnce } from "./agent-command.js";
 
+/** No key is ever in this state, so that a pipelined EXEC does not run unguarded after a WATCH that has failed. */
+const FAILED_WATCH = pack(["0", "", "failed"]);
+
 function exec(client: Client): Reply {
   const { transaction, watches } = client;
   if (transaction === undefined) fail("EXEC without MULTI");
@@ -54,9 +57,9 @@ function finishing(client: Client, database: number): (reply: string) => string 
 function watch(client: Client, keys: Words): Reply {
   if (client.transaction !== undefined) fail("WATCH inside MULTI is not allowed");
   client.send(UNIT.watch, keys, false, (reply) => {
-    if (reply[0] !== "+") return reply;
-    client.watches += reply.slice(1);
-    return "+OK\r\n";
+    const isWatched = reply[0] === "+";
+    client.watches += isWatched ? reply.slice(1) : FAILED_WATCH;
+    return isWatched ? "+OK\r\n" : reply;
   });
   return NOTHING;
 }

@@ -53,11 +53,18 @@ export const SIGNAL = {
 export const EVENT = { message: "m", sharded: "s" } as const;
 
 export interface KeyspaceFigures {
-  readonly databases: readonly { readonly keys: number; readonly expiring: number }[];
+  readonly databases: readonly {
+    readonly keys: number;
+    readonly expiring: number;
+    /** As in Redis, it is estimated from a sample. */
+    readonly averageTtlMs: number;
+  }[];
   readonly usedBytes: number;
   readonly maxBytes: number;
   readonly whenFull: string;
   readonly backupCount: number;
+  readonly scriptCount: number;
+  readonly scriptBytes: number;
 }
 
 export interface Unit {

@@ -23,6 +23,8 @@ export const LIMITS = {
   randomItems: 1_000_000,
   /** A script blocks the primary, so its time must stay well below the time after which a member is suspected. */
   scriptMs: 250,
+  /** A script that keeps calling commands pauses between them. It may take this long, while all other clients wait. */
+  pausingScriptMs: 4_000,
   /** The total length of the remembered scripts. */
   scriptBytes: 16 * MIB,
 } as const;

@@ -36,9 +36,9 @@ export function unpackOne(packed: string, at: number): string {
   return packed.slice(at + (packed.charCodeAt(at) < LONG ? 1 : 5), endOfPacked(packed, at));
 }
 
-export function unpack(packed: string, start = 0): string[] {
+export function unpack(packed: string, start = 0, maxCount = Infinity): string[] {
   const texts: string[] = [];
-  for (let at = start; at < packed.length; at = endOfPacked(packed, at))
+  for (let at = start; at < packed.length && texts.length < maxCount; at = endOfPacked(packed, at))
     texts.push(unpackOne(packed, at));
   return texts;
 }

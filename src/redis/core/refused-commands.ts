@@ -8,14 +8,14 @@ const SEE_GUIDE = "docs/guides/redis-protocol.md lists the commands";
 const ADVICE: readonly [RegExp, string][] = [
   [/^pf(add|count|merge|debug|selftest)$/, "there are no HyperLogLogs, so use a set"],
   [/^geo(add|dist|hash|pos|radius|search)/, "keep positions in a database"],
-  [/^(fcall(_ro)?|function)$/, "use EVAL"],
+  [/^(fcall(_ro)?|function(\|.*)?)$/, "use EVAL"],
   [/^(cluster|sentinel|readonly|readwrite|asking)$/, "connect as to a single Redis server"],
   [/^(dump|restore|migrate|p?sync|(bg)?save|bgrewriteaof)$/, "use gossip store export and import"],
   [/^(replicaof|slaveof|replconf|failover)$/, "the agents replicate the keys themselves"],
   [/^acl$/, "there is one password"],
   [/^client\|(tracking|caching|getredir)/, "there is no client-side caching"],
   [
-    /^(debug|shutdown|module|latency|lolwut|lastsave|memory\|.*|object\|(freq|idletime))$/,
+    /^(debug|shutdown|module|latency\|.*|lolwut|lastsave|memory\|.*|object\|(freq|idletime))$/,
     SEE_GUIDE,
   ],
 ];

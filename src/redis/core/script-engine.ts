@@ -1,6 +1,6 @@
 // What the primary needs to run Lua scripts.
 
-import type { ErrorReply, Protocol, Refusal, Reply } from "./replies.js";
+import type { ErrorReply, Protocol, Reply } from "./replies.js";
 
 export interface Script {
   /** The SHA-1 of the source, in hexadecimal. */
@@ -11,29 +11,36 @@ export interface Script {
 /** Answers a script's command. `protocol` is the one that the script has chosen with `redis.setresp`. */
 export type OnCall = (words: string[], protocol: Protocol) => Reply;
 
+export interface ScriptCall {
+  readonly script: Script;
+  readonly keyCount: number;
+  /** The keys, and then the arguments. */
+  readonly words: readonly string[];
+  readonly onCall: OnCall;
+  /** Whether the script should pause now. Only a script that has needed pauses gets it, because they are slower. */
+  readonly wantsPause: (() => boolean) | undefined;
+}
+
 export interface ScriptEngine {
   shaOf(source: string): string;
   /** Returns the script's syntax error, if it has one. */
   compile(script: Script): ErrorReply | undefined;
-  /** `words` are the keys and then the arguments. If this throws, the script was stopped at an unknown point. */
-  run(script: Script, keyCount: number, words: readonly string[], onCall: OnCall): Reply;
   /**
-   * Runs a task under the time limit for scripts.
+   * If this throws, the script was stopped halfway.
    *
-   * @throws ScriptStopped
+   * @throws Refusal, NeedsPauses
    */
-  within(task: () => void): void;
-  /** Returns the refusal of the script that was stopped last, and refuses it for a while without running it. */
-  stopped(): Refusal;
+  run(call: ScriptCall): Reply | Paused;
 }
 
-/** The time limit has stopped a task, at an unknown point. */
-export class ScriptStopped extends Error {
-  /** False if the process got too little CPU time, as in a pause, so that the task should get another try. */
-  readonly isToBlame: boolean;
+/** The result of a script that has paused, so that the agent can answer its members. */
+export class Paused {
+  readonly resume: () => Reply | Paused;
 
-  constructor(isToBlame: boolean, options: ErrorOptions) {
-    super("a script was stopped", options);
-    this.isToBlame = isToBlame;
+  constructor(resume: () => Reply | Paused) {
+    this.resume = resume;
   }
 }
+
+/** A script has run too long for one turn. It calls commands, so it should run again with pauses between them. */
+export class NeedsPauses extends Error {}

@@ -41,6 +41,8 @@ const HEAD_BYTES = 5;
 const SHORT_TEXT = 40;
 /** The position of the field `readonly` in the C structure of a table. */
 const READ_ONLY_OFFSET = 8;
+/** The positions of `nCcalls` and `baseCcalls` in the C structure of a coroutine. It can yield only if they are equal. */
+const C_CALLS_OFFSETS = [52, 54] as const;
 /** Thrown through the C code to carry out its `longjmp`, by which Lua raises errors. */
 const LONG_JUMP = new Error("longjmp");
 
@@ -79,8 +81,9 @@ export class LuaEngine {
   /** The position of the next read or write in the memory. */
   #at = 0;
 
-  constructor(module: object) {
-    const imports = this.#imports();
+  /** `onTick` is called often while Lua code or a C function runs. It may throw, which stops the script. */
+  constructor(module: object, onTick: () => void) {
+    const imports = this.#imports(onTick);
     const unsupported = (): never => {
       throw new Error("the Lua engine has aborted");
     };
@@ -110,6 +113,13 @@ export class LuaEngine {
     for (const flag of flags) this.#memory[flag] = 1;
   }
 
+  /** Whether a running coroutine can yield, which it cannot within `pcall` or a callback. `name` is its `tostring`. */
+  canYield(name: string): boolean {
+    const address = Number(name.slice("thread: ".length));
+    const [calls, baseCalls] = C_CALLS_OFFSETS.map((at) => this.#memory.readUInt16LE(address + at));
+    return calls === baseCalls;
+  }
+
   /** Runs Lua code. `onCall` answers its commands. If this method throws, the engine must not be used again. */
   run(code: string, keyCount: number, words: readonly string[], onCall: OnCall): Reply {
     const { alloc, free_mem, eval_with_args } = this.#exports;
@@ -131,13 +141,16 @@ export class LuaEngine {
     return reply;
   }
 
-  #imports(): Record<string, (...numbers: number[]) => void> {
+  #imports(onTick: () => void): Record<string, (...numbers: number[]) => void> {
     const call = (result: number, wordsAt: number): void => {
       const form = luaFormOf(this.#answer(this.#readWords(wordsAt)), this.#protocol);
       this.#at = this.#allocateResult(result, byteLengthOf(form));
       this.#writeForm(form);
+      onTick();
     };
     return {
+      // scripts/build/lua-engine.ts adds this import.
+      host_tick: onTick,
       host_redis_call: call,
       host_redis_pcall: call,
       host_redis_log: () => {},

@@ -6,6 +6,9 @@ export const LOAD_PRELUDE = "return loadstring(ARGV[1], '=prelude')()";
 export const COMPILE_SCRIPT = "return __compile()";
 /** Runs the compiled script whose digest is the last of ARGV. */
 export const RUN_SCRIPT = "return __run()";
+/** Runs a script in a coroutine, so that it can pause. The last two of ARGV are its digest and its source. */
+export const START_PAUSING_SCRIPT = "return __start()";
+export const RESUME_SCRIPT = "return __resume()";
 export const FORGET_SCRIPTS = "return __forget()";
 /** Stands in an error for the line of a tail call, which Lua does not keep. */
 export const UNKNOWN_LINE = "user_script:?";
@@ -20,10 +23,13 @@ export const PRELUDE_REFUSALS: Readonly<Record<string, readonly [kind: string, a
 };
 /** The prelude calls this command for `redis.setresp`. */
 export const SET_PROTOCOL = "|resp";
+/** A script that may pause calls this command with its coroutine, before each of its own. The answer 1 means yes. */
+export const SHOULD_PAUSE = "|pause";
 
 // A local has the name of the function that it keeps, because Lua's errors repeat that name.
 export const PRELUDE = `
 local MAX_DEPTH, COLLECTION_FIELDS = 50, { 'map', 'set' }
+local plainCall = redis.pcall
 local hostCall, hostSetResp, plainPcall, format = redis.pcall, redis.setresp, pcall, string.format
 local tonumber, type, select, unpack, xpcall, error = tonumber, type, select, unpack, xpcall, error
 local floor, remove = math.floor, table.remove
@@ -56,6 +62,8 @@ local function protectedCall(...)
       return { err = 'ERR Lua redis lib command arguments must be strings or integers' }
     end
   end
+  -- No more values fit into unpack, so the engine must print their numbers.
+  if count > 7990 then return hostCall(...) end
   if isResp3 then return withNil(hostCall(unpack(words, 1, count))) end
   if hasNumbers then return hostCall(unpack(words, 1, count)) end
   return hostCall(...)
@@ -237,12 +245,38 @@ function __compile()
   if not script then return { err = 'ERR Error compiling script (new function): ' .. problem } end
   compiled[ARGV[1]] = script
 end
-function __run()
-  sha, isResp3 = remove(ARGV), false
-  local isDone, result = xpcall(compiled[sha], located)
+
+local function resultOf(isDone, result)
   if not isDone then return type(result) == 'table' and result or { err = 'ERR ' .. tostring(result) } end
   -- Redis always converts a table with the field double, map or set. The engine does so only in RESP3.
   hostSetResp(3)
   return replyOf(result, 1)
+end
+
+local thread
+function __run()
+  sha, isResp3, hostCall, thread = remove(ARGV), false, plainCall, nil
+  return resultOf(xpcall(compiled[sha], located))
+end
+
+local threadName
+local function pausingCall(...)
+  if coroutine.running() == thread and plainCall('${SHOULD_PAUSE}', threadName) then coroutine.yield() end
+  return plainCall(...)
+end
+-- A coroutine that has failed cannot tell its line.
+function __resume()
+  if isResp3 then redis.setresp(3) end
+  local isDone, result = coroutine.resume(thread)
+  if isDone then return resultOf(true, result) end
+  return located(result)
+end
+-- Each call of the engine replaces the globals KEYS and ARGV, so the script gets them as locals.
+function __start()
+  local source = 'local KEYS, ARGV = KEYS, ARGV ' .. remove(ARGV)
+  sha, isResp3, hostCall = remove(ARGV), false, pausingCall
+  thread = coroutine.create(loadstring(source, '@user_script'))
+  threadName = tostring(thread)
+  return __resume()
 end
 `;

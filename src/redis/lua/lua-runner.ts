@@ -2,18 +2,19 @@
 
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { createContext, Script as VmScript } from "node:vm";
 import { setLatest } from "../../base/core/collections/latest-entries.js";
-import { thrownCode, thrownText } from "../../base/core/thrown.js";
+import { thrownText } from "../../base/core/thrown.js";
 import type { Environment } from "../../transport/host/environment.js";
 import { LIMITS } from "../core/limits.js";
-import { detached } from "../core/packing.js";
+import { detached, pack } from "../core/packing.js";
 import { ErrorReply, Refusal, type Reply } from "../core/replies.js";
 import {
+  NeedsPauses,
   type OnCall,
+  Paused,
   type Script,
+  type ScriptCall,
   type ScriptEngine,
-  ScriptStopped,
 } from "../core/script-engine.js";
 import { compileEngine, LuaEngine } from "./lua-engine.js";
 import {
@@ -22,30 +23,43 @@ import {
   FORGET_SCRIPTS,
   LOAD_PRELUDE,
   PRELUDE,
+  RESUME_SCRIPT,
   RUN_SCRIPT,
+  SHOULD_PAUSE,
+  START_PAUSING_SCRIPT,
   UNKNOWN_LINE,
 } from "./lua-prelude.js";
+import { TimeLimit } from "./time-limit.js";
 
 /** A stopped script is refused for this long without running, so that its retries cannot block the primary. */
 const BAN = { ms: 5_000, scripts: 1_000 };
-/** The limit covers a whole batch, whose last script begins within this time. */
-const BATCH_MS = 25;
 /** The engine forgets its compiled scripts when their sources are this long. */
 const COMPILED_BYTES = 2_000_000;
-const CALL_TASK = new VmScript("task()");
+const TOO_LONG = new Refusal(
+  `a script that runs for over ${LIMITS.scriptMs} ms`,
+  "look for an endless loop, or let it do less",
+);
+const TOO_MUCH = new Refusal(
+  `a script that calls commands for over ${LIMITS.pausingScriptMs} ms`,
+  "look for an endless loop, or let it handle fewer items",
+);
+
+/** A script's run until it ends or pauses. */
+interface Turn {
+  readonly call: ScriptCall;
+  readonly limit: TimeLimit;
+  hasCalled: boolean;
+}
 
 export class LuaRunner implements ScriptEngine {
   readonly #enginePath: URL | string;
   readonly #environment: Environment;
-  readonly #bannedUntilMs = new Map<string, number>();
+  readonly #bans = new Map<string, { readonly untilMs: number; readonly refusal: Refusal }>();
   #module: object | undefined;
   #engine: LuaEngine | undefined;
   readonly #compiled = new Set<string>();
   #compiledBytes = 0;
-  #sandbox: { task?: () => void } | undefined;
-  #latestSha = "";
-  /** How much longer than the limit a task may take, because the last tries got too little CPU time. */
-  #patience = 1;
+  #turn: Turn | undefined;
 
   constructor(enginePath: URL | string, environment: Environment) {
     this.#enginePath = enginePath;
@@ -62,47 +76,64 @@ export class LuaRunner implements ScriptEngine {
       this.#use(FORGET_SCRIPTS, 0, [], noCalls);
       this.#forgetCompiled();
     }
-    // A blank line takes the place of `#!lua`, so that errors name the right lines.
-    const problem = this.#use(COMPILE_SCRIPT, 0, [sha, source.replace(/^#!.*/, "")], noCalls);
+    const problem = this.#use(COMPILE_SCRIPT, 0, [sha, withoutShebang(source)], noCalls);
     if (problem instanceof ErrorReply) return problem;
     this.#compiled.add(detached(sha));
     this.#compiledBytes += source.length + 100;
     return undefined;
   }
 
-  run(script: Script, keyCount: number, words: readonly string[], onCall: OnCall): Reply {
-    const { sha } = script;
-    const untilMs = this.#bannedUntilMs.get(sha);
-    if (untilMs !== undefined && this.#environment.now() < untilMs) throw tooLong();
-    this.#latestSha = sha;
-    const reply = this.compile(script) ?? this.#use(RUN_SCRIPT, keyCount, [...words, sha], onCall);
-    return reply instanceof ErrorReply ? withLine(reply, script) : reply;
+  run(call: ScriptCall): Reply | Paused {
+    const { script, wantsPause, words } = call;
+    this.#checkBans(call);
+    const problem = this.compile(script);
+    if (problem !== undefined) return problem;
+    if (wantsPause === undefined) return this.#runTurn(call, RUN_SCRIPT, [...words, script.sha]);
+    const all = [...words, script.sha, withoutShebang(script.source)];
+    return this.#runTurn(call, START_PAUSING_SCRIPT, all, new TimeLimit(LIMITS.pausingScriptMs));
   }
 
-  within(task: () => void): void {
-    const limitMs = LIMITS.scriptMs + BATCH_MS;
-    // The first start of the engine must not count against a script.
-    this.#engine ??= this.#newEngine();
-    this.#sandbox ??= createContext();
-    this.#sandbox.task = task;
-    const start = process.cpuUsage();
-    try {
-      CALL_TASK.runInContext(this.#sandbox, { timeout: limitMs * this.#patience });
-      this.#patience = 1;
-    } catch (error) {
-      if (thrownCode(error) !== "ERR_SCRIPT_EXECUTION_TIMEOUT") throw error;
-      this.#dropEngine();
-      const { user, system } = process.cpuUsage(start);
-      const isToBlame = (user + system) / 1_000 >= 0.8 * LIMITS.scriptMs;
-      this.#patience = isToBlame ? 1 : 2 * this.#patience;
-      throw new ScriptStopped(isToBlame, { cause: error });
-    }
+  #runTurn(
+    call: ScriptCall,
+    code: string,
+    words: readonly string[],
+    wholeLimit?: TimeLimit,
+  ): Reply | Paused {
+    const turn: Turn = { call, limit: new TimeLimit(LIMITS.scriptMs), hasCalled: false };
+    let isPaused = false;
+    this.#turn = turn;
+    const reply = this.#use(code, call.keyCount, words, (command, protocol) => {
+      turn.hasCalled = true;
+      if (command[0] !== SHOULD_PAUSE) return call.onCall(command, protocol);
+      isPaused = call.wantsPause?.() === true && this.#engine?.canYield(command[1] ?? "") === true;
+      return isPaused ? 1 : null;
+    });
+    if (!isPaused) return reply instanceof ErrorReply ? withLine(reply, call.script) : reply;
+    if (wholeLimit?.isOver) throw this.#ban(nameWithKeys(call), TOO_MUCH);
+    return new Paused(() => this.#runTurn(call, RESUME_SCRIPT, call.words, wholeLimit));
   }
 
-  stopped(): Refusal {
+  #checkTime(): void {
+    if (!this.#turn?.limit.isOver) return;
+    const { call, hasCalled } = this.#turn;
+    if (call.wantsPause === undefined && hasCalled) throw new NeedsPauses();
+    throw this.#ban(call.script.sha, TOO_LONG);
+  }
+
+  #ban(name: string, refusal: Refusal): Refusal {
     const untilMs = this.#environment.now() + BAN.ms;
-    setLatest(this.#bannedUntilMs, detached(this.#latestSha), untilMs, BAN.scripts);
-    return tooLong();
+    setLatest(this.#bans, detached(name), { untilMs, refusal }, BAN.scripts);
+    return refusal;
+  }
+
+  #checkBans(call: ScriptCall): void {
+    if (this.#bans.size === 0) return;
+    for (const [name, { untilMs }] of this.#bans) {
+      if (untilMs > this.#environment.now()) break;
+      this.#bans.delete(name);
+    }
+    const ban = this.#bans.get(call.script.sha) ?? this.#bans.get(nameWithKeys(call));
+    if (ban !== undefined) throw ban.refusal;
   }
 
   #use(code: string, keyCount: number, words: readonly string[], onCall: OnCall): Reply {
@@ -111,7 +142,9 @@ export class LuaRunner implements ScriptEngine {
       return this.#engine.run(code, keyCount, words, onCall);
     } catch (error) {
       this.#dropEngine();
-      throw error instanceof Refusal ? error : crashRefusal(error);
+      throw error instanceof Refusal || error instanceof NeedsPauses ? error : crashRefusal(error);
+    } finally {
+      this.#turn = undefined;
     }
   }
 
@@ -127,7 +160,7 @@ export class LuaRunner implements ScriptEngine {
 
   #newEngine(): LuaEngine {
     this.#module ??= compileEngine(readFileSync(this.#enginePath));
-    const engine = new LuaEngine(this.#module);
+    const engine = new LuaEngine(this.#module, () => this.#checkTime());
     const seed = String(Math.floor(this.#environment.random() * 2 ** 31));
     engine.patch(CHANGED_TABLES, LOAD_PRELUDE, [PRELUDE, seed]);
     return engine;
@@ -149,7 +182,12 @@ function noCalls(): Reply {
   return null;
 }
 
-function tooLong(): Refusal {
-  const kind = `a script that runs for over ${LIMITS.scriptMs} ms`;
-  return new Refusal(kind, "look for an endless loop, or let it do less");
+/** A blank line takes the place of `#!lua`, so that errors name the right lines. */
+function withoutShebang(source: string): string {
+  return source.replace(/^#!.*/, "");
+}
+
+/** A script that has too much to do for these keys may be quick for others, such as those of another queue. */
+function nameWithKeys({ script, words, keyCount }: ScriptCall): string {
+  return `${script.sha} ${pack(words.slice(0, keyCount)).slice(0, 1_000)}`;
 }

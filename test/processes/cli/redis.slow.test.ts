@@ -16,7 +16,7 @@ async function startRedisAgent(flags = []) {
   return { agent, redis, run, client: await connectTo(redis) };
 }
 
-test("the metrics and the doctor name a refused command, and gossip check passes with a note", async () => {
+test("the metrics and the doctor name a refused command, and gossip check fails", async () => {
   const { agent, client, run } = await startRedisAgent();
   await startRedisAgent(["--seed", agent.address]);
   await client.pipeline(["SET a 1", "PFADD visitors a", ["EVAL", "return 1", 0]]);
@@ -26,7 +26,7 @@ test("the metrics and the doctor name a refused command, and gossip check passes
   expect(metrics).toContain("gossip_redis_connections 1");
   expect((await run("doctor")).stdout).toMatch(/warning +redis-refusals .*refused PFADD/);
   const check = await gossip(["check"], { env: { GOSSIP_SEEDS: agent.address } });
-  expect(check).toMatchObject({ code: 0, stdout: expect.stringMatching(/note +redis-refusals/) });
+  expect(check).toMatchObject({ code: 1, stdout: expect.stringMatching(/redis-refusals/) });
 });
 
 test("keys survive a kill with a data directory, and an export carries them to another cluster", async () => {

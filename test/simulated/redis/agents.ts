@@ -74,6 +74,7 @@ export async function startAgents(count, { seed = count, peerOptions, ...options
       sim.restart(member, { seeds: sim.running.map(({ address }) => address) });
       return open(member);
     },
+    servicesOf: (member) => agents.get(member),
     primary: () => sim.running.find((member) => shareOf(member)?.heldShards === 1),
     bytes: () => Math.max(...sim.running.map((member) => shareOf(member).bytes)),
   };

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { range, startAgents } from "./agents.js";
 
 const otherThan = (sim, member) => sim.running.filter((each) => each !== member);
@@ -17,6 +17,26 @@ test.each(range(6))(
     expect(await run(client.call("LLEN list0", "LLEN list19"))).toEqual([":1", ":1"]);
   },
 );
+
+test("a long transaction pauses, and takes effect once if the primary crashes during the pause", async () => {
+  const { sim, run, connect, primary, servicesOf } = await startAgents(3);
+  const holder = primary();
+  const client = connect(otherThan(sim, holder)[0]);
+  // The primary's simulated clock advances by a microsecond at each reading, so this many commands fill a turn.
+  const count = 30_000;
+  let [ran, ranAtCrash] = [0, 0];
+  const crash = () => {
+    ranAtCrash = ran;
+    sim.crash(holder);
+  };
+  vi.spyOn(servicesOf(holder).traffic, "of").mockImplementation(() => {
+    if (++ran === 1) holder.peer.environment.setTimer(crash, 0);
+    return {};
+  });
+  const replies = client.call("MULTI", ...range(count).map(() => "INCR a"), "EXEC", "GET a");
+  expect((await run(replies)).at(-1)).toBe(`$${count}`);
+  expect(ranAtCrash).toBeLessThan(count);
+});
 
 test("a reply of several megabytes to a write is repeated whole after a failover", async () => {
   const { sim, run, connect, primary } = await startAgents(3);

@@ -47,15 +47,15 @@ test("commands that a client has sent still run after it has closed its side", a
 });
 
 test("the server pauses the commands of a client that is not reading its replies, until it reads again", async () => {
-  const { client, connect, peers } = await startRedisServers(1);
+  const { client, connect } = await startRedisServers(1);
   await client.call("SET", "large", "x".repeat(100_000));
   const slow = await connect();
   slow.socket.pause();
   slow.write("GET large\r\n".repeat(600));
-  const started = () => peers[0].runtime.redis.primary.hits;
-  await eventually(() => expect(started()).toBeGreaterThan(0));
+  const started = async () => Number(/keyspace_hits:(\d+)/.exec(await client.call("INFO"))[1]);
+  await eventually(async () => expect(await started()).toBeGreaterThan(0));
   for (const _ of range(100)) await client.call("DBSIZE");
-  expect(started()).toBeLessThan(400);
+  expect(await started()).toBeLessThan(400);
   slow.socket.resume();
   for (const _ of range(600)) expect((await slow.next()).length).toBe(100_001);
 });

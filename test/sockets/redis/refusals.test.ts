@@ -1,6 +1,9 @@
 // What the Redis port refuses. test/engines/redis-protocol.test.ts compares everything else with a real Redis.
 
 import { expect, test } from "vitest";
+import { Figures } from "../../../src/redis/cluster/figures.js";
+import { Refusal } from "../../../src/redis/core/replies.js";
+import { RecordingLogger } from "../../support/recording-logger.js";
 import { startRedisServers } from "../../support/redis/servers.js";
 
 const REFUSED = expect.stringMatching(/^-.*gossip refuses/);
@@ -126,4 +129,32 @@ test.each([
     ["SET", "text", HALF],
   ]);
   expect(await client.pipeline([words, "PING"])).toEqual([REFUSED, "+PONG"]);
+});
+
+test("a script that never stops calling commands is refused whole, and still runs for other keys", {
+  tags: "slow",
+}, async () => {
+  const { client } = await startRedisServers(1);
+  const source = "while redis.call('INCR', KEYS[1]) ~= tonumber(ARGV[1]) do end";
+  expect(
+    await client.pipeline([["EVAL", source, 1, "a", 0], ["EVAL", source, 1, "b", 3], "MGET a b"]),
+  ).toEqual([REFUSED, "_$", ["*", "_$", "$3"]]);
+});
+
+test("no key is evicted within a script", async () => {
+  const { client } = await startRedisServers(1, { store: { maxBytes: 1e6, whenFull: "evict" } });
+  await client.call("SET", "big", "x".repeat(1_100_000));
+  const source =
+    "local had = redis.call('EXISTS', 'big') redis.call('SET', 'a', 1) return had - redis.call('EXISTS', 'big')";
+  expect(await client.pipeline([["EVAL", source, 0], "EXISTS big"])).toEqual([":0", ":0"]);
+});
+
+test("a refusal counts as recent for five minutes", () => {
+  let nowMs = 0;
+  const figures = new Figures(new RecordingLogger(), { now: () => nowMs });
+  figures.onRefusal(new Refusal("PFADD", "use a set"));
+  nowMs = 299_000;
+  expect(figures.recentRefusals()).toEqual(["PFADD"]);
+  nowMs = 301_000;
+  expect(figures.recentRefusals()).toEqual([]);
 });

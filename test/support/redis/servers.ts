@@ -6,7 +6,7 @@ import { startCluster } from "../peers.js";
 import { RecordingLogger } from "../recording-logger.js";
 import { RespClient } from "./resp-client.js";
 
-export const ENGINE_PATH = "node_modules/lua-redis-wasm/dist/redis_lua.wasm";
+export const ENGINE_PATH = "dist/redis/lua.wasm";
 
 export async function connectTo(address) {
   const client = await RespClient.connect(address);

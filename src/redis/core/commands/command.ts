@@ -1,11 +1,12 @@
 // The type of a command that runs at the primary, and of a blocking command's result.
 
 import type { Reply } from "../replies.js";
+import type { Paused } from "../script-engine.js";
 import type { Session } from "./session.js";
 
 /** The words after the command's name. The first five are typed as present, so use only as many as the arity requires. */
 export type Args = readonly [string, string, string, string, string, ...string[]];
-export type Run = (db: Session, args: Args) => Reply | Blocked;
+export type Run = (db: Session, args: Args) => Reply | Blocked | Paused;
 
 export interface Command {
   /** The number of words, including the command's name. As in Redis, -n means at least n. */

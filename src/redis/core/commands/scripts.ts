@@ -1,12 +1,14 @@
 // The commands for Lua scripts. The scripts are a hash in the hidden database, so a digest works at every agent, and
 // after a failover.
 
+import type { Keyspace } from "../data/keyspace.js";
 import { NameMap } from "../data/name-map.js";
 import { HIDDEN_DATABASE } from "../data/stored-format.js";
+import type { Value } from "../data/value.js";
 import { LIMITS } from "../limits.js";
 import { indexOf } from "../numbers.js";
 import { ErrorReply, fail, hasArity, OK, outOfMemory, type Reply } from "../replies.js";
-import type { Script } from "../script-engine.js";
+import type { OnCall, Paused, Script } from "../script-engine.js";
 import { type Args, type Command, type Commands, read, write } from "./command.js";
 import { checkFlushMode } from "./keys.js";
 import { type NamedCommand, Session } from "./session.js";
@@ -17,8 +19,12 @@ const FLAGS = ["no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cro
 /** Returns the command that a script's words name, or the error for them. It throws a refusal. */
 export type FindCommand = (words: readonly string[]) => NamedCommand | ErrorReply;
 
+export function storedScripts(keyspace: Keyspace): Value | undefined {
+  return keyspace.peek(HIDDEN_DATABASE, SCRIPTS_KEY);
+}
+
 function storedSource(db: Session, sha: string): string | undefined {
-  const scripts = db.keyspace.peek(HIDDEN_DATABASE, SCRIPTS_KEY);
+  const scripts = storedScripts(db.keyspace);
   return scripts && new NameMap(scripts).get(sha);
 }
 
@@ -29,9 +35,7 @@ function load(db: Session, source: string): Script {
   flagsOf(source);
   const problem = db.host.scripts.compile(script);
   if (problem !== undefined) throw problem;
-  const value =
-    db.keyspace.peek(HIDDEN_DATABASE, SCRIPTS_KEY) ??
-    db.create(SCRIPTS_KEY, "hash", HIDDEN_DATABASE);
+  const value = storedScripts(db.keyspace) ?? db.create(SCRIPTS_KEY, "hash", HIDDEN_DATABASE);
   const scripts = new NameMap(value);
   const maxBytes = LIMITS.scriptBytes - source.length;
   while (scripts.size > 0 && value.sequence(0).bytes > maxBytes)
@@ -102,7 +106,7 @@ function evaluating(
   scriptOf: (db: Session, word: string) => Script,
   isReadOnly: boolean,
 ): Command {
-  return write(-3, (db, args: Args): Reply => {
+  return write(-3, (db, args: Args): Reply | Paused => {
     const keyCount = indexOf(args[1]);
     if (keyCount > args.length - 2) fail("Number of keys can't be greater than number of args");
     if (keyCount < 0) fail("Number of keys can't be negative");
@@ -111,12 +115,14 @@ function evaluating(
     const inner = new Session(db.host);
     inner.database = db.database;
     inner.isInScript = true;
-    return db.host.scripts.run(script, keyCount, args.slice(2), (words, protocol) => {
+    const onCall: OnCall = (words, protocol) => {
       const command = findCommand(words);
       if (command instanceof ErrorReply) return command;
       inner.protocol = protocol;
       return problemOf(db, command, words.length, rights) ?? db.host.call(inner, command, words);
-    });
+    };
+    const { scripts, wantsPause } = db.host;
+    return scripts.run({ script, keyCount, words: args.slice(2), onCall, wantsPause });
   });
 }
 
@@ -132,7 +138,7 @@ export function scriptCommands(findCommand: FindCommand): Commands {
     ),
     "script|flush": write(-2, ({ keyspace }, args) => {
       checkFlushMode(args, "SCRIPT FLUSH only support SYNC|ASYNC option");
-      const scripts = keyspace.peek(HIDDEN_DATABASE, SCRIPTS_KEY);
+      const scripts = storedScripts(keyspace);
       if (scripts !== undefined) keyspace.delete(scripts);
       return OK;
     }),

@@ -5,7 +5,7 @@ import type { Keyspace } from "../data/keyspace.js";
 import type { Type } from "../data/stored-format.js";
 import type { Value } from "../data/value.js";
 import { ErrorReply, type Protocol, type Reply } from "../replies.js";
-import type { ScriptEngine } from "../script-engine.js";
+import type { ScriptCall, ScriptEngine } from "../script-engine.js";
 
 /** The classes of keyspace notifications: `generic`, or the type whose command it is. */
 export type EventClass = Type | "generic" | "expired" | "evicted" | "new";
@@ -27,12 +27,13 @@ export interface SessionHost {
   waitersAhead(database: number, key: string, line: string): number;
   /** Microseconds since 1970. */
   readonly nowMicros: number;
-  /** Whether commands that can grow the keyspace are refused. It first evicts what it may. */
+  /** Whether commands that can grow the keyspace are refused. */
   isFull(): boolean;
   /** Returns the number of subscriptions. They get the message once the batch is safe. */
   publish(channel: string, message: string, isSharded: boolean): number;
   flush(databases: readonly number[]): void;
   readonly scripts: ScriptEngine;
+  readonly wantsPause: ScriptCall["wantsPause"];
   /** Runs a command of a script. */
   call(db: Session, command: NamedCommand, words: readonly string[]): Reply;
 }

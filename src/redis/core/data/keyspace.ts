@@ -35,6 +35,7 @@ export interface KeyspaceHost {
   /** Called at a value's first change since it was saved, and when it is deleted. */
   onChanged(address: Address): void;
   onSaved(value: Value): void;
+  onDeleted(address: Address): void;
   onExpired(address: Address): void;
 }
 
@@ -256,6 +257,7 @@ export class Keyspace implements ValueHost {
     value.isDirty = false;
     this.#values.delete(address.headKey);
     this.write(address.headKey, undefined);
+    this.#host.onDeleted(address);
     this.#host.onChanged(address);
   }
 }

@@ -10,10 +10,10 @@ export class BatchRun {
   index = 0;
   replyBytes = 0;
   endMicros = 0;
-  /** Whether a unit is running, and whether it has a script. They say what an exception has interrupted. */
+  /** Whether a unit is running. It says what an exception has interrupted. */
   isInUnit = false;
-  isInScript = false;
   mayMaintain = true;
+  scriptsMayPause = false;
   /** Whether no attempt can succeed. */
   hasFailed = false;
   /** Each lane's ticket and units. */
@@ -22,7 +22,7 @@ export class BatchRun {
   #replies: string[] = [];
   #lane = 0;
   #position = 1;
-  /** An attempt answers at most this many units. The last gets `#failure`, if that is set. */
+  /** An attempt answers at most this many units. The last gets `#failure`. */
   #limit = Infinity;
   #failure: ErrorReply | undefined;
 
@@ -72,12 +72,6 @@ export class BatchRun {
   fail(failure: ErrorReply): void {
     this.#limit = this.index + 1;
     this.#failure = failure;
-  }
-
-  /** The next attempt ends before the running unit, which its agent then sends again. */
-  endBefore(): void {
-    this.#limit = this.index;
-    this.#failure = undefined;
   }
 
   /** Answers each lane's first unit with `failure`, and runs nothing. */

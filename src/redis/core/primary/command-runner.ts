@@ -19,7 +19,7 @@ import { LIMITS } from "../limits.js";
 import { FLAG_OF_CLASS } from "../notification-flags.js";
 import { pack, packOne, unpack } from "../packing.js";
 import { ErrorReply, Failure, NULL_ARRAY, outOfMemory, Refusal, type Reply } from "../replies.js";
-import type { ScriptEngine } from "../script-engine.js";
+import { Paused, type ScriptEngine } from "../script-engine.js";
 import { EventLog } from "./event-log.js";
 import { evict } from "./eviction.js";
 import { Expiries } from "./expiries.js";
@@ -31,6 +31,9 @@ import type { Watches } from "./watches.js";
 
 /** The key of the flags that CONFIG SET has stored, packed after the agents' setting at that time. */
 const FLAGS_KEY = "notifications";
+
+/** A transaction or a script pauses after this time, so that the agent keeps answering its members. */
+const TURN_MICROS = 50_000;
 
 const FULL = new Refusal(
   "a write to a full store",
@@ -49,13 +52,27 @@ export class CommandRunner implements SessionHost {
   events = "";
   /** The running client's ticket, or undefined in a transaction or a script, where no command waits its turn. */
   ticket: string | undefined;
+  /** The ticket of the running lane, which begins with its client's id. */
+  lane = "";
+  scriptsMayPause = false;
   notificationFlags: string;
   readonly #view: AtomicView;
   readonly #host: PrimaryHost;
   readonly #waiters: Waiters;
   readonly #expiries: Expiries;
+  /** Undefined until the running unit needs to know. */
+  #hasRoom: boolean | undefined;
+  /** When the running unit began or last went on, and when the latest command ended. */
+  #turnMicros = 0;
+  #latestMicros = 0;
 
-  constructor(view: AtomicView, host: PrimaryHost, waiters: Waiters, watches: Watches) {
+  constructor(
+    view: AtomicView,
+    host: PrimaryHost,
+    waiters: Waiters,
+    watches: Watches,
+    sweepCursor?: number,
+  ) {
     this.#view = view;
     this.#host = host;
     this.#waiters = waiters;
@@ -71,6 +88,7 @@ export class CommandRunner implements SessionHost {
       onSaved: ({ address, expiresAtMs }) => {
         if (expiresAtMs !== undefined) this.#expiries.note(address.headKey, expiresAtMs);
       },
+      onDeleted: ({ headKey }) => this.#expiries.forget(headKey),
       onExpired: ({ database, key }) => {
         host.counts.expiredKeys += 1;
         this.notify("expired", "expired", database, key);
@@ -80,10 +98,14 @@ export class CommandRunner implements SessionHost {
     this.session = new Session(this);
     this.log = new EventLog(keyspace, view.maxBytes);
     this.flushing = new Flushing(view, keyspace);
-    this.#expiries = new Expiries(view, keyspace, keyspace.totals().expiring > 0);
+    this.#expiries = new Expiries(view, keyspace, sweepCursor);
     // A change of the agents' setting overrides an earlier CONFIG SET, as a restart of Redis would.
     const [setting, flags = ""] = unpack(keyspace.peek(HIDDEN_DATABASE, FLAGS_KEY)?.text ?? "");
     this.notificationFlags = setting === host.notificationFlags ? flags : host.notificationFlags;
+  }
+
+  get sweepCursor(): number | undefined {
+    return this.#expiries.cursor;
   }
 
   /** When {@link maintain} has work. */
@@ -95,6 +117,8 @@ export class CommandRunner implements SessionHost {
   /** Reads the clock, which then stands still until the next call. */
   readClock(): void {
     this.nowMicros = this.#host.nowMicros();
+    this.#hasRoom = undefined;
+    this.#turnMicros = this.nowMicros;
     this.keyspace.nowMs = Math.floor(this.nowMicros / 1_000);
     this.keyspace.handledBytes = 0;
   }
@@ -108,29 +132,44 @@ export class CommandRunner implements SessionHost {
   }
 
   /** Runs a client's command. */
-  run(command: PrimaryCommand, words: readonly string[]): Reply | Blocked {
-    if (command.access === "grow" && this.isFull()) return outOfMemory();
-    if (command.isScript) this.ticket = undefined;
-    return this.#execute(this.session, command, words);
+  *run(command: PrimaryCommand, words: readonly string[]): Generator<void, Reply | Blocked> {
+    // As in Redis, a client that was blocked is served even by a full store.
+    const isGrowing = command.access === "grow" && !this.session.isRetry;
+    if (command.isScript) this.#makeRoom();
+    if (isGrowing && this.isFull()) return outOfMemory();
+    if (!command.isScript) return this.#execute(this.session, command, words) as Reply | Blocked;
+    this.ticket = undefined;
+    return yield* this.#evaluate(command, words);
   }
 
-  /** Runs the commands of a transaction. */
-  runAll(commands: readonly (readonly string[])[]): Reply {
-    const found = commands.map((words) => PRIMARY_COMMANDS.get(nameOf(words)));
-    if (found.some((command) => command?.access === "grow") && this.isFull())
+  /** Runs the packed commands of a transaction, if `isAllowed` still holds after the eviction that they need. */
+  *runAll(commands: readonly string[], isAllowed: () => boolean): Generator<void, Reply> {
+    const found = commands.map((packed) => PRIMARY_COMMANDS.get(nameOf(unpack(packed, 0, 2))));
+    const isGrowing = found.some((command) => command?.access === "grow");
+    if (found.some((command) => command?.isScript)) this.#makeRoom();
+    if (isGrowing && this.isFull())
       return new Failure(`EXECABORT Transaction discarded because of: ${outOfMemory().message}`);
+    if (!isAllowed()) return NULL_ARRAY;
     this.ticket = undefined;
-    return commands.map((words, index): Reply => {
-      const command = found[index];
-      if (command === undefined) return { type: "encoded", text: words[1] ?? "" };
-      return this.call(this.session, command, words);
-    });
+    const replies: Reply[] = [];
+    for (const [index, command] of found.entries()) {
+      const words = unpack(commands[index] as string);
+      if (this.#isTurnOver()) yield* this.#pause();
+      if (command === undefined) replies.push({ type: "encoded", text: words[1] ?? "" });
+      else if (command.isScript) replies.push(yield* this.#evaluate(command, words));
+      else replies.push(this.call(this.session, command, words));
+    }
+    return replies;
   }
 
   call(db: Session, command: NamedCommand, words: readonly string[]): Reply {
     const result = this.#execute(db, command as PrimaryCommand, words);
-    if (!(result instanceof Blocked)) return result;
+    if (!(result instanceof Blocked)) return result as Reply;
     return result.wait.atOnce === undefined ? NULL_ARRAY : result.wait.atOnce;
+  }
+
+  get wantsPause(): (() => boolean) | undefined {
+    return this.scriptsMayPause ? () => this.#isTurnOver() : undefined;
   }
 
   setNotificationFlags(flags: string): void {
@@ -140,16 +179,9 @@ export class CommandRunner implements SessionHost {
   }
 
   isFull(): boolean {
-    const view = this.#view;
-    // While a holder is short of memory, the keyspace may not grow.
-    const maxBytes = view.isShortOfMemory ? view.usedBytes - 1 : view.maxBytes + this.log.bytes;
-    if (view.usedBytes <= maxBytes) return false;
-    const hasRoom = evict(view, this.keyspace, maxBytes, ({ database, key }) => {
-      this.#host.counts.evictedKeys += 1;
-      this.notify("evicted", "evicted", database, key);
-    });
-    if (!hasRoom) this.#host.onRefusal(FULL);
-    return !hasRoom;
+    this.#makeRoom();
+    if (!this.#hasRoom) this.#host.onRefusal(FULL);
+    return !this.#hasRoom;
   }
 
   flush(databases: readonly number[]): void {
@@ -184,21 +216,75 @@ export class CommandRunner implements SessionHost {
     if (flags.includes("E")) this.publish(`__keyevent@${database}__:${event}`, key, false);
   }
 
+  /** As in Redis, keys are evicted only before a unit, so that none vanishes within a script or a transaction. */
+  #makeRoom(): void {
+    const view = this.#view;
+    // While a holder is short of memory, the keyspace may not grow.
+    const maxBytes = view.isShortOfMemory ? view.usedBytes - 1 : view.maxBytes + this.log.bytes;
+    this.#hasRoom ??=
+      view.usedBytes <= maxBytes ||
+      evict(view, this.keyspace, maxBytes, ({ database, key }) => {
+        this.#host.counts.evictedKeys += 1;
+        this.notify("evicted", "evicted", database, key);
+      });
+  }
+
+  *#evaluate(command: PrimaryCommand, words: readonly string[]): Generator<void, Reply> {
+    const startMicros = this.#host.nowMicros();
+    let result = this.#execute(this.session, command, words) as Reply | Paused;
+    if (!(result instanceof Paused)) return result;
+    while (result instanceof Paused) {
+      yield* this.#pause();
+      result = result.resume();
+    }
+    this.#report(command, words, startMicros, result);
+    return result;
+  }
+
+  #isTurnOver(): boolean {
+    return this.#latestMicros - this.#turnMicros > TURN_MICROS;
+  }
+
+  *#pause(): Generator<void> {
+    this.keyspace.save();
+    yield;
+    this.#turnMicros = this.#host.nowMicros();
+  }
+
+  #report(
+    { name }: PrimaryCommand,
+    words: readonly string[],
+    startMicros: number,
+    result: unknown,
+  ): void {
+    this.#latestMicros = this.#host.nowMicros();
+    const micros = this.#latestMicros - startMicros;
+    this.#host.onRun(name, words, micros, result instanceof ErrorReply, this.lane);
+  }
+
   /** Returns the command's error as its reply. A refusal is thrown on, because it must undo the whole unit. */
-  #execute(db: Session, command: PrimaryCommand, words: readonly string[]): Reply | Blocked {
+  #execute(
+    db: Session,
+    command: PrimaryCommand,
+    words: readonly string[],
+  ): Reply | Blocked | Paused {
     const { keyspace } = this;
     const { hits, misses } = keyspace;
+    const startMicros = this.#host.nowMicros();
+    let result: Reply | Blocked | Paused;
     db.name = command.name;
+    if (db.isInScript) this.#host.onScriptCall(command.name, db.database, words);
     try {
-      return command.run(db, words.slice(command.name.includes("|") ? 2 : 1) as unknown as Args);
+      result = command.run(db, words.slice(command.name.includes("|") ? 2 : 1) as unknown as Args);
     } catch (error) {
-      if (error instanceof ErrorReply && !(error instanceof Refusal)) return error;
-      throw error;
-    } finally {
-      if (command.access === "read") {
-        this.#host.counts.hits += keyspace.hits - hits;
-        this.#host.counts.misses += keyspace.misses - misses;
-      }
+      if (!(error instanceof ErrorReply) || error instanceof Refusal) throw error;
+      result = error;
     }
+    if (command.access === "read") {
+      this.#host.counts.hits += keyspace.hits - hits;
+      this.#host.counts.misses += keyspace.misses - misses;
+    }
+    if (!(result instanceof Paused)) this.#report(command, words, startMicros, result);
+    return result;
   }
 }

@@ -22,7 +22,9 @@ export function evict(
 ): boolean {
   const kind = view.whenFull === "evict" ? "keys" : "expiring";
   if (view.whenFull === "refuse" || keyspace.totals()[kind] === 0) return false;
-  const goal = maxBytes - Math.min(SLACK.mostBytes, SLACK.share * maxBytes);
+  // While memory is short, `maxBytes` follows the used bytes down, so any slack would be evicted at each write.
+  const slack = view.isShortOfMemory ? 0 : Math.min(SLACK.mostBytes, SLACK.share * maxBytes);
+  const goal = maxBytes - slack;
   let left = VISITED_RECORDS;
   for (const recordKey of view.leastUsed()) {
     if (view.usedBytes <= goal || --left < 0) break;

@@ -17,21 +17,23 @@ const STEP = 2_000;
 const SWEEP_PAUSE_MS = 4;
 
 export class Expiries {
+  /** The running sweep's cursor. */
+  cursor: number | undefined;
   readonly #view: AtomicView;
   readonly #keyspace: Keyspace;
-  readonly #slots = new Map<number, string[]>();
-  /** The earliest slot that has each head's key. */
+  readonly #slots = new Map<number, Set<string>>();
+  /** The slot of each head's key. */
   readonly #slotOf = new Map<string, number>();
   #firstSlot = Infinity;
   #laterAtMs = 0;
-  /** The running sweep's cursor. */
-  #cursor: number | undefined;
   #sweptAtMs = 0;
 
-  constructor(view: AtomicView, keyspace: Keyspace, hasExpiringKeys: boolean) {
+  /** It first ends its predecessor's sweep at `cursor`, so that the last keys are reached even if batches are often discarded. */
+  constructor(view: AtomicView, keyspace: Keyspace, cursor: number | undefined) {
     this.#view = view;
     this.#keyspace = keyspace;
-    if (!hasExpiringKeys) this.#laterAtMs = Infinity;
+    this.cursor = cursor;
+    if (keyspace.totals().expiring === 0) this.#laterAtMs = Infinity;
   }
 
   get dueAtMs(): number {
@@ -48,27 +50,37 @@ export class Expiries {
     }
     const slot = Math.floor(Math.max(atMs, nowMs - SLOT_MS) / SLOT_MS) + 1;
     if ((this.#slotOf.get(headKey) ?? Infinity) <= slot) return;
+    this.forget(headKey);
     const key = detached(headKey);
     this.#slotOf.set(key, slot);
-    const keys = this.#slots.get(slot);
-    if (keys === undefined) this.#slots.set(slot, [key]);
-    else keys.push(key);
+    this.#slots.set(slot, (this.#slots.get(slot) ?? new Set<string>()).add(key));
     this.#firstSlot = Math.min(this.#firstSlot, slot);
+  }
+
+  /** Call it when a key is deleted, so that only existing keys take memory here. */
+  forget(headKey: string): void {
+    const slot = this.#slotOf.get(headKey);
+    if (slot === undefined) return;
+    this.#slotOf.delete(headKey);
+    this.#slots.get(slot)?.delete(headKey);
   }
 
   /** Does a step of the work that is due. Only a batch that may write can call it. */
   run(): void {
     const { nowMs } = this.#keyspace;
     for (let left = STEP; left > 0 && this.#firstSlot * SLOT_MS <= nowMs; left -= 1) {
-      const headKey = this.#slots.get(this.#firstSlot)?.pop();
-      if (headKey === undefined) this.#endSlot();
-      else if (this.#slotOf.get(headKey) === this.#firstSlot) this.#check(headKey);
+      const keys = this.#slots.get(this.#firstSlot) ?? new Set<string>();
+      for (const headKey of keys) {
+        this.#check(headKey);
+        if (--left <= 0) break;
+      }
+      if (keys.size === 0) this.#endSlot();
     }
     if (this.#sweepAtMs <= nowMs) this.#sweep();
   }
 
   get #sweepAtMs(): number {
-    if (this.#cursor !== undefined) return this.#sweptAtMs + SWEEP_PAUSE_MS;
+    if (this.cursor !== undefined) return this.#sweptAtMs + SWEEP_PAUSE_MS;
     return this.#laterAtMs - HORIZON_MS / 2;
   }
 
@@ -81,19 +93,19 @@ export class Expiries {
   }
 
   #check(headKey: string): void {
-    this.#slotOf.delete(headKey);
+    this.forget(headKey);
     const address = this.#keyspace.addressIn(headKey);
     const atMs = address && this.#keyspace.live(address)?.expiresAtMs;
     if (atMs !== undefined) this.note(headKey, atMs);
   }
 
   #sweep(): void {
-    if (this.#cursor === undefined) this.#laterAtMs = Infinity;
-    const next = this.#view.scan(this.#cursor ?? 0, STEP, HEAD_START_BYTES, (key, start) => {
+    if (this.cursor === undefined) this.#laterAtMs = Infinity;
+    const next = this.#view.scan(this.cursor ?? 0, STEP, HEAD_START_BYTES, (key, start) => {
       const atMs = databaseIn(key) === undefined ? undefined : expiryIn(start);
       if (atMs !== undefined) this.note(key, atMs);
     });
-    this.#cursor = next === 0 ? undefined : next;
+    this.cursor = next === 0 ? undefined : next;
     this.#sweptAtMs = this.#keyspace.nowMs;
   }
 }

@@ -27,6 +27,16 @@ export interface PrimaryHost {
   relay(channel: string, message: string): void;
   /** Asks for a batch that may write, at this time since 1970 at the latest. */
   wakeAt(atMs: number): void;
+  /** Called before a script's command runs. The agents know only their clients' own commands. */
+  onScriptCall(name: string, database: number, words: readonly string[]): void;
+  /** Called after each command. `lane` begins with the client's id. */
+  onRun(
+    name: string,
+    words: readonly string[],
+    micros: number,
+    hasFailed: boolean,
+    lane: string,
+  ): void;
   onRefusal(refusal: Refusal): void;
   /** Reports a bug. The command that met it has changed nothing. */
   onFault(error: unknown): void;

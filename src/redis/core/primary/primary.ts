@@ -4,32 +4,17 @@
 // with a refusal in that unit's place.
 
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
-import {
-  BLOCKED,
-  decodeUnit,
-  type KeyspaceFigures,
-  SIGNAL,
-  UNIT,
-  type Unit,
-} from "../batch-format.js";
+import { BLOCKED, decodeUnit, SIGNAL, UNIT, type Unit } from "../batch-format.js";
 import { Blocked } from "../commands/command.js";
 import { nameOf, PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
-import { DATABASE_COUNT } from "../data/stored-format.js";
 import { LIMITS } from "../limits.js";
-import { detached, pack, packOne, unpack } from "../packing.js";
-import {
-  caught,
-  ErrorReply,
-  encodeReply,
-  Failure,
-  NULL_ARRAY,
-  Refusal,
-  type Reply,
-} from "../replies.js";
-import { ScriptStopped } from "../script-engine.js";
+import { detached, pack, packOne } from "../packing.js";
+import { caught, ErrorReply, encodeReply, Failure, Refusal, type Reply } from "../replies.js";
+import { NeedsPauses } from "../script-engine.js";
 import { Agents } from "./agents.js";
 import { BatchRun } from "./batch-run.js";
 import { CommandRunner } from "./command-runner.js";
+import { keyspaceFiguresOf } from "./keyspace-figures.js";
 import type { PrimaryHost } from "./primary-host.js";
 import { Waiters } from "./waiters.js";
 import { Watches } from "./watches.js";
@@ -61,19 +46,19 @@ export class Primary {
   }
 
   /** Runs a batch from the agent at the address `from`, and returns its answer. */
-  run(request: string, from: string): string {
+  *run(request: string, from: string): Generator<void, string> {
     const batch = new BatchRun(request, from);
     const startMicros = this.#host.nowMicros();
     for (;;) {
       try {
-        this.#attempt(batch);
+        yield* this.#attempt(batch);
         break;
       } catch (error) {
         this.#view.discard();
         this.#watches.endBatch(true);
         // The discarded batch may have woken or dropped waiters, so all agents send theirs again.
         this.#agents.forgetAll();
-        this.#runner = this.#newRunner();
+        this.#runner = this.#newRunner(this.#runner.sweepCursor);
         if (!this.#prepareRetry(batch, error)) break;
       }
     }
@@ -83,20 +68,27 @@ export class Primary {
     return packOne(this.#agents.tokenOf(from)) + batch.answer();
   }
 
-  #newRunner(): CommandRunner {
-    const runner = new CommandRunner(this.#view, this.#host, this.#waiters, this.#watches);
+  #newRunner(sweepCursor?: number): CommandRunner {
+    const runner = new CommandRunner(
+      this.#view,
+      this.#host,
+      this.#waiters,
+      this.#watches,
+      sweepCursor,
+    );
     runner.readClock();
     return runner;
   }
 
-  #attempt(batch: BatchRun): void {
+  *#attempt(batch: BatchRun): Generator<void> {
     const runner = this.#runner;
     const { keyspace } = runner;
     runner.readClock();
     this.#agents.onHeard(batch.from, keyspace.nowMs);
     batch.restart(runner.nowMicros + BATCH.micros);
     if (this.#view.isWrite && batch.mayMaintain) runner.maintain();
-    this.#runUnits(batch, false);
+    runner.scriptsMayPause = batch.scriptsMayPause;
+    yield* this.#runUnits(batch);
     keyspace.handledBytes = 0;
     this.#agents.update(keyspace.nowMs);
     // Looking at a key can expire it, which adds an event.
@@ -109,8 +101,7 @@ export class Primary {
     keyspace.trim();
   }
 
-  /** From the first script on, the units run under one time limit, because each limit costs a thread. */
-  #runUnits(batch: BatchRun, isLimited: boolean): void {
+  *#runUnits(batch: BatchRun): Generator<void> {
     const runner = this.#runner;
     for (let text = batch.next(); text !== undefined; text = batch.next()) {
       runner.readClock();
@@ -119,25 +110,27 @@ export class Primary {
       if (runner.flushing.isRunning || (isSpent && batch.index > 0)) return;
       // A waiter keeps its command's words, which must not keep the whole request alive.
       const unit = decodeUnit(MAY_BLOCK.test(text) ? detached(text) : text);
-      batch.isInScript = hasScript(unit);
-      if (batch.isInScript && !isLimited && batch.failure === undefined)
-        return runner.scripts.within(() => this.#runUnits(batch, true));
       batch.isInUnit = true;
-      const reply = batch.failure ? encodeReply(batch.failure, 2) : this.#runUnit(batch, unit);
+      const reply = batch.failure
+        ? encodeReply(batch.failure, 2)
+        : yield* this.#runUnit(batch, unit);
       batch.isInUnit = false;
       batch.add(reply, reply[0] === BLOCKED && isCommand(unit));
     }
   }
 
-  #runUnit(batch: BatchRun, unit: Unit): string {
+  *#runUnit(batch: BatchRun, unit: Unit): Generator<void, string> {
     const runner = this.#runner;
     const { keyspace, session } = runner;
     const { changes } = keyspace;
     session.database = unit.database;
     session.protocol = unit.protocol;
+    runner.lane = batch.ticket;
     session.isRetry = unit.kind === UNIT.retry;
     try {
-      const result = this.#resultOf(batch, unit);
+      runner.ticket = batch.ticket;
+      const isRequest = unit.kind !== UNIT.transaction && !isCommand(unit);
+      const result = isRequest ? this.#answerRequest(batch, unit) : yield* this.#start(unit);
       if (result instanceof Blocked) return this.#block(batch, unit, result);
       if (unit.kind === UNIT.retry) this.#waiters.remove(batch.ticket);
       const text = encodeReply(result, unit.protocol);
@@ -151,14 +144,20 @@ export class Primary {
     }
   }
 
-  #resultOf({ ticket, from }: BatchRun, { kind, database, words }: Unit): Reply | Blocked {
+  #start({ kind, words }: Unit): Generator<void, Reply | Blocked> {
+    const runner = this.#runner;
+    if (kind !== UNIT.transaction)
+      return runner.run(PRIMARY_COMMANDS.get(nameOf(words)) as PrimaryCommand, words);
+    const isUnchanged = (): boolean => this.#watches.areUnchanged(runner.keyspace, words[0] ?? "");
+    return runner.runAll(words.slice(1), isUnchanged);
+  }
+
+  /** Answers a unit that an agent sends for itself. */
+  #answerRequest({ from }: BatchRun, { kind, database, words }: Unit): Reply {
     const runner = this.#runner;
     const { keyspace } = runner;
     const [first, second] = words;
     switch (kind) {
-      case UNIT.transaction:
-        if (!this.#watches.areUnchanged(keyspace, first ?? "")) return NULL_ARRAY;
-        return runner.runAll(words.slice(1).map((command) => unpack(command)));
       case UNIT.watch:
         return asText(this.#watches.watch(keyspace, database, words));
       case UNIT.unblock:
@@ -176,11 +175,8 @@ export class Primary {
         if (fields instanceof Refusal) throw fields;
         return fields instanceof ErrorReply ? fields : asText(pack(fields));
       }
-      case UNIT.figures:
-        return asText(JSON.stringify(this.#figures()));
       default:
-        runner.ticket = ticket;
-        return runner.run(PRIMARY_COMMANDS.get(nameOf(words)) as PrimaryCommand, words);
+        return asText(JSON.stringify(keyspaceFiguresOf(this.#view, runner)));
     }
   }
 
@@ -201,18 +197,10 @@ export class Primary {
     );
   }
 
-  #figures(): KeyspaceFigures {
-    const { keyspace, log } = this.#runner;
-    const { usedBytes, maxBytes, whenFull, backupCount } = this.#view;
-    const databases = Array.from({ length: DATABASE_COUNT }, (_, at) => keyspace.countsOf(at));
-    return { databases, usedBytes: usedBytes - log.bytes, maxBytes, whenFull, backupCount };
-  }
-
   /** Decides what the next attempt does differently. Returns false if there should be none. */
   #prepareRetry(batch: BatchRun, error: unknown): boolean {
-    if (error instanceof ScriptStopped) {
-      if (!batch.isInUnit || !batch.isInScript) batch.endBefore();
-      else if (error.isToBlame) batch.fail(this.#refused(this.#runner.scripts.stopped()));
+    if (error instanceof NeedsPauses) {
+      batch.scriptsMayPause = true;
       return true;
     }
     if (!(error instanceof Refusal) && !isTooLong(error)) this.#host.onFault(error);
@@ -243,18 +231,6 @@ function isTooLong(error: unknown): boolean {
 
 function isCommand({ kind }: Unit): boolean {
   return kind === UNIT.command || kind === UNIT.retry;
-}
-
-function hasScript({ kind, words }: Unit): boolean {
-  if (kind === UNIT.command) return isScriptName(words[0] ?? "");
-  return (
-    kind === UNIT.transaction &&
-    words.some((packed, at) => at > 0 && isScriptName(packed.slice(1, 5)))
-  );
-}
-
-function isScriptName(name: string): boolean {
-  return (name[0] === "e" || name[0] === "E") && name.slice(0, 4).toLowerCase() === "eval";
 }
 
 /** The reply to a unit that is no command. The mark sets it apart from an error. */

@@ -9,8 +9,11 @@ import { classOf } from "../memory/record-classes.js";
 import { clockAt } from "../model/store-frames.js";
 import { type StoreRecord, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
 
-/** Runs one batch, and returns its answer. `from` is the caller's address. It must not throw. */
-export type RunBatch = (request: string, from: string) => string;
+/**
+ * Runs one batch, and returns its answer. `from` is the caller's address. It must not throw. A long batch yields, so
+ * that the holder can answer its members. No other batch runs on the view meanwhile, and this one may never go on.
+ */
+export type RunBatch = (request: string, from: string) => Generator<void, string>;
 
 /** Starts a program on a view. A new view replaces the old one whenever the records change other than by a batch. */
 export type Program = (view: AtomicView) => RunBatch;
@@ -205,6 +208,12 @@ export class AtomicView {
   begin(isWrite: boolean, now: number): void {
     this.isWrite = isWrite;
     this.#now = now;
+  }
+
+  /** Gives the running batch's records new stamps, because a backup may have been told of theirs during a pause. */
+  renewStamps(): void {
+    for (const [key, record] of this.#buffer)
+      this.#buffer.set(key, { ...record, stamp: this.newStamp() });
   }
 
   end(): BatchEffect {

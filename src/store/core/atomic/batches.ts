@@ -12,6 +12,7 @@ interface Running {
   readonly run: RunBatch;
   readonly term: number;
   readonly revision: number;
+  paused: { readonly call: Call; readonly steps: ReturnType<RunBatch> } | undefined;
 }
 
 export class Batches {
@@ -24,13 +25,22 @@ export class Batches {
     this.#program = program;
   }
 
-  execute({ id, operation }: Call, from: string, now: number): Effect {
+  /** Returns undefined if the batch has paused. It goes on when it is passed again, unless another call came first. */
+  execute(call: Call, from: string, now: number): Effect | undefined {
+    const { id, operation } = call;
     if (this.#program === undefined) return unchanged(answerOf(id, "absent"));
-    const { view, run } = this.#current(this.#program);
+    if (this.#running?.paused !== undefined && this.#running.paused.call !== call)
+      this.#running = undefined;
+    const running = this.#current(this.#program);
+    const { view, run, paused } = running;
     view.begin(operation.name === "run", now);
-    const answer = { ...answerOf(id, "done"), value: run(operation.value ?? "", from) };
+    const steps = paused?.steps ?? run(operation.value ?? "", from);
+    const { done, value } = steps.next();
+    running.paused = done ? undefined : { call, steps };
+    if (!done) return void view.yieldTurn();
+    if (paused !== undefined) view.renewStamps();
     const { records, onCommit } = view.end();
-    return { answer, records, onCommit };
+    return { answer: { ...answerOf(id, "done"), value }, records, onCommit };
   }
 
   #current(program: Program): Running {
@@ -38,7 +48,7 @@ export class Batches {
     const { revision } = this.#parts.copy;
     if (this.#running?.term === term && this.#running.revision === revision) return this.#running;
     const view = new AtomicView(this.#parts);
-    this.#running = { view, run: program(view), term, revision };
+    this.#running = { view, run: program(view), term, revision, paused: undefined };
     return this.#running;
   }
 }

@@ -1,0 +1,137 @@
+// MONITOR. An agent with monitoring clients fetches the recent commands of all agents, and merges them by their times.
+// An agent collects commands only while another keeps fetching them.
+
+import type { Clock } from "../../base/time/clock.js";
+import { LIMITS } from "../core/limits.js";
+import type { AgentRoster, Question } from "./agent-roster.js";
+
+const FETCH_MS = 25;
+/** An agent stops collecting for another that has not fetched for this long. */
+const UNFETCHED_MS = 10_000;
+/** A longer line is cut, and an answer takes no further line beyond this size. So it fits into one request. */
+const LINE_BYTES = 128 * 1_024;
+/** Redis does not show its administrative commands. */
+const HIDDEN = /^(config|slowlog|latency|monitor|client\|(list|kill|unblock))/;
+const HAS_PASSWORD = /^(auth|hello)$/;
+const ESCAPES: Readonly<Record<string, string>> = {
+  "\\": "\\\\",
+  '"': '\\"',
+  "\n": "\\n",
+  "\r": "\\r",
+  "\t": "\\t",
+  "\x07": "\\a",
+  "\b": "\\b",
+};
+
+/** The task names the fetching agent. The answer is false if lines were dropped. */
+const LINES: Question<string, string[] | false> = { name: "monitor" };
+
+export interface MonitorOutput {
+  push(frame: string): void;
+  destroy(): void;
+}
+
+interface Collection {
+  readonly lines: string[];
+  bytes: number;
+  fetchedAtMs: number;
+}
+
+export class Monitors {
+  readonly #roster: AgentRoster;
+  readonly #clock: Clock;
+  readonly #nowMicros: () => number;
+  readonly #outputs = new Set<MonitorOutput>();
+  readonly #collections = new Map<string, Collection>();
+  /** The first fetch, while this agent keeps fetching. */
+  #started: Promise<void> | undefined;
+
+  constructor(roster: AgentRoster, clock: Clock, nowMicros: () => number) {
+    this.#roster = roster;
+    this.#clock = clock;
+    this.#nowMicros = nowMicros;
+    roster.handle(LINES, (runId) => this.#take(runId));
+  }
+
+  has(output: MonitorOutput): boolean {
+    return this.#outputs.has(output);
+  }
+
+  /** Resolves when all agents collect their commands. */
+  async add(output: MonitorOutput): Promise<void> {
+    this.#started ??= this.#fetch();
+    await this.#started;
+    this.#outputs.add(output);
+  }
+
+  remove(output: MonitorOutput): void {
+    this.#outputs.delete(output);
+  }
+
+  /** `source` is the client's address, or `lua`. */
+  onCommand(name: string, database: number, source: string, words: readonly string[]): void {
+    if (this.#collections.size === 0 || HIDDEN.test(name)) return;
+    const shown = HAS_PASSWORD.test(name) ? words.map(withoutPassword) : words;
+    const time = (this.#nowMicros() / 1e6).toFixed(6);
+    const line = `+${time} [${database} ${source}] ${quoted(shown)}\r\n`;
+    for (const [runId, collection] of this.#collections) {
+      if (this.#clock.now() - collection.fetchedAtMs > UNFETCHED_MS)
+        this.#collections.delete(runId);
+      else if (collection.bytes <= LIMITS.subscriberBytes) {
+        collection.lines.push(line);
+        collection.bytes += line.length;
+      }
+    }
+  }
+
+  #take(runId: string): string[] | false {
+    const collection = this.#collections.get(runId) ?? { lines: [], bytes: 0, fetchedAtMs: 0 };
+    if (collection.bytes > LIMITS.subscriberBytes) {
+      this.#collections.delete(runId);
+      return false;
+    }
+    this.#collections.set(runId, collection);
+    collection.fetchedAtMs = this.#clock.now();
+    const goal = Math.max(0, collection.bytes - LINE_BYTES);
+    let count = 0;
+    while (collection.bytes > goal)
+      collection.bytes -= (collection.lines[count++] as string).length;
+    return collection.lines.splice(0, count);
+  }
+
+  async #fetch(): Promise<void> {
+    const answers = await this.#roster.ask(LINES, this.#roster.runId);
+    const text = answers
+      .flatMap((lines) => lines || [])
+      .sort()
+      .join("");
+    // As a subscriber is, a monitor that has fallen too far behind is closed.
+    for (const output of this.#outputs)
+      if (answers.includes(false)) output.destroy();
+      else if (text !== "") output.push(text);
+    this.#clock.setTimer(
+      () => {
+        if (this.#outputs.size > 0) void this.#fetch();
+        else this.#started = undefined;
+      },
+      text.length < LINE_BYTES ? FETCH_MS : 0,
+    );
+  }
+}
+
+function withoutPassword(word: string, index: number): string {
+  return index === 0 ? word : "(redacted)";
+}
+
+function quoted(words: readonly string[]): string {
+  let text = "";
+  for (const word of words) {
+    text += ` "${word.slice(0, LINE_BYTES).replace(/[^ !#-[\]-~]/g, escaped)}"`;
+    if (text.length > LINE_BYTES) return `${text.slice(1, LINE_BYTES)}..."`;
+  }
+  return text.slice(1);
+}
+
+function escaped(character: string): string {
+  return ESCAPES[character] ?? `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`;
+}

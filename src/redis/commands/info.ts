@@ -1,0 +1,201 @@
+// INFO. It has every field of Redis 7.0, and describes the cluster as one server.
+
+import { machine, release, totalmem, type } from "node:os";
+import { VERSION } from "../../gen/version.js";
+import type { Client } from "../clients/client.js";
+import type { Words } from "../clients/services.js";
+import { QUICK_TIMEOUT_MS } from "../cluster/agent-roster.js";
+import { KINDS } from "../cluster/channels.js";
+import { type AllFigures, FIGURES } from "../cluster/cluster-figures.js";
+import { LIMITS } from "../core/limits.js";
+import type { Reply } from "../core/replies.js";
+import type { Services } from "./agent-command.js";
+import { REDIS_VERSION } from "./connection.js";
+import { UNUSED_FIELDS } from "./info-unused-fields.js";
+import { namesOf } from "./messages.js";
+
+export const POLICIES: Readonly<Record<string, string>> = {
+  refuse: "noeviction",
+  evict: "allkeys-lru",
+  "evict-expiring": "volatile-lru",
+};
+const NOT_BY_DEFAULT = ["Commandstats", "Latencystats"];
+
+type Fields = Readonly<Record<string, string | number | undefined>>;
+type Section = (figures: AllFigures, client: Client) => Fields | Promise<Fields>;
+
+export function answerInfoQuestions(services: Services): void {
+  const { roster, figures, traffic, clients, blocked, environment } = services;
+  roster.handle(FIGURES, () => {
+    const nowMs = environment.now();
+    const { user, system } = process.cpuUsage();
+    const inputs = Array.from(clients.values(), ({ bytes }) => bytes);
+    const outputs = Array.from(clients.values(), ({ output }) => output.unsentBytes);
+    return {
+      runId: roster.runId,
+      totals: {
+        ...traffic.totals(),
+        connections: figures.acceptedConnections,
+        userMicros: user,
+        systemMicros: system,
+      },
+      shares: {
+        clients: clients.size,
+        blocked: blocked.size,
+        blockedWithTimeout: [...blocked].filter(({ hasTimeout }) => hasTimeout).length,
+        clientBytes: [...inputs, ...outputs].reduce((sum, bytes) => sum + bytes, 0),
+        commandRate: traffic.commands.perSecond(nowMs),
+        inputRate: traffic.input.perSecond(nowMs),
+        outputRate: traffic.output.perSecond(nowMs),
+      },
+      peaks: {
+        rss: process.memoryUsage.rss(),
+        inputBuffer: Math.max(0, ...inputs),
+        outputBuffer: Math.max(0, ...outputs),
+      },
+    };
+  });
+}
+
+const SECTIONS: Readonly<Record<string, Section>> = {
+  Server(_, { services, output }) {
+    const { environment, figures, roster } = services;
+    const seconds = Math.floor((environment.now() - figures.startedAtMs) / 1_000);
+    return {
+      redis_version: REDIS_VERSION,
+      redis_mode: "standalone",
+      gossip_version: VERSION,
+      os: `${type()} ${release()} ${machine()}`,
+      process_id: process.pid,
+      run_id: roster.runId,
+      tcp_port: output.localAddress.split(":").at(-1),
+      server_time_usec: Math.floor(environment.wallClockMs() * 1_000),
+      uptime_in_seconds: seconds,
+      uptime_in_days: Math.floor(seconds / 86_400),
+      executable: process.execPath,
+    };
+  },
+  Clients: ({ counts }) => ({
+    connected_clients: counts["clients"],
+    maxclients: LIMITS.connections,
+    client_recent_max_input_buffer: counts["inputBuffer"],
+    client_recent_max_output_buffer: counts["outputBuffer"],
+    blocked_clients: counts["blocked"],
+    clients_in_timeout_table: counts["blockedWithTimeout"],
+  }),
+  Memory({ counts, keyspace }, { services }) {
+    const { usedBytes, scriptBytes } = keyspace;
+    const { peakBytes } = services.clusterFigures;
+    const rss = counts["rss"] ?? 0;
+    return {
+      ...sizeOf("used_memory", usedBytes),
+      ...sizeOf("used_memory_rss", rss),
+      ...sizeOf("used_memory_peak", peakBytes),
+      used_memory_peak_perc: `${ratioOf(100 * usedBytes, peakBytes)}%`,
+      used_memory_overhead: scriptBytes,
+      used_memory_dataset: usedBytes - scriptBytes,
+      used_memory_dataset_perc: `${ratioOf(100 * (usedBytes - scriptBytes), usedBytes)}%`,
+      ...sizeOf("total_system_memory", totalmem()),
+      used_memory_scripts_eval: scriptBytes,
+      number_of_cached_scripts: keyspace.scriptCount,
+      ...sizeOf("used_memory_scripts", scriptBytes),
+      ...sizeOf("maxmemory", keyspace.maxBytes),
+      maxmemory_policy: POLICIES[keyspace.whenFull],
+      mem_fragmentation_ratio: ratioOf(rss, usedBytes),
+      mem_fragmentation_bytes: rss - usedBytes,
+      mem_clients_normal: counts["clientBytes"],
+    };
+  },
+  Persistence: (_, { services }) => ({ aof_enabled: Number(services.hasDisk) }),
+  async Stats({ counts }, { services }) {
+    const [channels, patterns, sharded] = await Promise.all(
+      KINDS.map((kind) => namesOf(services, kind, QUICK_TIMEOUT_MS)),
+    );
+    return {
+      total_connections_received: counts["connections"],
+      total_commands_processed: counts["commands"],
+      instantaneous_ops_per_sec: counts["commandRate"],
+      total_net_input_bytes: counts["inputBytes"],
+      total_net_output_bytes: counts["outputBytes"],
+      instantaneous_input_kbps: ratioOf(counts["inputRate"], 1_024),
+      instantaneous_output_kbps: ratioOf(counts["outputRate"], 1_024),
+      rejected_connections: counts["rejectedConnections"],
+      expired_keys: counts["expiredKeys"],
+      evicted_keys: counts["evictedKeys"],
+      evicted_clients: counts["evictedClients"],
+      keyspace_hits: counts["hits"],
+      keyspace_misses: counts["misses"],
+      pubsub_channels: channels?.length,
+      pubsub_patterns: patterns?.length,
+      pubsubshard_channels: sharded?.length,
+      total_error_replies: countsOf("errors", counts).reduce((sum, [, count]) => sum + count, 0),
+      total_reads_processed: counts["reads"],
+      total_writes_processed: counts["writes"],
+    };
+  },
+  // The backup is not listed, because a client that reads from replicas could not connect to it.
+  Replication: ({ keyspace }) => ({ role: "master", connected_slaves: keyspace.backupCount }),
+  CPU: ({ counts }) => ({
+    used_cpu_sys: ratioOf(counts["systemMicros"], 1e6, 6),
+    used_cpu_user: ratioOf(counts["userMicros"], 1e6, 6),
+  }),
+  Modules: () => ({}),
+  Commandstats: ({ counts }) =>
+    Object.fromEntries(
+      countsOf("calls", counts).map(([command, calls]) => {
+        const field = (name: string): string => `${name}=${counts[`${name} ${command}`]}`;
+        const average = `usec_per_call=${ratioOf(counts[`usec ${command}`], calls)}`;
+        const failures = ["rejected_calls", "failed_calls"].map(field);
+        return [`cmdstat_${command}`, [field("calls"), field("usec"), average, ...failures].join()];
+      }),
+    ),
+  Errorstats: ({ counts }) =>
+    Object.fromEntries(
+      countsOf("errors", counts).map(([code, count]) => [`errorstat_${code}`, `count=${count}`]),
+    ),
+  Latencystats: () => ({}),
+  Cluster: () => ({ cluster_enabled: 0 }),
+  Keyspace: ({ keyspace }) =>
+    Object.fromEntries(
+      [...keyspace.databases.entries()]
+        .filter(([, { keys }]) => keys > 0)
+        .map(([index, { keys, expiring, averageTtlMs }]) => [
+          `db${index}`,
+          `keys=${keys},expires=${expiring},avg_ttl=${averageTtlMs}`,
+        ]),
+    ),
+};
+
+export async function info(client: Client, names: Words): Promise<Reply> {
+  const wanted = new Set(names.map((name) => name.toLowerCase()));
+  const isWanted = (title: string): boolean =>
+    [title.toLowerCase(), "all", "everything"].some((name) => wanted.has(name)) ||
+    (!NOT_BY_DEFAULT.includes(title) && (wanted.size === 0 || wanted.has("default")));
+  const figures = await client.services.clusterFigures.ofAll();
+  const texts = Object.entries(SECTIONS)
+    .filter(([title]) => isWanted(title))
+    .map(async ([title, section]) => {
+      const fields = { ...(await section(figures, client)), ...UNUSED_FIELDS[title] };
+      const lines = Object.entries(fields).map(([name, value]) => `${name}:${value}\r\n`);
+      return `# ${title}\r\n${lines.join("")}`;
+    });
+  return { type: "verbatim", text: (await Promise.all(texts)).join("\r\n") };
+}
+
+/** Returns the counts that are named as in `calls get`, by the second word. */
+function countsOf(kind: string, counts: AllFigures["counts"]): [string, number][] {
+  return Object.entries(counts)
+    .filter(([name]) => name.startsWith(`${kind} `))
+    .map(([name, count]) => [name.slice(kind.length + 1), count]);
+}
+
+function ratioOf(part: number | undefined, whole: number, digits = 2): string {
+  return (whole === 0 ? 0 : (part ?? 0) / whole).toFixed(digits);
+}
+
+/** Returns a size in bytes, and as Redis prints it for people. */
+function sizeOf(name: string, bytes: number): Fields {
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  const human = power === 0 ? `${bytes}B` : ratioOf(bytes, 1_024 ** power) + " KMGT"[power];
+  return { [name]: bytes, [`${name}_human`]: human };
+}

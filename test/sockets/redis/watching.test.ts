@@ -1,0 +1,55 @@
+// The commands with which operators watch the cluster. test/engines/redis-protocol.test.ts compares INFO's fields.
+
+import { expect, test } from "vitest";
+import { eventually } from "../../support/eventually.js";
+import { startRedisServers } from "../../support/redis/servers.js";
+
+test("INFO counts the commands and errors of all agents, and no count falls when an agent ends", async () => {
+  const { client, connect, peers } = await startRedisServers(3);
+  const other = await connect(2);
+  await other.pipeline([
+    "SET a b EX 1000",
+    "INCR a",
+    "INCR",
+    ["EVAL", "redis.call('INCR', 'c')", 0],
+  ]);
+  const counts = /cmdstat_incr:calls=2,usec=[1-9].*,rejected_calls=1,failed_calls=1/;
+  await eventually(async () => expect(await client.call("INFO", "all")).toMatch(counts));
+  expect(await client.call("INFO")).toMatch(
+    /cached_scripts:1.*errorstat_ERR:count=2.*db0:keys=2,expires=1,avg_ttl=\d{6}/s,
+  );
+  await peers[2].stop();
+  expect(await client.call("INFO", "commandstats")).toMatch(counts);
+});
+
+test("MONITOR shows the commands of every agent and of scripts, and no password", async () => {
+  const { client, connect } = await startRedisServers(2);
+  const other = await connect(1);
+  expect(await client.call("MONITOR")).toBe("+OK");
+  await other.pipeline(["AUTH secret", "SELECT 1", ["SET", 'a"\n', "\xff"]]);
+  await other.call("EVAL", "redis.call('DEL', 'b')", 0);
+  const lines = [];
+  while (lines.length < 5) lines.push((await client.next()).replace(/^\+\d+\.\d{6} /, ""));
+  const address = `127.0.0.1:${other.socket.localPort}`;
+  expect(lines.sort()).toEqual([
+    `[0 ${address}] "AUTH" "(redacted)"`,
+    `[0 ${address}] "SELECT" "1"`,
+    `[1 ${address}] "EVAL" "redis.call('DEL', 'b')" "0"`,
+    String.raw`[1 ${address}] "SET" "a\"\n" "\xff"`,
+    '[1 lua] "DEL" "b"',
+  ]);
+});
+
+test("SLOWLOG names a slow command and its client at every agent, until it is reset", async () => {
+  const { client, connect } = await startRedisServers(2);
+  const other = await connect(1);
+  const source = "for _ = 1, 5e6 do end";
+  await other.pipeline(["CLIENT SETNAME worker", ["EVAL", source, 0, "x".repeat(130)]]);
+  const words = ["*", "$EVAL", `$${source}`, "$0", `$${"x".repeat(128)}... (2 more bytes)`];
+  await eventually(async () => {
+    const [, entry] = await client.call("SLOWLOG", "GET", 1);
+    expect(entry.slice(4)).toEqual([words, `$127.0.0.1:${other.socket.localPort}`, "$worker"]);
+  });
+  await client.call("SLOWLOG", "RESET");
+  expect(await other.call("SLOWLOG", "LEN")).toBe(":0");
+});
