@@ -30,11 +30,13 @@ function run(name: string, args: readonly string[], cwd: string): Child {
 export class PostgresServer {
   readonly #folder = mkdtempSync(join(tmpdir(), "gossip-postgres-"));
   readonly #port: number;
+  readonly #syncs: boolean;
   #server: Child | undefined;
 
-  static async start(): Promise<PostgresServer> {
+  /** With `syncs`, it writes each commit to the disk, as it does by default. */
+  static async start({ syncs = false } = {}): Promise<PostgresServer> {
     const [port] = await freePorts(1);
-    const server = new PostgresServer(port as number);
+    const server = new PostgresServer(port as number, syncs);
     const folder = server.#folder;
     if (IS_ROOT) execFileSync("chown", ["postgres", folder]);
     const flags = [
@@ -52,8 +54,9 @@ export class PostgresServer {
     return server;
   }
 
-  private constructor(port: number) {
+  private constructor(port: number, syncs: boolean) {
     this.#port = port;
+    this.#syncs = syncs;
   }
 
   /** Returns the pool options for connecting as `user`. Only `guest` needs a password. */
@@ -96,7 +99,8 @@ pool_mode = transaction
   /** Stops the server without a checkpoint and starts it again, so that it goes through crash recovery. */
   async restart(): Promise<void> {
     await this.crash();
-    const flags = ["-D", this.#folder, "-h", "127.0.0.1", "-p", String(this.#port), "-k", "", "-F"];
+    const flags = ["-D", this.#folder, "-h", "127.0.0.1", "-p", String(this.#port), "-k", ""];
+    if (!this.#syncs) flags.push("-F");
     this.#server = run("postgres", flags, this.#folder);
     while (!(await this.sql("select 1").catch(() => false))) {
       if (this.#server.hasEnded) throw new Error(`postgres did not start\n${this.#server.stderr}`);
