@@ -192,11 +192,13 @@ export class ShardHost<State = unknown> {
     const { registry, address: own } = this.#context;
     const placement = this.#placement;
     const spares = registry.core.sparingAllWithout(CANDIDATES_TABLE, this.#group);
-    const ignores =
-      placement &&
-      ((address: string) =>
-        !placement.excluded.has(own) &&
-        (placement.excluded.has(address) || skips?.(address) === true));
+    if (placement === undefined) return registry.core.confirm(onDone, now, spares);
+    // An excluded member may be beyond a split and not have failed yet, so it must not make this side the larger one.
+    const isSpared = (address: string): boolean =>
+      placement.excluded.has(address) &&
+      this.#side?.prevailsWithout([...placement.excluded]) !== false;
+    const ignores = (address: string): boolean =>
+      !placement.excluded.has(own) && (isSpared(address) || skips?.(address) === true);
     return registry.core.confirm(onDone, now, spares, ignores);
   }
 

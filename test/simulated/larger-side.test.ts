@@ -104,6 +104,20 @@ describe("a store", () => {
     expect(results.filter((each, index) => results.indexOf(each) < index)).toEqual([]);
   });
 
+  test("two of five holders take no shard from an unresponsive third that has not failed yet", async () => {
+    const { sim, peers, values } = await filled(5);
+    const takeovers = () =>
+      peers.slice(0, 2).map(({ peer }) => peer.storeStats()[0].own.movedShards);
+    for (const peer of peers.slice(3)) {
+      sim.killHost(peer);
+      await sim.runForAsync(10_000);
+    }
+    const before = takeovers();
+    sim.pause(peers[2]);
+    await values(0);
+    expect(takeovers()).toEqual(before);
+  });
+
   test("an outnumbered holder fails calls at once and is not ready, until its silent holders are forgotten", async () => {
     const { sim, peers, stores, run, values } = await filled(2);
     const [{ peer }, vanished] = peers;

@@ -30,8 +30,6 @@ const MOST_CALLS = 300;
  * merged. Within this time after a paused member resumes, the other members list it again.
  */
 const HEALED_MS = 3_000;
-/** The longest time that members need to notice a split. A process that starts or ends meanwhile may tip the balance. */
-const NOTICED_MS = 15_000;
 const SETTLED_WITHIN_MS = 60_000;
 /** The default of `recoveryMs`, for which a shard may wait for a lost holder. */
 const RECOVERY_MS = 120_000;
@@ -72,8 +70,10 @@ export class StoreApplications implements StepObserver {
   readonly #formerDisks = new Set<SimDisk>();
   #splitAtMs = Number.NEGATIVE_INFINITY;
   #endedAtMs = Number.NEGATIVE_INFINITY;
-  /** Until this time both sides of a split may go on, because its sides do not count the same holders. */
-  #miscountUntilMs = Number.NEGATIVE_INFINITY;
+  /** Whether some member has yet to learn of a start or an end, so that both sides of a split may go on. */
+  #mayMiscount = false;
+  /** A firewall that rejects looks like a crash. */
+  #hasRejectingFirewall = false;
   #hasWrongClocks = false;
   /**
    * The checker tolerates the loss of writes that began up to this time, because an incident occurred for which the
@@ -91,7 +91,7 @@ export class StoreApplications implements StepObserver {
 
   onStart(sim: SimPeer): void {
     if (sim.native === undefined || this.#isOver) return;
-    this.#allowMiscountFor(NOTICED_MS);
+    this.#mayMiscount = true;
     const onError = (): void => {
       if (sim.isLeaving) this.#excuseUntil(this.#nowMs);
     };
@@ -105,7 +105,6 @@ export class StoreApplications implements StepObserver {
   onEnd(sim: SimPeer): void {
     const ended = this.#applications.get(sim);
     if (ended === undefined) return;
-    this.#allowMiscountFor(NOTICED_MS);
     this.#detectSplit();
     const isSafe =
       sim.isLeaving && !this.#killed.has(ended)
@@ -114,6 +113,7 @@ export class StoreApplications implements StepObserver {
     if (!isSafe || this.#isSplitSince(this.#nowMs)) this.#excuseUntil(this.#nowMs);
     if (ended.member.role === "holder" || ended.member.journal) this.#formerDisks.add(sim.files);
     this.#endedAtMs = this.#nowMs;
+    this.#mayMiscount = true;
     this.#applications.delete(sim);
   }
 
@@ -127,8 +127,7 @@ export class StoreApplications implements StepObserver {
 
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
     this.#hasWrongClocks ||= CLOCK_FAULTS.has(kind);
-    // A firewall that rejects looks like a crash.
-    if (kind === "refuse") this.#allowMiscountFor(Infinity);
+    this.#hasRejectingFirewall ||= kind === "refuse";
     for (const application of this.#applications.values()) {
       if (!processes.includes(application.sim)) continue;
       if (KILLS.has(kind)) this.#killed.add(application);
@@ -283,10 +282,6 @@ export class StoreApplications implements StepObserver {
     closed.store.acceptOldCopies().catch(() => {});
   }
 
-  #allowMiscountFor(durationMs: number): void {
-    this.#miscountUntilMs = Math.max(this.#miscountUntilMs, this.#nowMs + durationMs);
-  }
-
   #excuseUntil(untilMs: number): void {
     this.#excusedUntilMs = Math.max(this.#excusedUntilMs, untilMs);
     for (const history of this.#histories.values()) history.onLoss();
@@ -336,8 +331,10 @@ export class StoreApplications implements StepObserver {
    */
   #detectSplit(): void {
     const all = [...this.#applications.values()];
+    this.#mayMiscount &&= !countSameHolders(all);
     const mayBothGoOn =
-      this.#nowMs < this.#miscountUntilMs ||
+      this.#mayMiscount ||
+      this.#hasRejectingFirewall ||
       this.#isSplitSince(this.#nowMs) ||
       all.some(hasOpenedEmpty);
     for (const application of all) {
@@ -386,8 +383,19 @@ function hasShards({ member, sim }: Application): boolean {
   return member.core.copies.all.size > 0 || Array.from({ length: SHARD_COUNT }).some(isClaimed);
 }
 
+/** Whether all members list exactly the running holders, and count the same silent ones. */
+function countSameHolders(all: readonly Application[]): boolean {
+  const holders = all.filter(({ member }) => member.role === "holder");
+  const silent = all.map(({ member }) => member.side.silent.map(({ address }) => address).sort());
+  const listsAll = ({ member: { directory } }: Application): boolean =>
+    directory.holders.size === holders.length &&
+    holders.every(({ sim }) => directory.holders.has(sim.address));
+  return all.every(listsAll) && new Set(silent.map(String)).size === 1;
+}
+
+/** Whether the member has opened a shard empty, whose copies may be at silent holders. */
 function hasOpenedEmpty({ member }: Application): boolean {
-  return (member.core.holder?.losses.shards ?? 0) > 0;
+  return (member.core.holder?.losses.shards ?? 0) > 0 && member.side.silent.length > 0;
 }
 
 function isStalled({ host }: SimPeer): boolean {

@@ -338,8 +338,10 @@ async function separate(
   await load.burst();
   const { directory } = processesOf(cluster)[0].member;
   const isOneSided = (shard: number): boolean =>
-    [some, others].some((side) =>
-      side.every(({ address }) => !directory.copiesOf(shard).has(address)),
+    [some, others].some(
+      (side) =>
+        2 * side.length >= some.length + others.length &&
+        side.every(({ address }) => !directory.copiesOf(shard).has(address)),
     );
   const mayOpenEmpty = Array.from({ length: cluster.shape.shards }).some((_, shard) =>
     isOneSided(shard),

@@ -4,6 +4,7 @@
 // Invariant: a shard acknowledges a write without an unreachable keeper of its copy only if all other holders have
 // answered since, or if the holder and its new backups would be the larger side by themselves.
 
+import { LEASE_WAIT_MS } from "../cache/leases.js";
 import type { StoreContext } from "../context/store-context.js";
 
 interface KeepersParts {
@@ -73,10 +74,15 @@ export class Keepers {
   /**
    * The confirmation ends when each other holder has answered or has failed. The lost keeper may still be listed then,
    * so it must not be what makes this side the larger one.
+   *
+   * A slow confirmation is repeated. Its answers may have waited in the network through a split, in which the lost
+   * keeper has taken the shard over.
    */
-  #confirmWithout(lost: string, now: number): void {
+  #confirmWithout(lost: string, beganAtMs: number, isRepeated = false): void {
     const { context, onDue } = this.#parts;
-    const onConfirmed = (): void => {
+    const onConfirmed = (now: number): void => {
+      if (!isRepeated && now - beganAtMs > LEASE_WAIT_MS)
+        return this.#confirmWithout(lost, now, true);
       this.#cancel = undefined;
       if (context.side.goesOn && this.#prevailsWithout(lost))
         this.addresses = this.addresses.filter((address) => address !== lost);
@@ -85,6 +91,6 @@ export class Keepers {
     };
     const skips = (address: string): boolean =>
       address === lost ? this.#prevailsWithout(lost) : !context.directory.holders.has(address);
-    this.#cancel = context.confirm(onConfirmed, now, skips);
+    this.#cancel = context.confirm(onConfirmed, beganAtMs, skips);
   }
 }
