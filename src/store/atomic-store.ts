@@ -53,6 +53,11 @@ export class AtomicStore {
     return member && new AtomicStore(member);
   }
 
+  /** Why this member serves nothing, if it is on the smaller side of a split. */
+  get splitFault(): string | undefined {
+    return this.#member.side.fault;
+  }
+
   /** Like `Store.ready`. */
   ready(options: WaitOptions = {}): Promise<void> {
     return this.#member.ready(options);

@@ -237,3 +237,15 @@ test("a journal that is cut at any byte has whole transactions", async () => {
   }
   expect([...seen]).toEqual(["*,$0,$0", "*,$1,$-1", "*,$2,$-2"]);
 });
+
+test("PING fails on the smaller side of a split, and works again after the heal", async () => {
+  const { sim, run, connect, primary } = await startAgents(3);
+  const member = primary();
+  const client = connect(member);
+  sim.partition([member], otherThan(sim, member));
+  await sim.runForAsync(15_000);
+  expect(await run(client.call("PING"))).toEqual([expect.stringMatching(/^-MASTERDOWN .*forget/)]);
+  sim.heal();
+  await sim.runForAsync(10_000);
+  expect(await run(client.call("PING"))).toEqual(["+PONG"]);
+});
