@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
-import { statOf } from "../../../src/agent/cli/run/process-group.js";
+import { send, statOf } from "../../../src/agent/cli/run/process-group.js";
 import { start } from "../../support/child.js";
 import { gossip } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
@@ -132,6 +132,17 @@ test("the command leaves no process running, whether its program ends or it is k
   await hasEnded(pid);
 });
 
+test("a stop also ends a shell's background command, which ignores SIGINT", async () => {
+  needsLinux("/proc");
+  const replica = await started(
+    inDev(),
+    run("sh", "-c", 'sleep 600 & exec "$@"', "sh", ...PROGRAM),
+  );
+  replica.kill("SIGINT");
+  expect(await replica.lines.next()).toBe("SIGINT");
+  expect(await replica.exit()).toMatchObject({ code: 7 });
+});
+
 test.each([
   ["HUP", { signal: "SIGHUP" }],
   ["ABRT", { code: 134 }],
@@ -222,6 +233,19 @@ test("the command reads its own --env-file, and refuses settings that only its p
   expect(read).toMatchObject({ code: 0, stdout: "secret\n" });
 });
 
+test.each([
+  ["a shell's script", "app.env", ["sh", "-c", "node --env-file 'app.env' server.js"]],
+  ["a package's script", "app.env", ["npm", "start"]],
+  ["the program's code", ".env", ["node", "server.js"]],
+])("a data directory in a file that only %s loads is refused", async (_, file, words) => {
+  const cwd = testFolder();
+  const scripts = { start: "npm run serve", serve: "node --env-file=app.env server.js" };
+  writeFileSync(join(cwd, "package.json"), JSON.stringify({ scripts }));
+  writeFileSync(join(cwd, file), "GOSSIP_DATA_DIR=data\n");
+  const { code, stderr } = await gossip(["run", "--check", "--", ...words], { cwd });
+  expect([code, stderr]).toEqual([2, expect.stringContaining(`run --env-file ${file}`)]);
+});
+
 test("a start that waits for its seeds says so, and a signal ends it", async () => {
   needsPosix("signals and sh");
   const [, second] = await replicaSetups(2);
@@ -252,6 +276,17 @@ test("a replica with seeds and no data directory starts a failed program again, 
   expect(metrics).toMatch(/^gossip_program_restarts_total\S* 1$/m);
   // A program that succeeds ends the command, which waits for no successor.
   expect(await replica.exit(0)).toMatchObject({ code: 0 });
+});
+
+test("a replica whose terminal has closed does not start its program again", async () => {
+  needsLinux("the command script of util-linux");
+  const words = run("sh", "-c", "echo $PPID; exec sleep 600");
+  const line = `exec ${words.map((word) => `'${word}'`).join(" ")}`;
+  const terminal = launch(await soleReplica(), ["script", "-qec", line, "/dev/null"]);
+  const pid = Number(await terminal.lines.next((each) => /^\d+\s*$/.test(each)));
+  onTestFinished(() => void send(pid, "SIGKILL"));
+  terminal.kill("SIGKILL");
+  await hasEnded(pid);
 });
 
 test("a second signal ends a last holder's wait, and the program gets only one", async () => {

@@ -15,7 +15,7 @@ import {
   type Variables,
 } from "gossip/internal/peer.js";
 import type { Ending } from "../agent/stop-signals.js";
-import { ProcessGroup, send, statOf } from "./process-group.js";
+import { ignores, ProcessGroup, send, statOf } from "./process-group.js";
 
 /** The exit codes with which shells and `env` report that a program cannot be started. */
 const EXIT_NOT_EXECUTABLE = 126;
@@ -56,7 +56,7 @@ export class ChildProgram {
       if (signal === "SIGTERM") this.#child?.kill();
     } else if (isCtrlC(signal)) {
       // A terminal interrupts every process of a job.
-      for (const pid of group.pids()) this.#stopped.add(pid);
+      for (const pid of group.pids()) if (!ignores(pid, signal)) this.#stopped.add(pid);
       group.signal(signal);
     } else {
       const { pid } = this.#child ?? {};
@@ -66,7 +66,7 @@ export class ChildProgram {
 
   #stopAll(pids: readonly number[], signal: NodeJS.Signals): void {
     for (const pid of pids.flatMap((each) => this.group?.stopTargets(each) ?? [])) {
-      this.#stopped.add(pid);
+      if (!ignores(pid, signal)) this.#stopped.add(pid);
       send(pid, signal);
     }
   }
@@ -105,8 +105,9 @@ export class ChildProgram {
     if (group === undefined) return;
     const killAtMs = this.#stopSignal === undefined ? monotonicMs() + LEFTOVERS_MS : Infinity;
     for (let roots = group.roots(); roots.length > 0; roots = group.roots()) {
-      const untold = roots.filter((pid) => !this.#stopped.has(pid));
-      this.#stopAll(untold, this.#stopSignal ?? "SIGTERM");
+      const signal = this.#stopSignal ?? "SIGTERM";
+      for (const pid of roots.filter((each) => !this.#stopped.has(each)))
+        this.#stopAll([pid], ignores(pid, signal) ? "SIGTERM" : signal);
       if (monotonicMs() >= killAtMs) group.signal("SIGKILL");
       await pause(POLL_PERIOD_MS);
     }

@@ -2,7 +2,11 @@
 
 import { spawn } from "node:child_process";
 import { readdirSync } from "node:fs";
+import { constants } from "node:os";
 import { launcherAt, readKernelFile } from "gossip/internal/peer.js";
+
+/** The index of the bitmask `sigignore` in the result of `statOf`. */
+const IGNORED_SIGNALS = 30;
 
 interface GroupMember {
   readonly pid: number;
@@ -76,6 +80,11 @@ export class ProcessGroup {
 export function statOf(pid: number): string[] {
   const stat = readKernelFile(`/proc/${pid}/stat`);
   return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+}
+
+/** A shell without a terminal makes its background commands ignore SIGINT and SIGQUIT. */
+export function ignores(pid: number, signal: NodeJS.Signals): boolean {
+  return (Number(statOf(pid)[IGNORED_SIGNALS]) & (1 << (constants.signals[signal] - 1))) !== 0;
 }
 
 /** Returns false if the process or the group has ended. */

@@ -1,5 +1,6 @@
 // The program of `gossip run`, as its agent sees it: it starts once the keys are ready, and again after a failure.
 
+import { isatty } from "node:tty";
 import {
   monotonicMs,
   Peer,
@@ -18,7 +19,16 @@ import { ChildProgram } from "./child-program.js";
 import { peerVariables, redisVariables } from "./program-variables.js";
 
 /** The signals that are passed on at once. The stop signals wait for their step of the shutdown. */
-const PASSED_SIGNALS = ["SIGHUP", "SIGUSR1", "SIGUSR2", "SIGALRM", "SIGWINCH"] as const;
+const PASSED_SIGNALS = [
+  "SIGHUP",
+  "SIGUSR1",
+  "SIGUSR2",
+  "SIGALRM",
+  "SIGWINCH",
+  "SIGABRT",
+  "SIGPWR",
+  "SIGVTALRM",
+] as const;
 /** If the start takes longer than this, a line says what the replica waits for. */
 const USUAL_START_MS = { seeds: 1_000, keys: 4_000 };
 /** The pause before a restart doubles with each failure, until a run lasts for `maxMs`. */
@@ -39,6 +49,8 @@ export class Replica implements Program {
   ending: Ending | undefined;
   readonly #setup: ReplicaSetup;
   readonly #shutdown = new AbortController();
+  /** The standard streams that were terminals at the start. */
+  readonly #terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor));
   #child: ChildProgram | undefined;
 
   constructor(setup: ReplicaSetup) {
@@ -74,6 +86,7 @@ export class Replica implements Program {
     // If all replicas ended together, as when their database restarts, they would take the keys along.
     const restarts = peer.runtime.hasSeeds && !settings.dataDir && !settings.oneOff;
     for (let failureCount = 0; !signal.aborted; failureCount += 1) {
+      if (this.ending !== undefined && this.#hasTerminalClosed) return;
       const startedAtMs = monotonicMs();
       const child = new ChildProgram(this.#setup.words, variables);
       this.#child = child;
@@ -103,8 +116,12 @@ export class Replica implements Program {
     // A terminal tells every process of a job that its size has changed.
     if (signal === "SIGWINCH" && process.stdout.isTTY) this.#child?.group?.signal(signal);
     else if (this.#child !== undefined) this.#child.pass(signal);
-    // The terminal has closed, and no program is there to end the command.
-    else if (signal === "SIGHUP" && process.stdout.isTTY) process.kill(process.pid, "SIGTERM");
+    // No program is there to end the command.
+    else if (signal === "SIGHUP" && this.#hasTerminalClosed) process.kill(process.pid, "SIGTERM");
+  }
+
+  get #hasTerminalClosed(): boolean {
+    return this.#terminals.some((descriptor) => !isatty(descriptor));
   }
 
   /** The kernel ignores Ctrl-Z's SIGTSTP for a process group whose parent is in another session, so send SIGSTOP. */

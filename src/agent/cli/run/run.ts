@@ -19,7 +19,7 @@ import { flagTextsOf, type GivenSettings, withDefaults } from "../agent/settings
 import { collect } from "../common/arguments.js";
 import { addHelp } from "../common/help.js";
 import { usage } from "../common/usage.js";
-import { loadEnvFile, refuseUnreadSettings } from "./env-file.js";
+import { loadEnvFile, refuseUnreadDefaultFile, refuseUnreadSettings } from "./env-file.js";
 
 const FREE_PORT = "127.0.0.1:0";
 const RUN_DEFAULTS: AgentSettings = {
@@ -79,7 +79,8 @@ async function run(words: readonly string[], flags: RunFlags, self: Command): Pr
   const dev = !isProduction && isDev(process.env);
   const given = withRunDefaults(gathered, dev);
   const isTrial = !isProduction && !DEPLOYMENT_KEYS.some((key) => given.origins.has(key));
-  const { listen } = given.settings;
+  const { listen, seeds, dataDir } = given.settings;
+  if (seeds.length === 0 && !dataDir) await refuseUnreadDefaultFile();
   // The program need not be Node's, so listening beyond loopback counts as production too.
   const checks = {
     isEnabled: true,
