@@ -84,7 +84,7 @@ export {
   resolveOptions,
 } from "../peer/options/options.js";
 export { Peer } from "../peer/peer.js";
-export { ECHO_MS, exitWithSignal, isCtrlC } from "../peer/process-end.js";
+export { exitWithSignal, isCtrlC, SignalEcho } from "../peer/process-end.js";
 export { observedProject } from "../peer/project-ports.js";
 export {
   readSecretFile,

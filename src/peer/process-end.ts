@@ -3,17 +3,30 @@
 import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { GossipError } from "../base/core/errors.js";
-import { monotonicMs, nextTick, nextTurn, waitAtMost } from "../base/platform-timers.js";
+import { nextTick, nextTurn, pause, waitAtMost } from "../base/platform-timers.js";
 import { processWide } from "../base/process-wide.js";
 import { isDeployed, type LeavingPeer, Shutdown, stopTakingWork } from "./shutdown.js";
 import { DEFAULT_GRACE_PERIOD_MS } from "./shutdown-deadlines.js";
 
 const STOP_SIGNALS = ["SIGTERM", "SIGINT"] as const;
+
 /**
- * After a SIGINT has started the shutdown, any further signal within this many milliseconds is ignored instead of
- * ending the process. npm and `node --watch` forward Ctrl-C, so the process receives it twice.
+ * Tells the echo of a signal from a second signal. A terminal, systemd and dumb-init signal a whole process group, in
+ * which npm or `node --watch` forwards the signal again.
  */
-export const ECHO_MS = 500;
+export class SignalEcho {
+  isExpected = false;
+
+  expectAfter(signal: NodeJS.Signals): void {
+    this.isExpected = true;
+    // The further turn delivers an echo that has arrived while the event loop was busy.
+    void pause(signal === "SIGINT" ? 500 : 100)
+      .then(() => nextTurn())
+      .then(() => {
+        this.isExpected = false;
+      });
+  }
+}
 
 /** Whether PM2 runs this process. It stops a process with SIGINT. */
 export function isUnderPm2(): boolean {
@@ -37,8 +50,10 @@ class Holders {
   signal: NodeJS.Signals | undefined;
   readonly #peers = new Set<LeavingPeer>();
   readonly #shutdowns: Shutdown[] = [];
+  readonly #echo = new SignalEcho();
   #isLeaving = false;
-  #echoUntilMs = 0;
+  /** Whether another listener has gone in this tick, as one from `prependOnceListener` has before this listener runs. */
+  #hasOtherJustGone = false;
 
   add(peer: LeavingPeer): void {
     if (this.#peers.size === 0) {
@@ -58,9 +73,9 @@ class Holders {
   }
 
   readonly listener = (signal: NodeJS.Signals): void => {
-    if (monotonicMs() < this.#echoUntilMs) return;
+    if (this.#echo.isExpected) return;
     this.signal = signal;
-    if (process.listenerCount(signal) > 1) this.#yield(signal);
+    if (process.listenerCount(signal) > 1 || this.#hasOtherJustGone) this.#yield(signal);
     else if (!this.#isLeaving && !this.#areAllLeaving) void this.#leave(signal);
     else if (!this.#shutdowns.map((each) => each.skipSuccessorWait()).includes(true))
       exitWithSignal(signal);
@@ -68,7 +83,12 @@ class Holders {
 
   readonly #onListenerRemoved = (event: string | symbol): void => {
     const signal = STOP_SIGNALS.find((each) => each === event);
-    if (signal && process.listenerCount(signal) === 0) process.on(signal, this.listener);
+    if (signal === undefined) return;
+    if (process.listenerCount(signal) === 0) process.on(signal, this.listener);
+    this.#hasOtherJustGone = true;
+    nextTick(() => {
+      this.#hasOtherJustGone = false;
+    });
   };
 
   get #areAllLeaving(): boolean {
@@ -87,7 +107,7 @@ class Holders {
 
   async #leave(signal: NodeJS.Signals): Promise<void> {
     this.#isLeaving = true;
-    if (signal === "SIGINT") this.#echoUntilMs = monotonicMs() + ECHO_MS;
+    this.#echo.expectAfter(signal);
     process.on("uncaughtException", ignoreEndedWait);
     const leaves = Array.from(this.#peers, (peer) => {
       // On a laptop, no platform routes requests or starts a successor.

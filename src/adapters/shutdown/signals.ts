@@ -6,7 +6,7 @@ import { monotonicMs } from "../../base/platform-timers.js";
 import { processWide } from "../../base/process-wide.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import { ECHO_MS, exitWithSignal, ignoreEndedWait, isCtrlC } from "../../peer/process-end.js";
+import { exitWithSignal, ignoreEndedWait, isCtrlC, SignalEcho } from "../../peer/process-end.js";
 import { Shutdown } from "../../peer/shutdown.js";
 import { checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
@@ -63,11 +63,11 @@ export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions =
   const call = new ShutdownCall("shutDownOnSignal", peer, options, requests);
   let shutdown: Shutdown | undefined;
   let { exit } = process;
-  let echoUntilMs = 0;
+  const echo = new SignalEcho();
   // The listener stays installed during the shutdown. PID 1 ignores signals that have no listener, and libraries such
   // as signal-exit end the process if their listener is the only one.
   const onSignal = (signal: NodeJS.Signals): void => {
-    if (monotonicMs() < echoUntilMs) return;
+    if (echo.isExpected) return;
     if (shutdown !== undefined) {
       const waiting = [...shutdowns.keys()].filter((each) => each.skipSuccessorWait());
       if (waiting.length > 0) return;
@@ -75,7 +75,7 @@ export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions =
     }
     // Save `process.exit` now, because the Next.js adapter replaces it during the shutdown.
     ({ exit } = process);
-    if (signal === "SIGINT") echoUntilMs = monotonicMs() + ECHO_MS;
+    echo.expectAfter(signal);
     if (shutdowns.size === 0) {
       process.on("uncaughtException", ignoreEndedWait);
       dropRepeat(signal);

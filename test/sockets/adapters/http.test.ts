@@ -3,6 +3,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { healthHandler, readinessOf, shutDown } from "gossip/http";
 import { expect, onTestFinished, test } from "vitest";
@@ -84,14 +85,20 @@ const HANGING = `
   console.log("started");
 `;
 
+/** Sends a second SIGTERM, once it can no longer count as an echo of the first. */
+async function signalAgain(child) {
+  await sleep(500);
+  child.kill("SIGTERM");
+}
+
 test("with shutDownOnSignal, a second SIGTERM ends the process even if the shutdown for the first SIGTERM hangs", async () => {
   needsPosix("signals");
   const argv = ["--no-warnings", "--input-type=module", "--eval", HANGING];
   await using child = startNode(argv, { cwd: PACKAGE });
-  for (const line of ["started", "hangs"]) {
-    expect(await child.lines.next()).toBe(line);
-    child.kill("SIGTERM");
-  }
+  expect(await child.lines.next()).toBe("started");
+  child.kill("SIGTERM");
+  expect(await child.lines.next()).toBe("hangs");
+  await signalAgain(child);
   expect(await child.ended).toMatchObject({ code: null, signal: "SIGTERM", stderr: "" });
 });
 
@@ -100,7 +107,7 @@ testEach({
     ["finishes the shutdown if the signal is re-sent once, synchronously", "repeat()", "down\n"],
     [
       "ends the process early if that listener is still registered",
-      'process.on("SIGTERM", listener); repeat()',
+      'pause(500).then(() => { process.on("SIGTERM", listener); repeat() })',
       "",
     ],
   ],
@@ -120,10 +127,14 @@ testEach({
       "setTimeout(repeat, 2_000)",
       "",
     ],
-    ["ends the process early if the signal is re-sent twice", "repeat(); repeat()", ""],
+    [
+      "ends the process early if the signal is re-sent twice",
+      "repeat(); pause(500).then(repeat)",
+      "",
+    ],
     [
       "ends the process early if the signal is re-sent through an external kill command",
-      'execSync("kill " + process.pid)',
+      'pause(500).then(() => execSync("kill " + process.pid))',
       "",
     ],
   ],
@@ -459,10 +470,16 @@ async function startPlainHolder(code: string, env = {}) {
   return { other, child, address: await child.lines.next() };
 }
 
+const REPEAT = 'peer.runtime.shutdown.onabort = () => process.kill(process.pid, "SIGTERM")';
+const ON_SIGNAL =
+  '(await import("gossip/http")).shutDownOnSignal(peer, { noticeMs: 200, timeoutMs: 0 })';
+
 testEach({
   quick: [
     ["SIGINT", "no listener", ""],
     ["SIGTERM", "a listener that raises it again", TIDY("SIGTERM")],
+    ["SIGTERM", "a launcher that repeats it", REPEAT],
+    ["SIGTERM", "a launcher that repeats it, and shutDownOnSignal", `${REPEAT}; ${ON_SIGNAL}`],
   ],
   slow: [["SIGTERM", "no listener", ""]],
 })("a holder leaves before it ends on %s with %s", async (signal, _, code) => {
@@ -483,14 +500,17 @@ test("in production, a last holder without shutDownOnSignal waits for a successo
   expect(await sessions.get("ada")).toBe(true);
 });
 
-test("a holder stops taking work on SIGTERM, and the program's own listener ends the process", async () => {
-  const code = 'process.once("SIGTERM", () => process.stdin.on("data", () => process.exit(7)))';
-  const { other, child, address } = await startPlainHolder(code);
-  child.kill("SIGTERM");
-  await other.waitFor((members) => members.get(address)?.phase === "cordoned");
-  child.write("exit");
-  expect(await child.ended).toMatchObject({ code: 7 });
-});
+test.each(["once", "prependOnceListener"])(
+  "a holder stops taking work on SIGTERM, and the program's own listener (%s) ends the process",
+  async (method) => {
+    const code = `process.${method}("SIGTERM", () => process.stdin.on("data", () => process.exit(7)))`;
+    const { other, child, address } = await startPlainHolder(code);
+    child.kill("SIGTERM");
+    await other.waitFor((members) => members.get(address)?.phase === "cordoned");
+    child.write("exit");
+    expect(await child.ended).toMatchObject({ code: 7 });
+  },
+);
 
 const soleHolder = (options: string) => `
   import { optionsFromEnv, Peer } from "gossip";
@@ -512,7 +532,7 @@ function startSoleHolder(options: string) {
 test("a second signal ends a last holder's wait for a successor, and the shutdown goes on", async () => {
   await using child = startSoleHolder(SEEDS);
   await child.lines.next((line) => line.includes("waits for a successor"));
-  child.kill("SIGTERM");
+  await signalAgain(child);
   expect((await child.ended).stdout).toMatch(/^down$/m);
 });
 

@@ -19,8 +19,10 @@ import { peerOptionsOf } from "./agent-settings.js";
 import { readKeptInfo } from "./kept-info.js";
 import { openLog } from "./log.js";
 import type { GivenSettings } from "./settings-precedence.js";
-import { type Ending, endAs, firstStopSignal, REPEAT_MS } from "./stop-signals.js";
+import { type Ending, endAs, firstStopSignal } from "./stop-signals.js";
 
+/** The notice of an agent that no other member's Redis clients depend on. */
+const SHORT_NOTICE_MS = 100;
 const NEVER = new Promise<never>(() => {});
 /** A replica starts its program only once it has the keys, and nothing tells when that program begins to serve. */
 const PROGRAM_START_MS = 15_000;
@@ -132,7 +134,7 @@ class Agent {
     const { program } = this.#setup;
     const awaitsSuccessor = signal !== undefined && !isCtrlC(signal);
     // The notice lets members that stop together see each other's shutdown, before they close their Redis ports.
-    const shortNoticeMs = awaitsSuccessor ? REPEAT_MS : 0;
+    const shortNoticeMs = awaitsSuccessor ? SHORT_NOTICE_MS : 0;
     const hasNotice = awaitsSuccessor && redis !== undefined && peer.members().size > 1;
     // The drain has no deadline, so that the program keeps Redis until it has ended. The keys have moved by then.
     const drain = async (): Promise<void> => {

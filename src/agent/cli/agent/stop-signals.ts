@@ -1,15 +1,13 @@
 // The signals that stop an agent, and the end of its process.
 
 import { constants } from "node:os";
-import { ECHO_MS, exitWithSignal, isCtrlC, monotonicMs } from "gossip/internal/peer.js";
+import { exitWithSignal, SignalEcho } from "gossip/internal/peer.js";
 
 /** An exit code, or the signal that has ended a process. */
 export type Ending = number | NodeJS.Signals;
 
 /** Container images name each of these as their `STOPSIGNAL`. */
 const STOP_SIGNALS = ["SIGTERM", "SIGINT", "SIGQUIT"] as const;
-/** A repeat within this time is the same stop: `timeout` signals both its child and the child's process group. */
-export const REPEAT_MS = 100;
 /** The default action of these signals would write this process's memory, with the keys, to a core file. */
 const CORE_SIGNALS = /^SIG(QUIT|ILL|TRAP|ABRT|IOT|BUS|FPE|SEGV|XCPU|XFSZ|SYS)$/;
 
@@ -17,12 +15,14 @@ const CORE_SIGNALS = /^SIG(QUIT|ILL|TRAP|ABRT|IOT|BUS|FPE|SEGV|XCPU|XFSZ|SYS)$/;
 export function firstStopSignal(
   onLater: (signal: NodeJS.Signals) => void,
 ): Promise<NodeJS.Signals> {
-  let first: { signal: NodeJS.Signals; echoUntilMs: number } | undefined;
+  const echo = new SignalEcho();
+  let first: NodeJS.Signals | undefined;
   return new Promise((resolve) => {
     const onSignal = (signal: NodeJS.Signals): void => {
-      first ??= { signal, echoUntilMs: monotonicMs() + (isCtrlC(signal) ? ECHO_MS : REPEAT_MS) };
+      if (first === undefined) echo.expectAfter(signal);
+      first ??= signal;
       resolve(signal);
-      if (signal !== first.signal || monotonicMs() >= first.echoUntilMs) onLater(signal);
+      if (signal !== first || !echo.isExpected) onLater(signal);
     };
     for (const signal of STOP_SIGNALS) process.on(signal, onSignal);
   });
