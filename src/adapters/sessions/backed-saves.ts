@@ -5,6 +5,9 @@
 // the row. A change to an existing copy is detected by its version, and a write to a missing copy by the token that
 // `Store.fill` holds while it loads. A failed save may still have changed the row, so the row and the copy are brought
 // back in sync afterwards.
+//
+// Some stores touch a session by rewriting its row. Such a touch checks the copy afterwards, and so misses a save that
+// has written only the row. The save therefore checks the row after it has written the copy.
 
 import { thrownCode } from "../../base/core/thrown.js";
 import type { Report } from "../stores/adapter-store.js";
@@ -17,7 +20,7 @@ import {
   type SessionCopy,
   tooManyConflicts,
 } from "./session-copies.js";
-import { extendedTtlOf, hasExpired, withTtl } from "./session-lifetimes.js";
+import { extendedTtlOf, hasExpired, hasSameData, sessionOf, withTtl } from "./session-lifetimes.js";
 import type { SessionLogouts } from "./session-logouts.js";
 import type { SessionRepairs } from "./session-repairs.js";
 
@@ -65,6 +68,20 @@ export class BackedSaves {
     }
   }
 
+  /** Writes the copy to the row again, if a touch has overwritten the row with older data during a save. */
+  async restoreRow(id: string, saved: HostObject): Promise<void> {
+    if (!this.#copies.areRead || !this.#backing.canTouch) return;
+    const row = await this.#backing.get(id);
+    if (row === undefined || hasSameData(row, saved)) return;
+    for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
+      const entry = await this.#copies.entry(id);
+      // Another touch may have discarded the copy, because it differed from the row.
+      if (await this.replaceUnlessEnded(id, sessionOf(entry) ?? saved, entry?.version)) return;
+      if (await this.#logouts.hasMarker(id)) return;
+    }
+    throw tooManyConflicts();
+  }
+
   /** If the backing store has ended the session, deletes its copy and returns true. A save would revive it. */
   async endIfRowIsGone(id: string): Promise<boolean> {
     if (!this.#copies.areReloaded) return false;
@@ -97,10 +114,17 @@ export class BackedSaves {
     entry: SessionCopy | undefined,
     wasLoaded: boolean,
   ): Promise<boolean> {
-    if (entry === undefined) return await this.#create(id, session, wasLoaded);
+    if (entry === undefined) {
+      const isCreated = await this.#create(id, session, wasLoaded);
+      // No touch is under way for a new session.
+      if (isCreated && wasLoaded) await this.restoreRow(id, session);
+      return isCreated;
+    }
     await this.#backing.set(id, session);
     if (wasLoaded && (await this.#logouts.endIfMarked(id))) return true;
-    return await this.#replaceCopy(id, session, entry.version);
+    const isReplaced = await this.#replaceCopy(id, session, entry.version);
+    if (isReplaced) await this.restoreRow(id, session);
+    return isReplaced;
   }
 
   /**

@@ -152,7 +152,10 @@ export class BackedSessions implements SessionStorage {
       return version === undefined || (await this.#copies.extend(id, session, { version, stamp }));
     }
     if (await this.#saves.endIfRowIsGone(id)) return false;
-    if (await this.#saves.replaceUnlessEnded(id, session, stored.version)) return true;
+    if (await this.#saves.replaceUnlessEnded(id, session, stored.version)) {
+      await this.#saves.restoreRow(id, session);
+      return true;
+    }
     // The save conflicted with a concurrent change, but has already written its stale session to the backing store.
     // Normally the save is retried. It is not retried if the concurrent change regenerated the session, so in that case
     // bring the backing store back in sync with the cluster here.

@@ -2,7 +2,7 @@
 
 import { isDate } from "node:util/types";
 import { GossipError } from "../../base/core/errors.js";
-import { thrownCode } from "../../base/core/thrown.js";
+import { logAs, loggedText, thrownCode } from "../../base/core/thrown.js";
 import { withTimeout } from "../../base/time/timeouts.js";
 import { checkOption } from "../common/option-checks.js";
 import { type PeerOrPromise, started } from "../common/starting-peer.js";
@@ -119,8 +119,12 @@ export class Backing {
       return result;
     };
     return await withTimeout(environment, this.#timeoutMs, undefined, invoke).catch((error) => {
-      if (timeout?.aborted !== true) throw error;
-      throw timedOut(`the backing store did not answer ${method}`, this.#timeoutMs);
+      if (timeout?.aborted)
+        throw timedOut(`the backing store did not answer ${method}`, this.#timeoutMs);
+      // A database's message may name the row, whose ID is a login.
+      const [id] = given;
+      if (id) logAs(Object(error), loggedText(error).replaceAll(id, "[hidden]"));
+      throw error;
     });
   }
 

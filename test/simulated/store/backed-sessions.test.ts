@@ -152,6 +152,36 @@ test.each([
   },
 );
 
+test.each([
+  ["set", (adapter, session) => adapter.set("id", session)],
+  ["compareAndSet", (adapter, session) => adapter.compareAndSet("id", "id", session)],
+])(
+  "%s keeps its change if a touch rewrites the row between the writes of the row and the copy",
+  async (_, save) => {
+    const { sim, database, here, there, run, load } = await withLogin();
+    const touching = new Promise((resolve) => {
+      database.touch = (...call) => resolve(call);
+    });
+    await run(here.touch("id", (await load()).touch()));
+    const [id, data, callback] = await run(touching);
+    database.planOf = (method) => (method === "set" ? { afterMs: 500 } : {});
+    const saved = save(there, sessionWith({ user: null }));
+    await sim.runForAsync(100);
+    database.planOf = () => ({});
+    database.set(id, data, callback);
+    await run(saved);
+    await sim.runForAsync(2_000);
+    expect(database.sessionOf("id").user).toBe(null);
+  },
+);
+
+test("the report of a failed touch hides a session ID that the database's error names", async () => {
+  const world = await withLogin();
+  world.database.touch = (id, _, callback) => callback(new Error(`no file ${id}.json`));
+  await visit(world, world.here);
+  expect(world.errors[0].message).toMatch(/no file \[hidden\].json/);
+});
+
 test("a touch that is queued when its peer leaves reaches the backing store, and reports no error", async () => {
   const { sim, database, here, errors, run } = await withLogin(["both"]);
   database.planOf = () => ({ beforeMs: 500 });
@@ -210,7 +240,7 @@ test("parallel saves of a session in one process are coalesced into one write to
   await run(Promise.all(range(50).map((user) => here.set("id", sessionWith({ user })))));
   expect(await userAt()).toBe(49);
   expect(database.sessionOf("id").user).toBe(49);
-  expect(database.calls).toEqual(["set", "set"]);
+  expect(database.calls).toEqual(["set", "set", "get"]);
 });
 
 test("a slow Fastify save does not overwrite the database row of a session that has been regenerated in the meantime", async () => {
