@@ -3,7 +3,7 @@
 
 import { onAbort } from "../base/abort-listeners.js";
 import type { GossipError } from "../base/core/errors.js";
-import { thrownText } from "../base/core/thrown.js";
+import { loggedText } from "../base/core/thrown.js";
 import { pause } from "../base/time/timeouts.js";
 import { Waits } from "../base/time/waits.js";
 import type { FeatureContext } from "../mesh/feature.js";
@@ -269,7 +269,7 @@ export class ShardHost<State = unknown> {
    * Its earlier failures then stop counting towards moving the singleton to another member.
    */
   onRunFailed(cause: unknown, startedAtMs: number, wasLong: boolean): void {
-    this.#runFailures.add(thrownText(cause), startedAtMs, this.#context.environment.now());
+    this.#runFailures.add(loggedText(cause), startedAtMs, this.#context.environment.now());
     if (wasLong) this.#aside.onSuccess(0);
     else this.#input((now) => this.#aside.onFailure(0, startedAtMs, now));
   }
@@ -480,7 +480,7 @@ export class ShardHost<State = unknown> {
       return this.#input((now) => {
         this.#aside.onFailure(shard, startedAtMs, now);
         this.faults.add("SHARD_FAILED", "open failed, and is tried again", shard, cause);
-        this.#claims.onOpenFailed(shard, thrownText(cause), now);
+        this.#claims.onOpenFailed(shard, loggedText(cause), now);
       });
     }
     this.#onOpened(shard);

@@ -4,7 +4,7 @@
 import { onAbort } from "../base/abort-listeners.js";
 import { GossipError } from "../base/core/errors.js";
 import { backoffMs } from "../base/core/random.js";
-import { thrownText } from "../base/core/thrown.js";
+import { loggedText } from "../base/core/thrown.js";
 import { keepContext } from "../base/empty-context.js";
 import { knownOptions } from "../base/input/call-options.js";
 import { pause } from "../base/time/timeouts.js";
@@ -204,7 +204,7 @@ class Runner {
     } catch (cause) {
       if (!signal.aborted) {
         faults.add("SHARD_FAILED", "the function failed, and starts again", 0, cause);
-        this.#setFault(`the function failed: ${thrownText(cause)}`);
+        this.#setFault(`the function failed: ${loggedText(cause)}`);
         host.onRunFailed(
           cause,
           startedAtMs,
@@ -230,7 +230,7 @@ class Runner {
     if (lease === undefined) return undefined;
     const onFault = (what: string, cause: unknown): void => {
       host.faults.add("LEASE_FAILED", what, 0, cause);
-      if (!this.isRunning) this.#setFault(`${what}: ${thrownText(cause)}`);
+      if (!this.isRunning) this.#setFault(`${what}: ${loggedText(cause)}`);
     };
     const onUnreachable = (): void => host.stepAside();
     const [holder, lastToken] = [this.#holder, this.#lastToken];

@@ -1,7 +1,7 @@
 // One call of `shutDownOnSignal` or `shutDown`: its options, and the servers and requests for which it waits.
 
 import { Callbacks } from "../../base/callbacks.js";
-import { thrownText } from "../../base/core/thrown.js";
+import { loggedText } from "../../base/core/thrown.js";
 import { type Logger, SILENT_LOGGER, warnOnce } from "../../base/logger.js";
 import { waitAtMost } from "../../base/platform-timers.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
@@ -70,7 +70,7 @@ export class ShutdownCall implements ShutdownPart {
         // Without a logger, the error would show only in the metrics, which are lost when the process exits. So emit a
         // process warning.
         if (this.#logger === SILENT_LOGGER)
-          warnOnce(SILENT_LOGGER, `${what} failed: ${thrownText(error)}`);
+          warnOnce(SILENT_LOGGER, `${what} failed: ${loggedText(error)}`);
         throw error;
       } finally {
         this.#running.delete(what);

@@ -57,6 +57,11 @@ function attempt<T>(ask: () => T): T | undefined {
 }
 
 const SUMMARIES = new WeakMap<object, string>();
+/** Replaces the message of another member's handler or schema. */
+const HANDLER_FAILED =
+  "a request's handler has failed or refused the value (the request's error has the details)";
+/** The message of `JSON.parse`, which quotes its input. */
+const QUOTED_JSON = /Unexpected token .* is not valid JSON/s;
 
 /** Has `summary` logged in place of an error's message, which may quote an application's value. */
 export function logAs(error: Error, summary: string): void {
@@ -65,5 +70,11 @@ export function logAs(error: Error, summary: string): void {
 
 /** The text of an error for a log line or an error report, without an application's value. */
 export function loggedText(thrown: unknown): string {
-  return SUMMARIES.get(Object(thrown)) ?? thrownText(thrown);
+  const summary = SUMMARIES.get(Object(thrown));
+  if (summary !== undefined) return summary;
+  const isFromHandler =
+    propertyOf(thrown, "reason") === "handler-failed" ||
+    propertyOf(thrown, "handlerCode") === "INVALID_VALUE";
+  if (isFromHandler) return HANDLER_FAILED;
+  return thrownText(thrown).replace(QUOTED_JSON, "the text is not valid JSON");
 }

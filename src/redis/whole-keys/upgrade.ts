@@ -4,7 +4,7 @@
 // agent copies the keys, and marks the new store as upgraded. No new agent serves before that, so a crash in the middle
 // only makes another agent copy again.
 
-import { thrownText } from "../../base/core/thrown.js";
+import { loggedText } from "../../base/core/thrown.js";
 import { warnOnce } from "../../base/logger.js";
 import { AdapterHost, type RegistryTable } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
@@ -54,7 +54,7 @@ export class Upgrade {
       await this.#step(store, signal).catch((error) => {
         warnOnce(
           this.#peer.logger,
-          `redis: the keys of release 0.11.0 have not moved yet: ${thrownText(error)}`,
+          `redis: the keys of release 0.11.0 have not moved yet: ${loggedText(error)}`,
         );
       });
     }

@@ -78,6 +78,25 @@ describe("the library", () => {
     expectNoSecret(lines);
   });
 
+  test("no log line has the message of a remote handler, or the input of JSON.parse", async () => {
+    const lines: unknown[] = [];
+    const log = (...line: unknown[]) => void lines.push(line);
+    const logger = { debug: log, info: log, warn: log, error: log };
+    const peer = await Peer.start({ address: "127.0.0.1:0", logger });
+    onTestFinished(() => peer.stop());
+    peer.handle("count", { schema: v.number() }, () => {});
+    peer.handle("find", { schema: v.string() }, (id) => Promise.reject(new Error(`no ${id}`)));
+    for (const name of ["count", "find"]) {
+      const request = peer.request(peer.address, name, TOKEN);
+      expect((await errorOf(request)).message).toContain(TOKEN);
+      await peer.callOut(`${name}'s caller`, () => request);
+    }
+    await peer.callOut("a listener", () => JSON.parse("hunter2"));
+    expect(inspect(lines)).toMatch(/count's caller.*find's caller.*a listener failed/s);
+    expect(inspect(lines)).not.toContain("hunter2");
+    expectNoSecret(lines);
+  });
+
   test("shownPath() hides any value that is not clearly a file path, and shownUrl() masks the credentials in a URL", () => {
     const paths = ["a-key.pem", "/none/tls.key", "./token", join(testFolder(), "none/token")];
     expect(paths.map(shownPath)).toEqual(paths);
