@@ -1,6 +1,7 @@
 // `gossip/streams`: ordered streams, such as the answers of a language model, that any replica can read and resume.
 
 import { kept } from "../base/callbacks.js";
+import { knownOptions } from "../base/input/call-options.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import type { Peer } from "../peer/peer.js";
 import { checkOption } from "./common/option-checks.js";
@@ -112,6 +113,7 @@ export function resumableStreams(
     async read<Read extends Chunk>(id: string, position: ReadOptions = {}) {
       checkId(id);
       checkOption("the position", typeof position === "object", "an object, as in { after: 20 }");
+      knownOptions("streams.read", position, ["after", "run"]);
       const after = position?.after ?? 0;
       checkOption("after", Number.isSafeInteger(after) && after >= 0, "a number of chunks");
       const run = position?.run ?? undefined;

@@ -36,6 +36,14 @@ test("in production, a peer without seeds or a dataDir does not start, unless it
   await start({ GOSSIP_SEEDS: "", GOSSIP_IGNORE_CHECKS: "no-keys, no-seeds" });
 });
 
+test("in production beyond loopback, options from code need seeds or a dataDir too", async () => {
+  allowNoKeys();
+  vi.stubEnv("NODE_ENV", "production");
+  const options = { address: "0.0.0.0:0", advertiseAddress: "127.0.0.1:0" };
+  await expect(startPeer(options)).rejects.toThrow("GOSSIP_SEEDS");
+  await startPeer({ ...options, dataDir: testFolder() });
+});
+
 test("beyond loopback, a peer without keys does not start, unless it ignores the check", async () => {
   const options = { address: "0.0.0.0:0", advertiseAddress: "127.0.0.1:0" };
   await expect(startPeer(options)).rejects.toThrow(/GOSSIP_KEYS.*GOSSIP_IGNORE_CHECKS=no-keys/);

@@ -9,6 +9,7 @@ import { healthHandler, shutDown, shutDownOnSignal } from "gossip/http";
 import { peerMetrics } from "gossip/metrics";
 import { expressRateLimitStore } from "gossip/rate-limit";
 import { createAdapter } from "gossip/socket.io";
+import { resumableStreams } from "gossip/streams";
 import { gossipDispatcher } from "gossip/undici";
 import { expect, test } from "vitest";
 import { startPeer } from "../support/peers.js";
@@ -48,6 +49,7 @@ const CALLS: Record<string, (peer: Peer, options: object) => unknown> = {
     peer.shards("name", { count: 1, open: nothing }).handle("name", options, nothing),
   "shards.request": (peer, options) =>
     peer.shards("name", { count: 1 }).request("key", "name", 1, { timeoutMs: 1, ...options }),
+  "streams.read": (peer, options) => resumableStreams(peer).read("id", options),
   singleton: (peer, options) => peer.singleton("name", nothing, options),
   presence: (peer, options) => peer.presence("name", options),
   "presence.entries": (peer, options) => peer.presence("name").entries(options),
