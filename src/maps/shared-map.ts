@@ -121,7 +121,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
   get(key: string, extra?: unknown): ReceivedValue<Schema, Value> | undefined {
     refuseExtra("map.get", key, extra);
     this.#values.checkKeyType(key);
-    const decoded = this.#decode(key, this.#table?.entries.get(key)?.value);
+    const decoded = this.#decode(this.#table?.entries.get(key)?.value);
     return decoded?.type === "set" ? decoded.value : undefined;
   }
 
@@ -201,7 +201,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
         // Read the map's entries directly, and not through the getter `#table`. That getter removes expired entries,
         // which would change this iterator's queue while the queue is being read.
         const stored = this.#parts.maps.store.get(this.#id)?.entries.get(key)?.value;
-        return { ...(this.#decode(key, stored) ?? { type: "delete" }), key };
+        return { ...(this.#decode(stored) ?? { type: "delete" }), key };
       },
     });
   }
@@ -227,9 +227,9 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     return maps.store.get(this.#id);
   }
 
-  #decode(key: string, stored?: string): Decoded<ReceivedValue<Schema, Value>> | undefined {
+  #decode(stored?: string): Decoded<ReceivedValue<Schema, Value>> | undefined {
     if (stored === undefined) return undefined;
-    return this.#values.decode(key, Buffer.from(stored, "latin1"));
+    return this.#values.decode(Buffer.from(stored, "latin1"));
   }
 
   /** Writes the value that `encode` returns, or deletes the key if `encode` is undefined. */

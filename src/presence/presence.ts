@@ -127,7 +127,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
     this.#values.checkKeyType(key);
     const entries: PresenceEntry<ReceivedValue<Schema, Value>>[] = [];
     for (const [member, stored] of this.#registry.ownersOf(this.#table, key)) {
-      const decoded = this.#values.decode(key, Buffer.from(stored, "latin1"));
+      const decoded = this.#values.decode(Buffer.from(stored, "latin1"));
       if (decoded.type === "set") entries.push({ member, value: decoded.value });
     }
     return entries.sort((a, b) => (a.member < b.member ? -1 : 1));
@@ -186,7 +186,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
         const [member, key] = [id.slice(0, space), id.slice(space + 1)];
         const stored = this.#registry.ownersOf(this.#table, key).get(member);
         if (stored === undefined) return { type: "delete", key, member };
-        return { ...this.#values.decode(key, Buffer.from(stored, "latin1")), key, member };
+        return { ...this.#values.decode(Buffer.from(stored, "latin1")), key, member };
       },
     });
   }

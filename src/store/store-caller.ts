@@ -15,10 +15,9 @@ import type { Answer } from "./core/model/store-frames.js";
 import { clockAt } from "./core/model/store-frames.js";
 import { sizeOf } from "./core/model/store-record.js";
 import type { WaitReason } from "./core/model/wait-reason.js";
-import type { Change, Draft } from "./store-drafts.js";
 import type { StoreState } from "./store-state.js";
 import { timeoutError, timeoutReason } from "./store-timeouts.js";
-import { StoreUpdates } from "./store-updates.js";
+import { type Change, StoreUpdates } from "./store-updates.js";
 import type { MemberContext } from "./stores-context.js";
 
 /**
@@ -60,7 +59,6 @@ export class StoreCaller {
       environment,
       rules: store.rules,
       send: (operation) => this.#start(operation, (answer) => answer),
-      readCached: (operation) => store.core.calls.readAtOnce(operation, environment.now()),
       timedOut: (operation, conflicts) => {
         const progress = store.core.calls.progressAt(operation);
         return this.#timedOut(operation, progress, environment.now(), conflicts);
@@ -87,10 +85,10 @@ export class StoreCaller {
    * Like `call`, but for a read-modify-write update of a key. `make` builds the `set` operation that will write the
    * result, with its value left empty.
    */
-  update<Shared extends Draft, Outcome, Result>(
+  update<Result>(
     make: () => Operation,
-    change: Change<Shared, Outcome>,
-    read: (outcome: Outcome) => Result,
+    change: Change,
+    read: (text: string | undefined) => Result,
   ): Promise<Result> {
     const start = (operation: Operation): Promise<Result> => this.#enqueue(operation, change, read);
     return this.#begin(make, start, "update");
@@ -145,10 +143,10 @@ export class StoreCaller {
     return this.#enqueue(operation, undefined, () => this.#start(operation, read));
   }
 
-  #enqueue<Outcome, Result>(
+  #enqueue<Result>(
     operation: Operation,
-    change: Change<Draft, Outcome> | undefined,
-    finish: (outcome: Outcome) => Result | Promise<Result>,
+    change: Change | undefined,
+    finish: (text: string | undefined) => Result | Promise<Result>,
   ): Promise<Result> {
     return this.#refusalForMemory() ?? kept(this.updates.add(operation, change, finish));
   }

@@ -46,13 +46,12 @@ export class StoreValues {
   }
 
   /**
-   * Decodes the stored text of a key into its value.
+   * Decodes a stored text.
    *
    * @throws GossipError INVALID_VALUE if the text cannot be decoded or fails the schema.
    */
-  decode(key: string, text: string): unknown {
-    const decoded =
-      this.#checked?.decode(key, Buffer.from(text, "latin1")) ?? this.decodeQuietly(text);
+  decode(text: string): unknown {
+    const decoded = this.#checked?.decode(Buffer.from(text, "latin1")) ?? this.decodeQuietly(text);
     if (decoded.type === "invalid") throw decoded.error;
     return decoded.value;
   }

@@ -23,11 +23,10 @@ import type { PublishedValue, ReceivedValue } from "../base/values/value-options
 import { checkName } from "../base/values/value-options.js";
 import type { Operation } from "./core/model/operation.js";
 import type { Answer } from "./core/model/store-frames.js";
-import { EncodedStore, keyOperation } from "./encoded-store.js";
 import { IMPOSSIBLE_KEY } from "./store-caller.js";
-import { textChange } from "./store-drafts.js";
 import type { Loaded } from "./store-loads.js";
 import type { StoreMember } from "./store-member.js";
+import { keyOperation, keysOfShard, scan } from "./store-operations.js";
 import { invalidOption, lifetimeOf, refuseTimestamp } from "./store-options.js";
 import type {
   GetOrSetOptions,
@@ -48,14 +47,13 @@ const LOAD_TIMEOUT_MS = { byDefault: 10_000, most: 3_600_000 };
  * any other string as a key. The other methods treat it as an absent key.
  *
  * Calls reject with a {@link GossipError}: INVALID_OPTION or INVALID_VALUE for bad input; STORE_FULL; NOT_OWNER if no
- * member holds the key's shard in time; REQUEST_FAILED after any other timeout, or if a holder is too old for the
- * operation; STOPPED. A write that rejects with NOT_OWNER, REQUEST_FAILED or STOPPED may still have been applied.
+ * member holds the key's shard in time; REQUEST_FAILED after any other timeout; STOPPED.
+ * A write that rejects with NOT_OWNER, REQUEST_FAILED or STOPPED may still have been applied.
  */
 export class Store<Schema extends StandardSchema | undefined = undefined, Value = unknown> {
   /** The name of the store. */
   readonly name: string;
   readonly #member: StoreMember;
-  readonly #encoded: EncodedStore;
   readonly #values: StoreValues;
   readonly #ttlMs: number;
   readonly #hasCodec: boolean;
@@ -64,15 +62,9 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   constructor(member: StoreMember, values: StoreValues, options: StoreOptions<Schema, Value>) {
     this.name = member.name;
     this.#member = member;
-    this.#encoded = new EncodedStore(member);
     this.#values = values;
     this.#ttlMs = this.#lifetimeOf(options.ttlMs ?? member.rules.ttlMs ?? Infinity);
     this.#hasCodec = options.codec !== undefined && options.codec !== json();
-  }
-
-  /** @internal Returns a store's calls on encoded values. */
-  static encodedOf(store: Store): EncodedStore {
-    return store.#encoded;
   }
 
   /**
@@ -89,7 +81,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   get(key: string, extra?: unknown): Promise<ReceivedValue<Schema, Value> | undefined> {
     return this.#member.caller.call(
       () => this.#plainOperation("get", key, extra),
-      ({ value }) => this.#decode(key, value),
+      ({ value }) => this.#decode(value),
     );
   }
 
@@ -110,7 +102,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     key: string,
     lagMs: number,
   ): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
-    return this.#entry(key, () => {
+    return this.#entry(() => {
       const operation = this.#operation("get", key);
       operation.expiryLagMs = lagMs;
       return operation;
@@ -120,16 +112,13 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   /** @internal Like `entry`, but changes neither the counts of hits and misses, nor the eviction order. */
   peek(key: string): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
     const make = () => ({ ...this.#operation("get", key), expiryLagMs: 0, isPeek: true });
-    return this.#entry(key, make);
+    return this.#entry(make);
   }
 
-  #entry(
-    key: string,
-    make: () => Operation,
-  ): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
+  #entry(make: () => Operation): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
     return this.#member.caller.call(make, (answer, now) => {
       if (answer.value === undefined) return undefined;
-      const value = this.#decode(key, answer.value) as ReceivedValue<Schema, Value>;
+      const value = this.#decode(answer.value) as ReceivedValue<Schema, Value>;
       return {
         value,
         version: answer.version,
@@ -190,7 +179,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       };
       const isMiss = found === undefined || loads.replacesInvalid;
       const text = isMiss ? (await loads.add({ operation, timeoutMs, values, run })).text : found;
-      return this.#decode(key, text) as ReceivedValue<Schema, Value>;
+      return this.#decode(text) as ReceivedValue<Schema, Value>;
     };
     return kept(getOrSet());
   }
@@ -220,7 +209,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       run,
       mayFindNothing: true,
     });
-    return { value: this.#decode(key, text), isStored };
+    return { value: this.#decode(text), isStored };
   }
 
   /**
@@ -286,11 +275,11 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       );
     };
     const changeText = keepContext((text: string | undefined) => {
-      const value = change(this.#decode(key, text));
+      const value = change(this.#decode(text));
       if (value === undefined) return undefined;
       return caller.warnIfRefused(() => this.#values.encode(checkSynchronous(value)));
     });
-    return caller.update(make, textChange(changeText), (text) => this.#decode(key, text));
+    return caller.update(make, changeText, (text) => this.#decode(text));
   }
 
   /**
@@ -386,7 +375,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   take(key: string, extra?: unknown): Promise<ReceivedValue<Schema, Value> | undefined> {
     return this.#member.caller.call(
       () => this.#plainOperation("take", key, extra),
-      ({ value }) => this.#decode(key, value),
+      ({ value }) => this.#decode(value),
     );
   }
 
@@ -411,7 +400,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
         .keysStartingWith(prefix)
         .map((key) => this.delete(key));
       for (const shards of this.#shardGroups())
-        await Promise.all(shards.map((shard) => this.#encoded.clear(shard, prefix)));
+        await Promise.all(shards.map((shard) => scan(this.#member, "clear", shard, prefix)));
       await Promise.all(deletes);
     };
     return kept(clear(), (error) => this.#member.caller.refused(error));
@@ -428,12 +417,12 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     if (prefix === undefined) return;
     for (const shards of this.#shardGroups()) {
       const firstPages = await Promise.all(
-        shards.map((shard) => this.#encoded.page(shard, prefix)),
+        shards.map((shard) => keysOfShard(this.#member, shard, prefix)),
       );
       for (let [index, page] of firstPages.entries()) {
         yield* page.keys;
         while (page.hasMore) {
-          page = await this.#encoded.page(shards[index] ?? 0, prefix, page.keys.at(-1));
+          page = await keysOfShard(this.#member, shards[index] ?? 0, prefix, page.keys.at(-1));
           yield* page.keys;
         }
       }
@@ -528,10 +517,10 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     throw notAnObject(`store.${call}`, options, names);
   }
 
-  #decode(key: string, text: string | undefined): ReceivedValue<Schema, Value> | undefined {
+  #decode(text: string | undefined): ReceivedValue<Schema, Value> | undefined {
     return text === undefined
       ? undefined
-      : (this.#values.decode(key, text) as ReceivedValue<Schema, Value>);
+      : (this.#values.decode(text) as ReceivedValue<Schema, Value>);
   }
 }
 

@@ -104,7 +104,7 @@ export class StateValues<Value> {
   }
 
   /** Decodes a stored value, and counts and logs it if it is invalid. The result never shares memory with `stored`. */
-  decode(_key: string, stored: Uint8Array): Decoded<Value> {
+  decode(stored: Uint8Array): Decoded<Value> {
     const decoded = this.decodeQuietly(stored);
     if (decoded.type === "invalid") this.#context.onInvalid(this.#what);
     return decoded;

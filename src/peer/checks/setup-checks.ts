@@ -37,9 +37,9 @@ export interface SetupReport {
   readonly backedStores: readonly string[];
   /** Whether `successorWaitMs` is 0. */
   readonly skipsSuccessorWait?: boolean | undefined;
-  readonly ignoredChecks?: readonly string[] | undefined;
+  readonly ignoredChecks: readonly string[];
   /** The stores that the member has opened with `hold: false`. */
-  readonly calledStores?: readonly string[] | undefined;
+  readonly calledStores: readonly string[];
 }
 
 interface Checked {

@@ -62,7 +62,7 @@ export class LinkInquiryWaiters {
     if (end.type === "links-told") return asker.resolve(end.links);
     const { address, timeoutMs } = asker;
     if (end.isTimeout) {
-      const message = `${address} did not report its links within ${timeoutMs} ms: ask again, or upgrade that peer if it is older`;
+      const message = `${address} did not report its links within ${timeoutMs} ms: ask again`;
       return asker.reject(new GossipError("CALL_TIMEOUT", message));
     }
     const message = `${address} cannot be asked for its links (${end.reason}): check that it is still a member, and try again`;

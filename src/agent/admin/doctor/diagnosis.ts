@@ -41,8 +41,8 @@ const SETUP = v.object({
   machineId: v.optional(TEXT),
   backedStores: TEXTS,
   skipsSuccessorWait: v.optional(v.boolean()),
-  ignoredChecks: v.optional(TEXTS),
-  calledStores: v.optional(TEXTS),
+  ignoredChecks: TEXTS,
+  calledStores: TEXTS,
 });
 const WARNING = v.object({
   problem: TEXT,

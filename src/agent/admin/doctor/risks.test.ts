@@ -2,7 +2,13 @@ import { SHUTDOWN_REASON } from "gossip/internal/peer.js";
 import { expect, test } from "vitest";
 import { risksOf } from "./risks.js";
 
-const SETUP = { isAgent: false, hasSeeds: true, backedStores: [] };
+const SETUP = {
+  isAgent: false,
+  hasSeeds: true,
+  backedStores: [],
+  ignoredChecks: [],
+  calledStores: [],
+};
 const on = (machine?, setup = {}) => ({
   info: { metadata: { machine } },
   setup: { ...SETUP, ...setup },

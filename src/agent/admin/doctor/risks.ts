@@ -1,5 +1,4 @@
-// Finds the risks to stores that fail `gossip check`, but not `gossip doctor`. The doctor's exit codes predate these
-// findings, and must stay compatible.
+// Finds the risks to stores that fail `gossip check`. They do not fail `gossip doctor`, which reports present faults.
 
 import { NO_SUCCESSOR_WAIT, ONE_MACHINE } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -20,7 +19,7 @@ export function risksOf(
   ignored: readonly string[] = [],
 ): Note[] {
   const ignores = ({ setup }: ReportingMember, check: string): boolean =>
-    ignored.includes(check) || (setup.ignoredChecks?.includes(check) ?? false);
+    ignored.includes(check) || setup.ignoredChecks.includes(check);
   const risks: Note[] = [];
   const heldBy = new Map<ReportingMember, Survival[]>();
   for (const store of stores) {
@@ -46,7 +45,7 @@ function* unheldStores(members: Members, stores: readonly StoreSummary[]): Gener
   for (const member of members.values()) {
     // Skip agents. An agent opens any store that an operator names, so the application may not use that store.
     if (isAgent(member)) continue;
-    for (const name of member.setup.calledStores ?? []) {
+    for (const name of member.setup.calledStores) {
       if (seen.has(name)) continue;
       seen.add(name);
       const problem = `store "${name}": no member holds it, so its calls fail`;
@@ -94,7 +93,7 @@ function skippedWait(holder: ReportingMember, held: readonly Survival[]): Note[]
 }
 
 function machineOf({ info, setup }: ReportingMember): string | undefined {
-  return info.metadata?.["machine"]?.toString() ?? setup?.machineId;
+  return info.metadata?.["machine"]?.toString() ?? setup.machineId;
 }
 
 function noteOf(member: ReportingMember, check: string, problem: string, remedy: string): Note {
