@@ -113,6 +113,7 @@ export type {
 export {
   type AnswerOf,
   defineRequest,
+  type RequestArguments,
   type RequestDefinition,
   type RequestFormat,
   type ResultOf,

@@ -24,6 +24,7 @@ import type { HandlerOptions, HandlerRemoval, RequestHandler } from "../requests
 import { Question } from "../requests/question.js";
 import type {
   AnswerOf,
+  RequestArguments,
   RequestDefinition,
   ResultOf,
   TaskOf,
@@ -348,8 +349,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   >(
     to: string | Pick<Member, "address">,
     name: string | RequestDefinition<Task, Result, unknown>,
-    value?: ResultOf<Task>,
-    options: RequestOptions<Result> = {},
+    ...[value, options = {}]: RequestArguments<Task, RequestOptions<Result>>
   ): Promise<AnswerOf<Result>> {
     let answer: Promise<AnswerOf<Result>>;
     try {
@@ -383,8 +383,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     Task extends StandardSchema | undefined = undefined,
   >(
     name: string | RequestDefinition<Task, Result, unknown>,
-    value?: ResultOf<Task>,
-    options: AnyRequestOptions<Result> = {},
+    ...[value, options = {}]: RequestArguments<Task, AnyRequestOptions<Result>>
   ): Promise<AnswerOf<Result>> {
     const send = async (): Promise<unknown> => {
       const { features, anyRequests } = this.#asking;
@@ -408,8 +407,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   >(
     key: string,
     name: string | RequestDefinition<Task, Result, unknown>,
-    value?: ResultOf<Task>,
-    options: OwnerRequestOptions<Result> = {},
+    ...[value, options = {}]: RequestArguments<Task, OwnerRequestOptions<Result>>
   ): Promise<AnswerOf<Result>> {
     const send = async (): Promise<AnswerOf<Result>> => {
       const { ownership, watchers } = this.#asking;
@@ -423,7 +421,13 @@ export class Peer extends PeerView implements AsyncDisposable {
         now: () => this.environment.now(),
       };
       return await askOwner(source, options, (address, timeoutMs, signal) =>
-        this.request(address, name, value, { ...rest, where, timeoutMs, signal, key }),
+        this.request<Result, Task>(address, name, value as ResultOf<Task>, {
+          ...rest,
+          where,
+          timeoutMs,
+          signal,
+          key,
+        }),
       );
     };
     return kept(send(), this.#onRequestFailed);
@@ -448,8 +452,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     Task extends StandardSchema | undefined = undefined,
   >(
     name: string | RequestDefinition<Task, Result, unknown>,
-    value?: ResultOf<Task>,
-    options: AskOptions<Result> = {},
+    ...[value, options = {}]: RequestArguments<Task, AskOptions<Result>>
   ): AsyncItems<QuestionReply<AnswerOf<Result>>> {
     const { features, members } = this.#asking;
     const { requests } = features;

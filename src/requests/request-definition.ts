@@ -24,6 +24,11 @@ export type TaskOf<Schema, Decoded = Uint8Array> = Schema extends StandardSchema
  * type, or `unknown` without a schema.
  */
 export type ResultOf<Schema> = Schema extends StandardSchema ? SchemaInput<Schema> : unknown;
+/** The value and the options of a request. The value may be omitted only if the request's schema accepts undefined. */
+export type RequestArguments<Task, Options> =
+  undefined extends ResultOf<Task>
+    ? [value?: ResultOf<Task>, options?: Options]
+    : [value: ResultOf<Task>, options?: Options];
 /** The type of the answer that a caller receives: the output of the answer schema, or `unknown` without a schema. */
 export type AnswerOf<Schema> = Schema extends StandardSchema ? SchemaOutput<Schema> : unknown;
 

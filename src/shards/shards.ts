@@ -20,6 +20,7 @@ import {
   type AnswerOf,
   type AnyDefinition,
   definitionOf,
+  type RequestArguments,
   type RequestDefinition,
   type ResultOf,
   type TaskOf,
@@ -243,13 +244,11 @@ export class Shards<State = unknown> implements AsyncDisposable {
    */
   request<
     Result extends StandardSchema | undefined = undefined,
-    Task extends StandardSchema | undefined = StandardSchema | undefined,
-    Value = unknown,
+    Task extends StandardSchema | undefined = undefined,
   >(
     key: string,
     request: string | RequestDefinition<Task, Result, unknown>,
-    value?: Value | ResultOf<Task>,
-    options: ShardRequestOptions<Result> = {},
+    ...[value, options = {}]: RequestArguments<Task, ShardRequestOptions<Result>>
   ): Promise<AnswerOf<Result>> {
     return kept(this.#request(key, request, value, options), (error) =>
       warnOfRefusal(this.#groups.context.logger, "a request to a shard", error),

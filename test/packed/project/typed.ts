@@ -1,6 +1,6 @@
 // Exercises the packages' types. The expected errors prove that the types have not degraded to `any`.
 
-import { Peer } from "gossip";
+import { Peer, type RequestDefinition, type StandardSchema } from "gossip";
 import { startAdmin } from "gossip/admin";
 import { Simulator } from "gossip/simulator";
 
@@ -13,3 +13,13 @@ simulated.update({ name: admin.url });
 peer.update({ name: 1 });
 // @ts-expect-error: it takes a peer.
 await startAdmin("peer");
+
+declare const double: RequestDefinition<StandardSchema<number>, StandardSchema<number>>;
+const shards = peer.shards("numbers", { count: 1 });
+(await peer.requestAny(double, 1)).toFixed();
+(await shards.request("key", double, 1)).toFixed();
+await peer.requestAny("untyped");
+// @ts-expect-error: the request needs its value.
+await peer.requestAny(double);
+// @ts-expect-error: the value is a number.
+await shards.request("key", double, "1");
