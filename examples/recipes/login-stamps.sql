@@ -1,0 +1,1 @@
+create table login_stamps (user_id text primary key, stamp text not null);
