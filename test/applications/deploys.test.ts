@@ -11,7 +11,7 @@ const USERS = 200;
 const LANES = 4;
 
 /** The guide's program, with a logout route added and the rate limit raised to fit this test's traffic. */
-const PROGRAM = blocksOf("docs/guides/express.md", "js")[0]
+const PROGRAM = blocksOf("docs/guides/sessions.md", "js")[0]
   .replace("10_000", "10_000_000")
   .replace(
     'app.get("/"',

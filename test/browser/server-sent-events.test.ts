@@ -1,4 +1,4 @@
-// Runs the program of the server-sent events guide behind a load balancer, with a real EventSource.
+// Runs examples/server-sent-events.mjs behind a load balancer, with a real EventSource.
 
 import { once } from "node:events";
 import { createServer, request as forward } from "node:http";
@@ -7,13 +7,10 @@ import { setTimeout as pause } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { ROOT } from "../files/packages.js";
 import { PATIENCE, Replicas } from "../packed/replicas.js";
-import { blocksOf } from "../support/markdown.js";
 import { launchBrowser } from "./support/browser.js";
 
-const [PROGRAM] = blocksOf("docs/guides/server-sent-events.md", "js");
-
 function newReplicas(): Promise<Replicas> {
-  return Replicas.of(ROOT, "--input-type=module", "--eval", PROGRAM);
+  return Replicas.of(ROOT, "examples/server-sent-events.mjs");
 }
 
 /** Starts a proxy that forwards each request to `target`, and answers 502 if forwarding fails. */

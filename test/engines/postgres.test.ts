@@ -206,9 +206,9 @@ test("`postgresLease` throws if it is given a client instead of a pool", () => {
   expect(() => postgresLease(new pg.Client(server.connection()) as never)).toThrow("needs a pool");
 });
 
-test("the PostgreSQL example in docs/guides/singletons.md writes to the database with its fencing token", async () => {
+test("the PostgreSQL example in docs/guides/shards.md#singletons writes to the database with its fencing token", async () => {
   await server.sql("create table billing as select now() as ran_at, 0 as token");
-  const program = blocksOf("docs/guides/singletons.md", "ts").find((text) =>
+  const program = blocksOf("docs/guides/shards.md", "ts").find((text) =>
     text.includes("postgresLease"),
   );
   const { host, port, user, database } = server.connection();

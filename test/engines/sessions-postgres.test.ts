@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Platform } from "../support/hosting-platform.js";
-import { blocksOf } from "../support/markdown.js";
+import { read } from "../support/markdown.js";
 import { PostgresServer } from "./support/postgres-server.js";
 import {
   edited,
@@ -95,9 +95,8 @@ test("logged-in users are still served while the session store's PostgreSQL data
 });
 
 test("the manual's \"log out everywhere\" recipe ends all of a user's sessions, and killing all application replicas restores none of those sessions", async () => {
-  const recipes = "docs/guides/recipes.md";
-  await postgres.sql(blocksOf(recipes, "sql")[0]);
-  const recipe = blocksOf(recipes, "js").find((block) => block.includes("login_stamps"));
+  await postgres.sql(read("examples/recipes/login-stamps.sql"));
+  const recipe = read("examples/recipes/database-logins.mjs");
   const routes = `
     const { userLogins } = await import(process.env.RECIPE);
     const logins = userLogins(peer, pool);

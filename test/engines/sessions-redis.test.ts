@@ -18,7 +18,7 @@ import {
   startReplicas,
 } from "./support/session-users.js";
 
-const PAGE = "docs/start/from-redis.md";
+const PAGE = "docs/guides/sessions.md";
 const USERS = 200;
 const IDLE_USERS = 20;
 const PAUSE_MS = 25;

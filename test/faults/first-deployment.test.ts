@@ -11,7 +11,7 @@ import { type Host, Network } from "./support/network.js";
 import { runCommand } from "./support/run-command.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
-const [PROGRAM] = blocksOf("docs/operate/checklist.md", "js");
+const [PROGRAM] = blocksOf("docs/operate/deploys.md", "js");
 const REPORT = `console.log([...(await peer.waitFor((members) => members.size === 3)).keys()].sort().join());`;
 const CLI = `${ROOT}dist/cli/main.js`;
 
@@ -21,7 +21,7 @@ function run({ namespace }: Host, argv: string[], env: NodeJS.ProcessEnv = {}) {
   return child;
 }
 
-test("the checklist's program detects its advertise address and forms an encrypted cluster", async () => {
+test("the manual's production program detects its advertise address and forms an encrypted cluster", async () => {
   await using network = await Network.build(4);
   const [first, second, third, outsider] = network.hosts as Host[];
   // Add a second private address, like the one that Docker's bridge adds.

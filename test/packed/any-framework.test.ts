@@ -1,4 +1,4 @@
-// Runs the recipes of the guide "Any other framework" through a deploy, with the packed package and the real frameworks.
+// Runs the examples that use the module of docs/guides/any-framework.md, and the one for Bun, through a deploy, with the packed package and the real frameworks.
 
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { ROOT } from "../files/packages.js";
 import { TestAuthority } from "../support/certificates.js";
 import { start } from "../support/child.js";
 import { freePorts } from "../support/hosts.js";
-import { blocksOf } from "../support/markdown.js";
+import { read, tableRows } from "../support/markdown.js";
 import { projectOf } from "./guide-driver.js";
 import { npmInstall, PINNED } from "./projects.js";
 import { ENVIRONMENT, PATIENCE, Replicas } from "./replicas.js";
@@ -27,7 +27,11 @@ const PACKAGES = [
 const USERS = 30;
 const LOOPBACK = { HOST: "127.0.0.1" };
 
-const FOLDER = projectOf("any-framework", {
+const GUIDE = "docs/guides/any-framework.md";
+const EXAMPLES = ["react-router", "koa", "astro", "trpc", "bun"].map(
+  (name) => `examples/frameworks/${name}`,
+);
+const FOLDER = projectOf([GUIDE, ...EXAMPLES], {
   "vite.config.js": `
     import { reactRouter } from "@react-router/dev/vite";
     export default { plugins: [reactRouter()] };`,
@@ -82,12 +86,12 @@ beforeAll(async () => {
 afterAll(() => rmSync(FOLDER, { recursive: true, maxRetries: 5 }));
 
 /** Returns replicas that run the guide's command for `file`. */
-async function replicasOf(file: string, runtime = node): Promise<Replicas> {
-  const command = blocksOf("docs/guides/any-framework.md", "sh").find((text) =>
-    text.includes(file),
+async function replicasOf(file: string): Promise<Replicas> {
+  const [, command] = tableRows(read(GUIDE), "framework").find(
+    ([, text]) => text.startsWith("node ") && text.includes(file),
   );
-  const replicas = await Replicas.of(FOLDER, ...command.trim().split(" ").slice(1));
-  replicas.runtime = runtime;
+  const replicas = await Replicas.of(FOLDER, ...command.split(" ").slice(1));
+  replicas.runtime = node;
   return replicas;
 }
 
@@ -150,7 +154,8 @@ test("Bun, with certificates, keeps every session through a deploy that replaces
     security[`GOSSIP_TLS_${name.toUpperCase()}`] = `${name}.pem`;
   }
   const builds = join(FOLDER, "node_modules/@oven");
-  const replicas = await replicasOf("bun.mjs", join(builds, readdirSync(builds)[0], "bin/bun"));
+  const replicas = await Replicas.of(FOLDER, "bun.mjs");
+  replicas.runtime = join(builds, readdirSync(builds)[0], "bin/bun");
   const variables = await startOld(replicas, security);
   await expectSessionsSurvive(replicas, "/", variables);
 });

@@ -1,4 +1,4 @@
-// Runs the programs of the Hono and SvelteKit guides with the packed package and the real frameworks.
+// Runs the examples for Hono and SvelteKit with the packed package and the real frameworks.
 
 import { appendFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -18,7 +18,7 @@ const KIT_PACKAGES =
   "@sveltejs/kit@2.70.4 @sveltejs/adapter-node@5.5.8 @sveltejs/vite-plugin-svelte@7.4.0 svelte@5.63.0 svelte-check@4.8.2 typescript@6.0.3";
 const VITE = "node_modules/vite/bin/vite.js";
 
-const HONO = projectOf("hono", {
+const HONO = projectOf(["examples/frameworks/hono"], {
   "typed.ts": `
     import type { Peer } from "gossip";
     import { type ExpressRateLimitStore, expressRateLimitStore } from "gossip/rate-limit";
@@ -30,7 +30,7 @@ const HONO = projectOf("hono", {
     rateLimiter({ store: annotated, keyGenerator: () => "a" });
     store.increment = async () => ({ totalHits: 1, resetTime: undefined });`,
 });
-const KIT = projectOf("sveltekit", {
+const KIT = projectOf(["examples/frameworks/sveltekit"], {
   "svelte.config.js": `
     import adapter from "@sveltejs/adapter-node";
     export default { kit: { adapter: adapter() } };`,

@@ -1,4 +1,4 @@
-// Runs the programs of the framework guides with the packed package and the real frameworks.
+// Runs the programs for Express, Fastify, Nest and Next.js with the packed package and the real frameworks.
 
 import {
   appendFileSync,
@@ -15,7 +15,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { packBuilt } from "../../scripts/npm.js";
 import { ROOT } from "../files/packages.js";
 import { startNode } from "../support/child.js";
-import { blocksOf } from "../support/markdown.js";
+import { projectOf } from "./guide-driver.js";
 import { node, npmInstall, PINNED } from "./projects.js";
 import { ENVIRONMENT, PATIENCE, Replicas } from "./replicas.js";
 
@@ -31,8 +31,10 @@ const HOSTS = [
   "@prometheus-io/client@0.16.1",
   `next@${NEWEST_NEXT} ${REACT.join(" ")} better-auth@1.7.30`,
 ].flatMap((line) => line.split(" "));
-const GUIDES = ["express", "fastify", "nest", "nextjs", "better-auth"];
-const FOLDER = mkdtempSync(join(tmpdir(), "gossip-frameworks-"));
+const FOLDER = projectOf([
+  ...["sessions", "fastify", "better-auth"].map((name) => `docs/guides/${name}.md`),
+  ...["express", "nest", "nextjs"].map((name) => `examples/frameworks/${name}`),
+]);
 const LOWEST_FOLDER = mkdtempSync(join(tmpdir(), "gossip-lowest-next-"));
 const NEXT = "node_modules/next/dist/bin/next";
 /**
@@ -43,13 +45,6 @@ const OFFLINE = { NODE_OPTIONS: `--require ${join(FOLDER, "offline.cjs")}` };
 
 beforeAll(async () => {
   cpSync(`${ROOT}test/packed/frameworks`, FOLDER, { recursive: true });
-  for (const code of ["js", "typescript"].flatMap((language) =>
-    GUIDES.flatMap((guide) => blocksOf(`docs/guides/${guide}.md`, language)),
-  )) {
-    const path = join(FOLDER, code.slice("// ".length, code.indexOf("\n")));
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, code);
-  }
   writeFileSync(
     join(FOLDER, "offline.cjs"),
     'globalThis.fetch = () => Promise.reject(new Error("offline"));',

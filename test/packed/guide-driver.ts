@@ -1,14 +1,15 @@
-// Runs a framework guide's program in its development server, and as its production build.
+// Runs a framework's example in its development server, and as its production build.
 //
 // The program must answer `/` with "Hello, visit N", where N is counted per session, and must set the header
 // `ratelimit-remaining`. It must schedule `() => console.log("report")` with the cron expression "0 * * * *". The test
 // adds two routes. `/members` answers with the number of members. `/slow` runs SLOW_REQUEST, uses a store, and answers
 // "finished".
 
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished } from "vitest";
+import { ROOT } from "../files/packages.js";
 import { startNode } from "../support/child.js";
 import { freePorts } from "../support/hosts.js";
 import { blocksOf } from "../support/markdown.js";
@@ -25,14 +26,18 @@ export const SLOW_REQUEST = `
   await new Promise((resolve) => setTimeout(resolve, 3_000));`;
 
 /**
- * Creates a temporary project from the guide's code blocks and from `files`. The first line of each block names its
- * file.
+ * Creates a temporary project from `sources` and `files`. A source is a folder of examples, or a guide. A guide
+ * contributes each code block whose first line names a file.
  */
-export function projectOf(guide: string, files: Record<string, string> = {}): string {
-  const folder = mkdtempSync(join(tmpdir(), `gossip-${guide}-`));
-  const blocks = ["js", "typescript"]
-    .flatMap((language) => blocksOf(`docs/guides/${guide}.md`, language))
-    .map((code) => [code.slice("// ".length, code.indexOf("\n")), code]);
+export function projectOf(sources: string[], files: Record<string, string> = {}): string {
+  const folder = mkdtempSync(join(tmpdir(), "gossip-example-"));
+  const guides = sources.filter((source) => source.endsWith(".md"));
+  for (const source of sources.filter((each) => !guides.includes(each)))
+    cpSync(join(ROOT, source), folder, { recursive: true });
+  const blocks = guides
+    .flatMap((guide) => blocksOf(guide, "js"))
+    .map((code) => [/^\/\/ (\S+)\n/.exec(code)?.[1], code])
+    .filter(([name]) => name !== undefined);
   const manifest = ["package.json", JSON.stringify({ private: true, type: "module" })];
   for (const [name, text] of [manifest, ...blocks, ...Object.entries(files)]) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });

@@ -1,4 +1,4 @@
-// Runs the program of the Nuxt guide with the packed package and the real framework.
+// Runs the example for Nuxt with the packed package and the real framework.
 
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -18,7 +18,7 @@ const NUXT = "node_modules/nuxt/bin/nuxt.mjs";
  */
 const NOT_CI = { CI: undefined, GITHUB_ACTIONS: undefined, GITLAB_CI: undefined };
 
-const FOLDER = projectOf("nuxt", {
+const FOLDER = projectOf(["examples/frameworks/nuxt"], {
   // Telemetry and the update check of the DevTools would use the network.
   ".nuxtrc": "telemetry=false\ndevtools.enabled=false\nnitro.prerender.routes[]=/about.txt\n",
   "app/app.vue": `

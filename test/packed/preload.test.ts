@@ -12,7 +12,7 @@ import { PM2_PACKAGE, startPm2 } from "./pm2.js";
 import { npmInstall, PINNED } from "./projects.js";
 import { PATIENCE } from "./replicas.js";
 
-const FOLDER = projectOf("any-framework", {
+const FOLDER = projectOf(["docs/guides/any-framework.md"], {
   "task.mjs": `
     import { peer } from "./cluster.mjs";
     process.exitCode = peer === undefined ? 0 : 1;

@@ -1,4 +1,4 @@
-// Runs the code blocks of docs/guides/recipes.md with the real libraries.
+// Runs the modules of docs/guides/recipes.md with the real libraries.
 
 import { createHash } from "node:crypto";
 import { cpSync, rmSync } from "node:fs";
@@ -18,7 +18,7 @@ const LIBRARIES = [
   "graphql@16.15.0 graphql-redis-subscriptions@2.7.0 graphql-ws@6.5.0 ws@8.23.4",
 ].flatMap((line) => line.split(" "));
 const PATIENCE = { timeout: 30_000 };
-const FOLDER = projectOf("recipes");
+const FOLDER = projectOf(["docs/guides/recipes.md", "examples/recipes"]);
 let clients: Record<string, CallableFunction>;
 
 beforeAll(async () => {

@@ -21,7 +21,7 @@ import { startBroker } from "../../bench/messages/brokers.js";
 import { serve } from "../sockets/admin/clients.js";
 import { startNode } from "../support/child.js";
 import { gossip } from "../support/command.js";
-import { blocksOf } from "../support/markdown.js";
+import { read } from "../support/markdown.js";
 import { npmInstall, PINNED } from "./projects.js";
 
 const VERSIONS = {
@@ -142,10 +142,7 @@ test("the manual's recipe for importing connect-redis sessions into a store keep
   });
   const admin = await serve(peer, { hasStoreAccess: true });
   const script = join(folders[1], "redis-sessions.mjs");
-  writeFileSync(
-    script,
-    blocksOf("docs/start/from-redis.md", "js").find((block) => block.includes("scanStream")),
-  );
+  writeFileSync(script, read("examples/sessions/redis-sessions.mjs"));
   const seen = await visit(app.listen(0, "127.0.0.1"), "before before move after");
   expect(seen.map(([, , body]) => body)).toEqual([
     "1",

@@ -21,7 +21,7 @@ const PATIENCE = { timeout: 30_000 };
 /** The grace period exceeds the test's timeout, so the test fails if a shutdown waits for an abandoned reader. */
 const VARIABLES = { MODEL: "fake", GOSSIP_GRACE_PERIOD: "600s" };
 
-const FOLDER = projectOf("streams", {
+const FOLDER = projectOf(["docs/guides/streams.md"], {
   // The fake model emits each line of its standard input as a token, and finishes at the line ".".
   "model.mjs": `
     import { createInterface } from "node:readline";

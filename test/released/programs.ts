@@ -61,7 +61,7 @@ function programsOf(release: string): Map<string, string> {
 function examplesOf(release: string): [string, string][] {
   return String(git("ls-tree", "-r", "--name-only", release, "examples"))
     .split("\n")
-    .filter((file) => /\.(ts|js|py)$/.test(file) && !file.includes("on-redis"))
+    .filter((file) => /\.(ts|js|py)$/.test(file) && !/on-redis|frameworks\//.test(file))
     .map((file) => [file, String(git("show", `${release}:${file}`))]);
 }
 

@@ -32,10 +32,11 @@ export function tableRows(markdown: string, heading: string): string[][] {
 
 const ROOT = new URL("../../", import.meta.url);
 
-/** The paths of the Markdown documents in the repository root and below docs, relative to the root. */
-export const DOCUMENTS = [...readdirSync(ROOT), ...filesBelow("docs")].filter((path) =>
-  path.endsWith(".md"),
-);
+/** The paths of all Markdown documents, relative to the repository root. */
+export const DOCUMENTS = [
+  ...readdirSync(ROOT),
+  ...["docs", "src", "bench", "examples"].flatMap(filesBelow),
+].filter((path) => path.endsWith(".md"));
 
 /** The generated pages of the API reference. Their examples are fragments, which assume a started `peer`. */
 export const API_PAGES = filesBelow("docs/reference/api");

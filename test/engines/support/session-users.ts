@@ -1,13 +1,13 @@
-// Loads the example program from docs/guides/database-sessions.md, and provides helpers that simulate that program's
+// Loads examples/sessions/database-sessions.mjs, and provides helpers that simulate that program's
 // users.
 
 import { expect } from "vitest";
 import type { Platform } from "../../support/hosting-platform.js";
-import { blocksOf } from "../../support/markdown.js";
+import { read } from "../../support/markdown.js";
 
 const REPLICAS = 3;
 
-export const [GUIDE_PROGRAM] = blocksOf("docs/guides/database-sessions.md", "js");
+export const GUIDE_PROGRAM = read("examples/sessions/database-sessions.mjs");
 
 /** Replaces `part` in a program from the manual. Fails the test if the program does not contain `part`. */
 export function edited(program, part, replacement) {

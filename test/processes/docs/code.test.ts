@@ -137,9 +137,9 @@ test.each(["npm ci && npm run demo", "npm ci && npm test"])(
   },
 );
 
-test("the README's diff for migrating from Redis matches the Express guide's program", () => {
+test("the README's diff for migrating from Redis matches the program of the guide to sessions", () => {
   const lines = blocksOf("README.md", "diff")[0].match(/(?<=^[+ ]).+/gm);
-  const guide = blocksOf("docs/guides/express.md", "js")[0].split("\n");
+  const guide = blocksOf("docs/guides/sessions.md", "js")[0].split("\n");
   expect(guide.filter((line) => lines.includes(line))).toEqual(lines);
 });
 

@@ -72,10 +72,10 @@ test("the example in docs/reference/command.md that starts an agent and sends it
     await runGossip(here(line), env);
 });
 
-test("the `gossip simulate --seed` command in docs/internals/simulation.md runs successfully", {
+test("the `gossip simulate --seed` command in src/verification/README.md runs successfully", {
   timeout: 3 * BOUND_MS,
 }, async () => {
-  for (const line of linesOf("docs/internals/simulation.md", /^gossip simulate --seed/))
+  for (const line of linesOf("src/verification/README.md", /^gossip simulate --seed/))
     await runGossip(line);
 });
 

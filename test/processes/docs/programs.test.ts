@@ -3,24 +3,24 @@
 
 import { expect, test } from "vitest";
 import { startNode } from "../../support/child.js";
-import { blocksOf } from "../../support/markdown.js";
+import { blocksOf, read } from "../../support/markdown.js";
 import { runnable } from "../../support/runnable.js";
 import { testEach } from "../../support/test-sets.js";
 
 testEach({
   quick: [
-    ["README.md", "addSeed(", /^peer0 peer1\npeer0 peer1\npeer1\n$/],
+    ["docs/guides/membership.md", "addSeed(", /^peer0 peer1\npeer0 peer1\npeer1\n$/],
     ["docs/guides/shards.md", "peer.shards(", /^score: 1\n/],
   ],
   slow: [
     ["docs/guides/membership.md", "events()", /^1\napi-1 has left\n$/],
-    ["docs/guides/traces.md", "gossip:end", /^store carts get ok [\d.]+ ms\n$/],
+    ["docs/operate/monitoring.md", "gossip:end", /^store carts get ok [\d.]+ ms\n$/],
     ["docs/guides/shards.md", "merge:", /^ada bob\nada,bob\n/],
-    ["docs/guides/singletons.md", "job.isRunning", /^billing at 127\.0\.0\.1:\d+\n$/],
-    ["docs/guides/key-owners.md", "requestOwner(", /^127\.0\.0\.1:\d+ true\n/],
+    ["docs/guides/shards.md", "job.isRunning", /^billing at 127\.0\.0\.1:\d+\n$/],
+    ["docs/guides/requests.md", "requestOwner(", /^127\.0\.0\.1:\d+ true\n/],
     ["docs/guides/maps.md", '.map("flags"', /^10\n$/],
-    ["docs/guides/presence.md", '.presence("online"', /^set ann 1\ndelete ann 0\n$/],
-    ["docs/guides/testing.md", "node:test", /\bpass 1\b/],
+    ["docs/guides/maps.md", '.presence("online"', /^set ann 1\ndelete ann 0\n$/],
+    ["docs/guides/development.md", "node:test", /\bpass 1\b/],
   ],
 })(
   "the program in %s that contains %s prints the expected output and exits",
@@ -36,10 +36,10 @@ testEach({
 );
 
 // A new member may own the job at once, so a wait before the schedule would skip runs in each deploy.
-test.each(["hono", "sveltekit", "nuxt"])(
-  "the program of the %s guide awaits nothing between starting its peer and scheduling its job",
-  (guide) => {
-    const program = blocksOf(`docs/guides/${guide}.md`, "js").join("");
+test.each(["hono/app.mjs", "sveltekit/src/hooks.server.js", "nuxt/server/utils/services.js"])(
+  "the example %s awaits nothing between starting its peer and scheduling its job",
+  (file) => {
+    const program = read(`examples/frameworks/${file}`);
     const [, between] = /await sharedPeer\((.*?) schedule\(/s.exec(program);
     const withoutRoutes = between.replace(/^app\.get\(.*?^\}\);/ms, "");
     expect(withoutRoutes).not.toContain("await");

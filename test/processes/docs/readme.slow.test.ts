@@ -5,14 +5,11 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ROOT } from "../../../scripts/revision.js";
 import { startNode } from "../../support/child.js";
-import { gossip } from "../../support/command.js";
-import { eventually } from "../../support/eventually.js";
 import { testFolder } from "../../support/folder.js";
 import { freePorts } from "../../support/hosts.js";
 import { blocksOf } from "../../support/markdown.js";
 
-const PORTS = ["7946", "7947", "7948", "7980"];
-const BOUND_MS = 60_000;
+const PORTS = ["7946", "7947"];
 
 async function newProject() {
   const cwd = testFolder();
@@ -21,14 +18,9 @@ async function newProject() {
   writeFileSync(join(cwd, "app.mjs"), blocksOf("README.md", "js")[0]);
   const ports = await freePorts(PORTS.length);
   const here = (text: string) => text.replace(/\d{4}/g, (port) => `${ports[PORTS.indexOf(port)]}`);
-  /** Returns the arguments of each line in the README's shell block that starts with `beginning`. */
-  const argumentsOf = (beginning: string) =>
-    here(blocksOf("README.md", "sh").find((block) => block.startsWith(beginning)))
-      .replace(/ +#.*/g, "")
-      .split("\n")
-      .map((line) => line.split(" ").slice(1));
-  const start = (line: number) => startNode(argumentsOf("node app.mjs")[line], { cwd });
-  return { start, argumentsOf, env: { GOSSIP_ADMIN: here("127.0.0.1:7980") } };
+  const commands = blocksOf("README.md", "sh").find((block) => block.startsWith("node app.mjs"));
+  const lines = here(commands).split("\n");
+  return { start: (line: number) => startNode(lines[line].split(" ").slice(1), { cwd }) };
 }
 
 async function countAt(child, members: number): Promise<number> {
@@ -55,14 +47,3 @@ test.each([0, 1])(
     expect(survivor.stderr).toBe("");
   },
 );
-
-test("an agent joins the README's example program, and the CLI prints the program's counter", async () => {
-  const { start, argumentsOf, env } = await newProject();
-  const [agent, members, get] = argumentsOf("gossip agent");
-  await using program = start(0);
-  await using _agent = startNode([join(ROOT, "dist/cli/main.js"), ...agent], { env });
-  const count = await countAt(program, 2);
-  await eventually(async () => expect((await gossip(members, { env })).code).toBe(0), BOUND_MS);
-  const { stdout, stderr } = await gossip(get, { env });
-  expect(Number(stdout), stderr).toBeGreaterThanOrEqual(count);
-});

@@ -1,5 +1,5 @@
-// Runs the production recipes of the checklist and the README in a shell, as three replicas that must pass
-// `gossip check`. The replicas share one machine, so only the key, the hosts and the ports are replaced.
+// Runs the production recipes of the manual and the README in a shell, as three replicas that must pass
+// `gossip check`. The replicas share one machine, so only the secret, the hosts and the ports are replaced.
 
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,10 +13,10 @@ import { freePorts } from "../../support/hosts.js";
 import { blocksOf } from "../../support/markdown.js";
 import { needsPosix } from "../../support/platform.js";
 
-const CHECKLIST = "docs/operate/checklist.md";
+const DEPLOYS = "docs/operate/deploys.md";
 const BOUND_MS = 60_000;
 
-/** An application that was written for Redis. It answers as the checklist's program does. */
+/** An application that was written for Redis. It answers as the program in the manual does. */
 const REDIS_APPLICATION = `
   const { createServer } = require("node:http");
   const redis = new (require("ioredis"))(process.env.REDIS_URL);
@@ -31,7 +31,7 @@ function newProject() {
   symlinkSync(join(ROOT, "dist/cli/main.js"), join(cwd, "node_modules/.bin/gossip"));
   writeFileSync(join(cwd, "package.json"), "{}");
   writeFileSync(join(cwd, "server.js"), REDIS_APPLICATION);
-  writeFileSync(join(cwd, "server.mjs"), blocksOf(CHECKLIST, "js")[0]);
+  writeFileSync(join(cwd, "server.mjs"), blocksOf(DEPLOYS, "js")[0]);
   return cwd;
 }
 
@@ -48,8 +48,8 @@ function shell(lines, cwd, env = {}) {
 }
 
 test.each([
-  [CHECKLIST, "gossip run -- node server.js"],
-  [CHECKLIST, "node server.mjs"],
+  [DEPLOYS, "gossip run -- node server.js"],
+  [DEPLOYS, "node server.mjs"],
   ["README.md", "gossip run -- node server.js"],
 ])(
   "three replicas of the recipe in %s for `%s` share a counter, and pass `gossip check`",
@@ -60,7 +60,7 @@ test.each([
     const blocks = blocksOf(document, "sh").map((block) => block.trim());
     const recipe = blocks.find((block) => block.startsWith("export") && block.endsWith(command));
     const check = blocks.find((block) => block.endsWith("gossip check"));
-    const key = (await gossip(["keys", "generate"])).stdout.trim();
+    const secret = (await gossip(["keys", "generate"])).stdout.trim();
     const [peerPorts, httpPorts, redisPorts] = [
       await freePorts(3),
       await freePorts(3),
@@ -68,7 +68,7 @@ test.each([
     ];
     const linesOf = (replica) =>
       recipe
-        .replace("=KEY", `=${key}`)
+        .replace("=SECRET", `=${secret}`)
         .replace("0.0.0.0:7946", `0.0.0.0:${peerPorts[replica]}`)
         .replace(/host-(\d):7946/g, (_, host) => `127.0.0.1:${peerPorts[host - 1]}`)
         .split("\n");

@@ -1,4 +1,4 @@
-// Checks that the examples of docs/guides/simulator.md run and print the expected output.
+// Checks that the examples of docs/guides/development.md#the-simulator run and print the expected output.
 
 import { expect, test, vi } from "vitest";
 

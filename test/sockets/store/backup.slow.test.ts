@@ -1,4 +1,4 @@
-// Follows the steps of docs/operate/backups.md with real directories.
+// Follows the steps of docs/operate/disks.md#backups with real directories.
 
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
