@@ -36,7 +36,7 @@ const DEPLOYS = {
   },
 };
 
-test("the Express guide's example app keeps users logged in, and logged-out users logged out, through four kinds of deployment", {
+test("the Express program of the manual keeps users logged in, and logged-out users logged out, through four kinds of deployment", {
   timeout: 600_000,
 }, async () => {
   const platform = new Platform(PROGRAM);

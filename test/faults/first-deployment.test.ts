@@ -1,4 +1,4 @@
-// Runs the checklist's program on hosts that have no advertise address configured. Also runs
+// Runs the manual's production program on hosts that have no advertise address configured. Also runs
 // `gossip doctor` on a cluster whose members are separated by firewalls.
 
 import { fileURLToPath } from "node:url";

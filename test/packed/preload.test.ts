@@ -1,4 +1,4 @@
-// Tests in which processes and threads the module of the guide "Any other framework" starts a peer.
+// Tests in which processes and threads the module of docs/guides/any-framework.md starts a peer.
 
 import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
