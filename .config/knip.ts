@@ -46,5 +46,5 @@ export default {
     "nsenter",
     "unshare",
   ],
-  ignore: ["src/**/gen/**", "test/packed/{project,frameworks,pubsub}/**"],
+  ignore: ["src/**/gen/**", "test/packed/{project,frameworks,pubsub}/**", "examples/frameworks/**"],
 } satisfies KnipConfig;

@@ -1,4 +1,4 @@
-# Three agents that hold an application's stores, each with a volume for its journal. See docs/operate/store-set-ups.md.
+# Three agents that hold an application's stores, each with a volume for its journal. See docs/operate/data.md.
 apiVersion: v1
 kind: Service
 metadata:

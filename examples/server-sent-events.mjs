@@ -31,7 +31,8 @@ const PAGE = `<!doctype html><title>News</title><ul></ul><script>
   connect();
 </script>`;
 
-const frame = (name, id, data = null) => `event: ${name}\nid: ${id}\ndata: ${JSON.stringify(data)}\n\n`;
+const frame = (name, id, data = null) =>
+  `event: ${name}\nid: ${id}\ndata: ${JSON.stringify(data)}\n\n`;
 
 async function* framesFrom(cursor, signal) {
   let events;
@@ -46,7 +47,9 @@ async function* framesFrom(cursor, signal) {
   // This gives the client a cursor even if the stream breaks before the first message.
   yield `retry: 1000\n${frame("start", events.cursor)}`;
   for await (const event of events) {
-    yield event.type === "message" ? frame("message", event.cursor, event.value) : frame("gap", event.cursor);
+    yield event.type === "message"
+      ? frame("message", event.cursor, event.value)
+      : frame("gap", event.cursor);
   }
 }
 
@@ -65,7 +68,9 @@ async function answer(request, response) {
   } else response.writeHead(200, { "content-type": "text/html" }).end(PAGE);
 }
 
-const server = createServer((request, response) => answer(request, response).catch(() => response.destroy()));
+const server = createServer((request, response) =>
+  answer(request, response).catch(() => response.destroy()),
+);
 shutDownOnSignal(peer, { servers: [server], onShutdown: () => server.closeAllConnections() });
 await peer.ready();
 server.listen(process.env.PORT);

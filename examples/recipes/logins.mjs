@@ -14,7 +14,7 @@ export function userLogins(peer) {
       await promisify(request.session.save).call(request.session);
     },
     logOutEverywhere: (user) => stamps.set(user, randomUUID()),
-    check({ session }, response, next) {
+    check({ session }, _response, next) {
       if (session.user === undefined) return next();
       stamps.get(session.user).then((stamp) => {
         if (stamp !== undefined && stamp === session.stamp) next();

@@ -6,9 +6,13 @@ import { json } from "gossip";
 export function mcpHandler(peer, createServer) {
   const topic = peer.topic("mcp-events", { codec: json() });
   const local = new InMemoryServerEventBus();
-  const bus = { publish: (event) => topic.publish(event), subscribe: (listener) => local.subscribe(listener) };
-  (async () => {
-    for await (const event of topic.subscribe()) if (event.type === "message") local.publish(event.value);
+  const bus = {
+    publish: (event) => topic.publish(event),
+    subscribe: (listener) => local.subscribe(listener),
+  };
+  void (async () => {
+    for await (const event of topic.subscribe())
+      if (event.type === "message") local.publish(event.value);
   })();
   // Closing a handler also aborts its tool calls, so the subscriptions get their own handler.
   const calls = createMcpHandler(createServer, { bus });

@@ -17,13 +17,15 @@ export function oidcAdapter(peer) {
         const lifetime = { ttlMs: Math.max(1, seconds * 1000) };
         if (payload.uid) await store.set(key("uid", payload.uid), id, lifetime);
         if (payload.userCode) await store.set(key("code", payload.userCode), id, lifetime);
-        if (payload.grantId) await store.set(key("grant", `${payload.grantId}:${id}`), true, lifetime);
+        if (payload.grantId)
+          await store.set(key("grant", `${payload.grantId}:${id}`), true, lifetime);
         await store.set(key("id", id), payload, lifetime);
       },
-      consume: (id) => store.update(key("id", id), (payload) => {
-        if (!payload || payload.consumed) throw new errors.InvalidGrant("already consumed");
-        return { ...payload, consumed: Math.floor(Date.now() / 1000) };
-      }),
+      consume: (id) =>
+        store.update(key("id", id), (payload) => {
+          if (!payload || payload.consumed) throw new errors.InvalidGrant("already consumed");
+          return { ...payload, consumed: Math.floor(Date.now() / 1000) };
+        }),
       async revokeByGrantId(grantId) {
         const prefix = key("grant", `${grantId}:`);
         for await (const found of store.keys({ prefix })) await destroy(found.slice(prefix.length));

@@ -3,7 +3,8 @@
 export function gossipDriver(peer, name = "unstorage") {
   const store = peer.store(name);
   const get = async (key) => (await store.get(key)) ?? null;
-  const set = (key, value, { ttl } = {}) => store.set(key, value, { ttlMs: ttl ? ttl * 1000 : Infinity });
+  const set = (key, value, { ttl } = {}) =>
+    store.set(key, value, { ttlMs: ttl ? ttl * 1000 : Infinity });
   return {
     name: "gossip",
     hasItem: async (key) => (await store.get(key)) !== undefined,

@@ -23,7 +23,16 @@ const peer = await Peer.start(optionsFromEnv());
 const sessions = sessionStore(peer, { backing, touchAfterMs: 300_000, whenFull: "evict" });
 const cookie = { maxAge: 86_400_000 };
 const app = express();
-app.use(session({ store: sessions, secret: process.env.SECRET, cookie, rolling: true, resave: false, saveUninitialized: false }));
+app.use(
+  session({
+    store: sessions,
+    secret: process.env.SECRET,
+    cookie,
+    rolling: true,
+    resave: false,
+    saveUninitialized: false,
+  }),
+);
 app.get("/", ({ session }, response) => response.json(session.user ?? null));
 app.post("/login/:user", async (request, response) => {
   await promisify(request.session.regenerate).call(request.session);

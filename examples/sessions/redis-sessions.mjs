@@ -12,13 +12,15 @@ let count = 0;
 
 print({ format: "gossip-store", version: 1 }); // the import fails unless the last line follows
 for await (const keys of redis.scanStream({ match: `${prefix}*`, count: 1000 })) {
-  await Promise.all(keys.map(async (key) => {
-    const [[text], ttlMs] = await Promise.all([redis.mget(key), redis.pttl(key)]);
-    if (!text?.startsWith("{")) return; // it has just ended, or is no session
-    const expiresAt = ttlMs === -1 ? undefined : Date.now() + ttlMs;
-    print({ key: key.slice(prefix.length), value: JSON.parse(text), expiresAt });
-    count += 1;
-  }));
+  await Promise.all(
+    keys.map(async (key) => {
+      const [[text], ttlMs] = await Promise.all([redis.mget(key), redis.pttl(key)]);
+      if (!text?.startsWith("{")) return; // it has just ended, or is no session
+      const expiresAt = ttlMs === -1 ? undefined : Date.now() + ttlMs;
+      print({ key: key.slice(prefix.length), value: JSON.parse(text), expiresAt });
+      count += 1;
+    }),
+  );
   if (process.stdout.writableNeedDrain) await once(process.stdout, "drain");
 }
 redis.disconnect();

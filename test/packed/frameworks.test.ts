@@ -1,16 +1,8 @@
 // Runs the programs for Express, Fastify, Nest and Next.js with the packed package and the real frameworks.
 
-import {
-  appendFileSync,
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { packBuilt } from "../../scripts/npm.js";
 import { ROOT } from "../files/packages.js";

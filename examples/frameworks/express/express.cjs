@@ -12,8 +12,13 @@ const peer = Peer.start(optionsFromEnv());
 const sessions = sessionStore(peer);
 const app = express();
 app.use(rateLimit({ store: expressRateLimitStore(peer), limit: 10_000, windowMs: 3_600_000 }));
-app.use(session({ store: sessions, secret: process.env.SECRET, resave: false, saveUninitialized: false }));
-app.get("/", ({ session }, response) => response.json((session.visits = (session.visits ?? 0) + 1)));
+app.use(
+  session({ store: sessions, secret: process.env.SECRET, resave: false, saveUninitialized: false }),
+);
+app.get("/", ({ session }, response) => {
+  session.visits = (session.visits ?? 0) + 1;
+  response.json(session.visits);
+});
 
 const server = require("node:http").createServer(app);
 shutDownOnSignal(peer, { servers: [server] });

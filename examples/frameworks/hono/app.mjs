@@ -32,7 +32,11 @@ app.get("/", async (c) => {
   let id = getCookie(c, "session") ?? "";
   if ((await sessions.get(id)) === undefined) {
     id = crypto.randomUUID();
-    setCookie(c, "session", id, { httpOnly: true, sameSite: "Lax", secure: process.env.NODE_ENV === "production" });
+    setCookie(c, "session", id, {
+      httpOnly: true,
+      sameSite: "Lax",
+      secure: process.env.NODE_ENV === "production",
+    });
   }
   const updated = await sessions.update(id, (session) => ({ visits: (session?.visits ?? 0) + 1 }));
   return c.text(`Hello, visit ${updated?.visits}`);

@@ -19,12 +19,18 @@ const sessions = sessionStore(peer);
 class AppController {
   @Get()
   visit(@Session() session: { visits?: number }) {
-    return (session.visits = (session.visits ?? 0) + 1);
+    session.visits = (session.visits ?? 0) + 1;
+    return session.visits;
   }
 }
 
 @Module({
-  imports: [ThrottlerModule.forRoot({ storage: nestThrottlerStorage(peer), throttlers: [{ limit: 10_000, ttl: 3_600_000 }] })],
+  imports: [
+    ThrottlerModule.forRoot({
+      storage: nestThrottlerStorage(peer),
+      throttlers: [{ limit: 10_000, ttl: 3_600_000 }],
+    }),
+  ],
   controllers: [AppController],
 })
 class AppModule {
@@ -33,7 +39,14 @@ class AppModule {
 
 async function bootstrap() {
   const app = await NestFactory.create(AppModule);
-  app.use(session({ store: sessions, secret: process.env.SECRET!, resave: false, saveUninitialized: false }));
+  app.use(
+    session({
+      store: sessions,
+      secret: process.env.SECRET as string,
+      resave: false,
+      saveUninitialized: false,
+    }),
+  );
   const server = app.getHttpServer();
   shutDownOnSignal(peer, {
     servers: [server],

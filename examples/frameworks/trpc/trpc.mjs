@@ -21,7 +21,8 @@ const router = t.router({
     const events = news.subscribe({ from: input?.lastEventId || "now", signal });
     // This gives the client a cursor even if the stream breaks before the first message.
     yield tracked(events.cursor, { type: "start" });
-    for await (const event of events) yield tracked(event.cursor, { type: event.type, text: event.value });
+    for await (const event of events)
+      yield tracked(event.cursor, { type: event.type, text: event.value });
     // The loop ends when the peer leaves. The client reconnects after this error, but not after a return.
     if (!signal.aborted) throw new TRPCError({ code: "SERVICE_UNAVAILABLE" });
   }),

@@ -1,5 +1,5 @@
 // The legacy protocol as a pure state machine: it takes inputs and the time, and returns effects.
-// docs/internals/legacy-protocol.md states the rules.
+// src/legacy/README.md states the rules.
 
 import { ECHO } from "../../base/core/errors.js";
 import { mayBeLegacy } from "../../base/core/members/legacy-versions.js";

@@ -1,5 +1,5 @@
 // The protocol as a pure state machine. It gets an input and the time, and returns effects. `wiring.ts` lists the
-// modules that do the work, and docs/internals/membership-protocol.md states the rules.
+// modules that do the work, and src/membership/README.md states the rules.
 
 import type { PeerInfo } from "../../base/core/members/record.js";
 import { KEEP_ALIVE_MS } from "../../base/core/timing/native-timing.js";

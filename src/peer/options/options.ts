@@ -74,13 +74,13 @@ export interface PeerOptions {
    */
   readonly cluster?: string | undefined;
   /**
-   * One to four shared keys, the current one first: each is 32 random bytes in base64. Default none. They encrypt links
-   * and keep outsiders out. Either all peers use keys or none does. Keys cannot be combined with `tls`, and they turn
-   * the legacy protocol off.
+   * One to four cluster secrets, the current one first: each is 32 random bytes in base64. Default none. They encrypt
+   * links and keep outsiders out. Either all peers have a secret or none does. The option cannot be combined with
+   * `tls`, and turns the legacy protocol off.
    */
   readonly keys?: SharedKeys | undefined;
   /**
-   * An alternative to `keys`: the path of a file with one key on each line. Other users must not be able to read the
+   * An alternative to `keys`: the path of a file with one secret on each line. Other users must not be able to read the
    * file. Default none.
    */
   readonly keysFile?: string | undefined;

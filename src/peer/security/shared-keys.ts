@@ -21,7 +21,7 @@ const MAX_KEYS = 4;
 /** The format of a valid key, for error messages. */
 export const KEY_RULE = `must be ${KEY_BYTES} random bytes in base64 (44 characters), as gossip keys generate prints them`;
 
-/** Shared keys, the current one first. Each key is 32 random bytes, given as a base64 string or a `Uint8Array`. */
+/** Cluster secrets, the current one first. Each is 32 random bytes, given as a base64 string or a `Uint8Array`. */
 export type SharedKeys = readonly (string | Uint8Array)[];
 
 /** Returns a copy of the key's bytes, or undefined if the value is not a valid key. */

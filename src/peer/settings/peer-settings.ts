@@ -86,13 +86,13 @@ export const PEER_SETTINGS = {
   keys: list(
     {
       flag: "--keys <keys>",
-      description: "shared keys that encrypt the links, the current one first",
+      description: "the cluster secret, which encrypts the links; in a rotation, the new one first",
       isSecret: true,
     },
     KEY,
   ),
   keysFile: text(
-    { flag: "--keys-file <file>", description: "a file with those keys, one on each line" },
+    { flag: "--keys-file <file>", description: "a file with those secrets, one on each line" },
     NOT_EMPTY,
   ),
   tlsCa: text(

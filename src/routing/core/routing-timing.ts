@@ -1,5 +1,5 @@
 // Timing constants for detecting degraded members. A member is degraded if its callers report that their calls to it
-// fail. See docs/guides/routing.md.
+// fail. See docs/guides/requests.md#routing-grpc-and-http.
 
 /** How long a caller remembers the outcomes of its calls to a member, counted from the last call. */
 export const OUTCOME_KEPT_MS = 10_000;

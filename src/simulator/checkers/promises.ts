@@ -1,4 +1,4 @@
-// The promised times from the table under "Promises" in docs/internals/membership-protocol.md. They are deliberately
+// The promised times from the table under "Promises" in src/membership/README.md. They are deliberately
 // not imported from the protocol's code, because code that broke a promise would then be checked against its own
 // behaviour.
 

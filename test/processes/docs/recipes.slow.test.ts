@@ -16,18 +16,31 @@ import { needsPosix } from "../../support/platform.js";
 const DEPLOYS = "docs/operate/deploys.md";
 const BOUND_MS = 60_000;
 
-/** An application that was written for Redis. It answers as the program in the manual does. */
+/** An application that was written for Redis, with sessions and a queue. It answers as the program in the manual does. */
 const REDIS_APPLICATION = `
-  const { createServer } = require("node:http");
-  const redis = new (require("ioredis"))(process.env.REDIS_URL);
-  createServer(async (_, response) => response.end("visit " + (await redis.incr("all")))).listen(process.env.PORT);
+  const { Queue, QueueEvents, Worker } = require("bullmq");
+  const { RedisStore } = require("connect-redis");
+  const connection = { url: process.env.REDIS_URL };
+  const client = require("redis").createClient(connection);
+  const queue = new Queue("visits", { connection });
+  const events = new QueueEvents("visits", { connection });
+  new Worker("visits", () => client.incr("all"), { connection });
+  const app = require("express")();
+  app.use(require("express-session")({ store: new RedisStore({ client }), secret: "s", resave: false, saveUninitialized: true }));
+  app.get("/", async (_, response) => {
+    const job = await queue.add("count", {});
+    response.end("visit " + (await job.waitUntilFinished(events)));
+  });
+  Promise.all([client.connect(), events.waitUntilReady()]).then(() => app.listen(process.env.PORT));
 `;
+const LIBRARIES = ["bullmq", "connect-redis", "express", "express-session", "redis"];
 
 function newProject() {
   const cwd = testFolder();
   mkdirSync(join(cwd, "node_modules/.bin"), { recursive: true });
   symlinkSync(ROOT, join(cwd, "node_modules/gossip"));
-  symlinkSync(join(ROOT, "node_modules/ioredis"), join(cwd, "node_modules/ioredis"));
+  for (const name of LIBRARIES)
+    symlinkSync(join(ROOT, "node_modules", name), join(cwd, "node_modules", name));
   symlinkSync(join(ROOT, "dist/cli/main.js"), join(cwd, "node_modules/.bin/gossip"));
   writeFileSync(join(cwd, "package.json"), "{}");
   writeFileSync(join(cwd, "server.js"), REDIS_APPLICATION);

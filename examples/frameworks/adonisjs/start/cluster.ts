@@ -11,5 +11,9 @@ import { shutDownOnSignal } from "gossip/http";
 export const peer = await sharedPeer(optionsFromEnv());
 shutDownOnSignal(peer, { signals: ["SIGTERM", "SIGINT"] });
 
-export const sessions = peer.store("sessions", { ttlMs: 86_400_000, codec: json<Record<string, any>>() });
+export const sessions = peer.store("sessions", {
+  ttlMs: 86_400_000,
+  // biome-ignore lint/suspicious/noExplicitAny: AdonisJS gives its session data this type.
+  codec: json<Record<string, any>>(),
+});
 await Promise.all([peer.ready(), sessions.ready()]);

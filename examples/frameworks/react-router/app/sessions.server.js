@@ -9,7 +9,12 @@ async function save(id, data, expires) {
 }
 
 export const { getSession, commitSession, destroySession } = createSessionStorage({
-  cookie: { name: "session", httpOnly: true, secrets: [process.env.SECRET], secure: import.meta.env.PROD },
+  cookie: {
+    name: "session",
+    httpOnly: true,
+    secrets: [process.env.SECRET],
+    secure: import.meta.env.PROD,
+  },
   createData: (data, expires) => save(crypto.randomUUID(), data, expires),
   readData: async (id) => (await sessions.get(id)) ?? null,
   updateData: save,

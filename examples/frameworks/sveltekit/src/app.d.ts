@@ -5,6 +5,7 @@ import type { ScheduledTask } from "node-cron";
 
 declare global {
   var reportTask: ScheduledTask | undefined;
+  // biome-ignore lint/style/noNamespace: SvelteKit looks for its types in this namespace.
   namespace App {
     interface Locals {
       peer: Peer;

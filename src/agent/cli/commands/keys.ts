@@ -11,15 +11,15 @@ const EXAMPLES = [
 ] as const;
 
 const TEXT = `
-To rotate, put the new key before the old one at every member and reload with SIGHUP. Then remove the
-old one everywhere, and reload again.`;
+To rotate, put the new secret before the old one at every member and reload with SIGHUP. Then remove
+the old one everywhere, and reload again.`;
 
 export function keysCommand(): Command {
   const generate = new Command("generate")
-    .description("print a new random key")
+    .description("print a new random cluster secret")
     .action(() => console.log(randomBytes(KEY_BYTES).toString("base64")));
   const command = new Command("keys")
-    .description("make the shared key of a cluster")
+    .description("make the cluster secret, for GOSSIP_KEYS")
     .addCommand(addHelp(generate, { examples: EXAMPLES, text: TEXT }));
   return addHelp(command, { examples: EXAMPLES, text: TEXT });
 }

@@ -19,7 +19,11 @@ export default defineEventHandler(async (event) => {
   let sessionId = getCookie(event, "session") ?? "";
   if ((await sessions.get(sessionId)) === undefined) {
     sessionId = crypto.randomUUID();
-    setCookie(event, "session", sessionId, { httpOnly: true, sameSite: "lax", secure: !import.meta.dev });
+    setCookie(event, "session", sessionId, {
+      httpOnly: true,
+      sameSite: "lax",
+      secure: !import.meta.dev,
+    });
     // `useFetch` forwards this request's cookies, and must find the new session.
     await sessions.set(sessionId, { visits: 0 });
     const { headers } = event.node.req;

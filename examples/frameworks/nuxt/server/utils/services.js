@@ -18,7 +18,10 @@ async function start() {
   if (!import.meta.dev) {
     // Nitro's own shutdown would end the process before the peer has handed its keys over.
     process.env.NITRO_SHUTDOWN_DISABLED = "true";
-    shutDownOnSignal(peer, { onDrain: () => shutdown(30_000), onShutdown: () => useNitroApp().hooks.callHook("close") });
+    shutDownOnSignal(peer, {
+      onDrain: () => shutdown(30_000),
+      onShutdown: () => useNitroApp().hooks.callHook("close"),
+    });
   }
 
   // This process may own the job already, so schedule it before you wait for anything.

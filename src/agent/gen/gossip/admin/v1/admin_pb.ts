@@ -4485,7 +4485,7 @@ export const DiagnoseResponseSchema: GenMessage<DiagnoseResponse> = /*@__PURE__*
  */
 export type SetupDiagnosis = Message<"gossip.admin.v1.SetupDiagnosis"> & {
   /**
-   * The mistakes in the set-up: see docs/operate/checklist.md. `gossip doctor --strict` moves them to the findings.
+   * The mistakes in the set-up: see docs/operate/deploys.md. `gossip doctor --strict` moves them to the findings.
    *
    * @generated from field: repeated gossip.admin.v1.Finding notes = 1;
    */
@@ -5016,7 +5016,7 @@ export const AdminService: GenService<{
     output: typeof MeasureStoreUsageResponseSchema;
   },
   /**
-   * Streams a store as the file that docs/operate/backups.md describes.
+   * Streams a store as the file that docs/operate/disks.md#backups describes.
    *
    * @generated from rpc gossip.admin.v1.AdminService.ExportStore
    */
