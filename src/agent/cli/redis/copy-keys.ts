@@ -3,18 +3,10 @@
 import { thrownText } from "gossip/internal/peer.js";
 import type { Redis } from "ioredis";
 import { copyStream } from "./copy-stream.js";
+import { copyStrings, EXISTS, type Route, sortOut } from "./copy-strings.js";
 
-/** Strings up to this size are read together. */
-const SMALL_BYTES = 16_384;
 const LARGE_KEYS_AT_ONCE = 16;
 const ITEMS_AT_ONCE = 200;
-const EXISTS = "the target has this key, which --overwrite replaces";
-
-export interface Route {
-  readonly from: Redis;
-  readonly to: Redis;
-  readonly overwrites: boolean;
-}
 
 export interface Outcome {
   copiedCount: number;
@@ -48,14 +40,12 @@ export async function copyKeys(route: Route, keys: readonly Buffer[]): Promise<O
     if (route.from.status !== "ready" || route.to.status !== "ready") throw error;
     outcome.failures.push({ key, reason: thrownText(error) });
   };
-  // STRLEN fails for any other type.
-  const lengths = (await route.from.pipeline(keys.map((key) => ["strlen", key])).exec()) ?? [];
-  const isSmall = lengths.map(([error, length]) => !error && Number(length) <= SMALL_BYTES);
-  const small = keys.filter((_, index) => isSmall[index]);
-  for (const [key, error] of await copySmallStrings(route, small))
-    if (error === null) outcome.copiedCount += 1;
-    else note(key, error);
-  const large = keys.filter((_, index) => !isSmall[index]).values();
+  const { groups, others } = await sortOut(route.from, keys);
+  for (const group of groups)
+    for (const { key, reason } of await copyStrings(route, group))
+      if (reason === undefined) outcome.copiedCount += 1;
+      else outcome.failures.push({ key, reason });
+  const large = others.values();
   const work = async (): Promise<void> => {
     for (const key of large)
       await copyKey(route, key).then(
@@ -67,28 +57,6 @@ export async function copyKeys(route: Route, keys: readonly Buffer[]): Promise<O
   };
   await Promise.all(Array.from({ length: LARGE_KEYS_AT_ONCE }, work));
   return outcome;
-}
-
-async function copySmallStrings(
-  { from, to, overwrites }: Route,
-  keys: readonly Buffer[],
-): Promise<(readonly [key: Buffer, error: unknown])[]> {
-  if (keys.length === 0) return [];
-  const [lifetimes, values] = await Promise.all([
-    from.pipeline(keys.map((key) => ["pttl", key])).exec(),
-    from.mgetBuffer(...keys),
-  ]);
-  const writes = keys.flatMap((key, index) => {
-    const [value, ttlMs] = [values[index], Number(lifetimes?.[index]?.[1])];
-    if (!value) return [];
-    const expiry = ttlMs === -1 ? [] : ["PX", Math.max(1, ttlMs)];
-    return [{ key, command: ["set", key, value, ...expiry, ...(overwrites ? [] : ["NX"])] }];
-  });
-  const results = (await to.pipeline(writes.map(({ command }) => command)).exec()) ?? [];
-  return writes.map(({ key }, index) => {
-    const [error, reply] = results[index] ?? [];
-    return [key, error ?? (reply === "OK" ? null : new Error(EXISTS))];
-  });
 }
 
 /** Returns false if the key has expired. */

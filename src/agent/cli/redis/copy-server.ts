@@ -5,9 +5,12 @@ import { Redis } from "ioredis";
 import { CommandFailed } from "../common/command-failed.js";
 import { usage } from "../common/usage.js";
 import { startProgress } from "../output/progress.js";
-import { copyKeys, type Route } from "./copy-keys.js";
+import { copyKeys, type Outcome } from "./copy-keys.js";
+import type { Route } from "./copy-strings.js";
 
 const KEYS_AT_ONCE = 1_000;
+/** While one page is written, the next ones are read. */
+const PAGES_AT_ONCE = 3;
 const COMMAND_TIMEOUT_MS = 60_000;
 
 export async function copyServer(
@@ -73,8 +76,10 @@ async function copyDatabases(route: Route): Promise<void> {
   try {
     for (const [, database = ""] of databases) {
       await Promise.all([route.from.select(database), route.to.select(database)]);
-      for await (const keys of route.from.scanBufferStream({ count: KEYS_AT_ONCE })) {
-        const { copiedCount, failures } = await copyKeys(route, keys);
+      const outcomes: AsyncIterable<Outcome> = route.from
+        .scanBufferStream({ count: KEYS_AT_ONCE })
+        .map((keys: Buffer[]) => copyKeys(route, keys), { concurrency: PAGES_AT_ONCE });
+      for await (const { copiedCount, failures } of outcomes) {
         for (const { key, reason } of failures)
           progress.print(printable(`left behind in database ${database}: ${key}: ${reason}`));
         copied += copiedCount;
