@@ -26,7 +26,7 @@ import { StoreCaller } from "./store-caller.js";
 import { StoreFaults } from "./store-faults.js";
 import { giveCopiesAway, heirCandidates, reportLastCopies } from "./store-leave.js";
 import { StoreLoads } from "./store-loads.js";
-import { isEvictionAgreed, optionsConflict, settingsOf, textOfRules } from "./store-options.js";
+import { agreedWhenFull, optionsConflict, settingsOf, textOfRules } from "./store-options.js";
 import { acceptOldCopies, warnOfExposure, whenReady } from "./store-readiness.js";
 import type { StoreState } from "./store-state.js";
 import type { MemberContext } from "./stores-context.js";
@@ -336,7 +336,7 @@ export class StoreMember implements StoreState {
     this.#haveHoldersChanged = false;
     const own = textOfRules(this.rules);
     const { holders, takers, excluded } = this.directory;
-    shortage.setEvicting(isEvictionAgreed([...holders.values(), ...(holder ? [own] : [])]));
+    shortage.setWhenFull(agreedWhenFull([...holders.values(), ...(holder ? [own] : [])]));
     if (holder === undefined) return;
     if (this.#reviewedTakers !== takers || excluded.size > 0) holder.onMemberChanged();
     this.#reviewedTakers = takers;

@@ -116,7 +116,7 @@ export function textOfRules({ maxBytes, whenFull, ttlMs }: SharedRules): string 
 /** Parses the options that another holder announced. A malformed text is treated as `whenFull: "refuse"`. */
 export function rulesIn(text: string): SharedRules {
   const [, maxBytes, whenFull, ttlMs] =
-    /^maxBytes (\S+), whenFull (\w+) and ttlMs (\S+)$/.exec(text) ?? [];
+    /^maxBytes (\S+), whenFull (\S+) and ttlMs (\S+)$/.exec(text) ?? [];
   return {
     maxBytes: Number(maxBytes),
     whenFull: whenFull === "evict" || whenFull === "evict-expiring" ? whenFull : "refuse",
@@ -125,13 +125,13 @@ export function rulesIn(text: string): SharedRules {
 }
 
 /**
- * Whether the announced options of all holders allow eviction. All must agree, because a holder with
+ * Returns the setting that evicts least among the announced options of all holders. A holder with
  * `whenFull: "refuse"` may store data that must not be lost, such as sessions.
  */
-export function isEvictionAgreed(texts: readonly string[]): boolean {
-  return (
-    texts.length > 0 && [...new Set(texts)].every((text) => rulesIn(text).whenFull === "evict")
-  );
+export function agreedWhenFull(texts: readonly string[]): StoreRules["whenFull"] {
+  const settings = [...new Set(texts)].map((text) => rulesIn(text).whenFull);
+  if (settings.length === 0 || settings.includes("refuse")) return "refuse";
+  return settings.includes("evict-expiring") ? "evict-expiring" : "evict";
 }
 
 /**

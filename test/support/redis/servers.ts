@@ -15,11 +15,16 @@ export async function connectTo(address) {
 }
 
 export async function startRedisServers(count, options = {}) {
+  const optionsOf = typeof options === "function" ? options : () => options;
   const logger = new RecordingLogger();
   const peers = await startCluster(count, { logger });
   const servers = peers.map(
-    (peer) =>
-      new RedisServer(peer, { address: "127.0.0.1:0", enginePath: ENGINE_PATH, ...options }),
+    (peer, index) =>
+      new RedisServer(peer, {
+        address: "127.0.0.1:0",
+        enginePath: ENGINE_PATH,
+        ...optionsOf(index),
+      }),
   );
   await Promise.all(servers.map((server) => server.ready()));
   const addresses = await Promise.all(servers.map((server) => server.listen()));

@@ -241,7 +241,7 @@ export class StoreNet {
     this.members.push(member);
     member.load(file);
     if (hold) member.core.hold(NO_QUEUE);
-    member.core.shortage.setEvicting(this.rules.whenFull === "evict");
+    member.core.shortage.setWhenFull(this.rules.whenFull);
     this.rewire();
     return member;
   }

@@ -25,6 +25,8 @@ export interface AtomicParts {
     pendingKeys(): Iterable<string>;
   };
   readonly rules: { readonly maxBytes: number; readonly whenFull: string };
+  /** The setting that all holders allow. */
+  whenFull(): string;
   /** Whether the holder or a backup is too short of memory to take more. */
   isShort(): boolean;
   sendSignal(address: string, text: string): void;
@@ -67,7 +69,7 @@ export class AtomicView {
   }
 
   get whenFull(): string {
-    return this.#parts.rules.whenFull;
+    return this.#parts.whenFull();
   }
 
   get maxBytes(): number {

@@ -25,6 +25,10 @@ export class Batches {
     this.#program = program;
   }
 
+  isPaused(call: Call): boolean {
+    return this.#valid?.paused?.call === call;
+  }
+
   /** Returns undefined if the batch has paused. It goes on when it is passed again, unless another call came first. */
   execute(call: Call, from: string, now: number): Effect | undefined {
     const { id, operation } = call;
@@ -43,10 +47,16 @@ export class Batches {
     return { answer: { ...answerOf(id, "done"), value }, records, onCommit };
   }
 
+  get #valid(): Running | undefined {
+    const { shard, copy } = this.#parts;
+    const running = this.#running;
+    return running?.term === shard.term && running.revision === copy.revision ? running : undefined;
+  }
+
   #current(program: Program): Running {
+    if (this.#valid !== undefined) return this.#valid;
     const { term } = this.#parts.shard;
     const { revision } = this.#parts.copy;
-    if (this.#running?.term === term && this.#running.revision === revision) return this.#running;
     const view = new AtomicView(this.#parts);
     this.#running = { view, run: program(view), term, revision, paused: undefined };
     return this.#running;

@@ -2,7 +2,7 @@
 // limit. A backup that is low on memory cannot shrink its copies itself, because only a shard's holder evicts values
 // and refuses writes. So it relies on the holders to act on this announcement.
 
-import type { StoreContext } from "../context/store-context.js";
+import type { StoreContext, StoreRules } from "../context/store-context.js";
 import type { Usage } from "../copy/copy.js";
 import type { Shortage } from "../directory/store-directory.js";
 import { encodeShortage, NO_SHORTAGE, SHORTAGES_TABLE } from "../directory/store-directory.js";
@@ -36,6 +36,8 @@ export class OwnShortage implements GuardedStore {
    * writes may have data, such as sessions, that must not be evicted.
    */
   evicts = false;
+  /** The setting that all holders allow. */
+  whenFull: StoreRules["whenFull"] = "refuse";
   readonly #host: Context;
   readonly #usage: Usage;
   #seen: Allowance = FULL_ALLOWANCE;
@@ -70,9 +72,10 @@ export class OwnShortage implements GuardedStore {
     return this.allowance !== this.#seen;
   }
 
-  setEvicting(evicts: boolean): void {
+  setWhenFull(whenFull: StoreRules["whenFull"]): void {
+    this.whenFull = whenFull;
     // The program of an atomic store evicts by itself, because only it knows which records belong together.
-    this.evicts = evicts && !this.#usage.isAtomic;
+    this.evicts = whenFull === "evict" && !this.#usage.isAtomic;
   }
 
   update(copyCount: number, now: number): void {

@@ -117,7 +117,7 @@ export interface StoreContext extends StoreHost {
   readonly timers: Timers;
   readonly silence: Silence;
   readonly usage: Usage;
-  readonly shortage: GuardedStore;
+  readonly shortage: GuardedStore & Pick<StoreRules, "whenFull">;
   readonly gate: Gate;
   readonly stamps: StampClock;
   readonly missing: MissingHolders;

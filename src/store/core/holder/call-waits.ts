@@ -54,10 +54,15 @@ export class CallWaits {
     if (isWrite && !this.#parts.callBudget.mayRunWrite()) return "queue";
     if (isWrite && !this.#hasRoomForReceipt(job)) return "receipts";
     if (!isWrite && this.#needsLease(job, now)) return "lease";
-    if (isBatch(call.operation)) return this.#parts.callBudget.tryScan(0) ? undefined : "queue";
+    if (isBatch(call.operation)) return this.turnWaitReason();
     const hasReaders = isScan ? this.#hasShardReaders(isWrite, now) : this.#hasKeyReaders(job, now);
     if (hasReaders) return "readers";
     return isScan && !this.#parts.callBudget.tryScan(this.#copy.records.size) ? "queue" : undefined;
+  }
+
+  /** Returns a reason if batches must wait for the next iteration of the event loop. */
+  turnWaitReason(): WaitReason | undefined {
+    return this.#parts.callBudget.tryScan(0) ? undefined : "queue";
   }
 
   /**
