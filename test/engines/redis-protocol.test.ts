@@ -15,7 +15,7 @@ const SEED = Number(process.env["REDIS_SEED"] ?? 1);
 const INCIDENT_COMMANDS = Math.min(10_000, COUNT / 5);
 /** The commands that the random test need not cover. Later tests compare them, or their replies describe the server. */
 const NOT_RANDOM =
-  /subscribe|^(info|auth|command.*|client.(id|info|list|kill|unblock)|config.*|slowlog.*|latency.*|function.*|monitor|role|wait|quit|reset)$/;
+  /subscribe|^(info|auth|command.*|client.(id|info|list|kill|unblock)|config.*|slowlog.*|latency.*|function.*|.*help|monitor|role|wait|quit|reset)$/;
 
 async function startRedis() {
   const { server, address } = await startBroker("redis");
@@ -131,6 +131,32 @@ test.each([2, 3])(
   180_000 + 5 * COUNT,
 );
 
+test("a stream is trimmed at the nodes of Redis, whatever the sizes of its entries", async () => {
+  const pair = await (await startBoth(2)).connect();
+  const random = seededRandom(SEED);
+  const pick = (items) => items[Math.floor(random() * items.length)];
+  const below = (end) => Math.floor(random() * end);
+  const ids = [];
+  let time = 1;
+  for (let round = 0; round < 300; round += 1) {
+    const longest = pick([0, 10, 70, 300, 5_000]);
+    const value = () => pick([below(10 ** below(12)) - 5_000, "v".repeat(below(longest))]);
+    const adds = Array.from({ length: below(150) }, () => {
+      time += pick([0, 0, 1, 200, 10_000]);
+      ids.push(`${time}-${ids.length}`);
+      const fields = pick([["a"], ["a"], ["a", "field"], ["7"]]);
+      return ["XADD", "s", ids.at(-1), ...fields.flatMap((field) => [field, value()])];
+    });
+    const start = below(300) + 2;
+    await expectSame(pair, [
+      ...adds,
+      ["XDEL", "s", "0-1", ...ids.slice(-start, -1 - below(start))],
+      ["XTRIM", "s", "MAXLEN", pick(["~", "~", "="]), String(below(400))],
+      ["XTRIM", "s", "MAXLEN", "~", "0", "LIMIT", String(1 + below(60))],
+    ]);
+  }
+});
+
 const LUA = String.raw`
   return {1, 2, nil, 3}
   return {true, false, 1.9, -1.9, 2^53, 1e30, 'a', {{}}}
@@ -151,6 +177,11 @@ const LUA = String.raw`
   local wide = {} for _ = 1, 40 do wide = {a = wide, b = wide} end return wide
   return {tonumber('ffffffffff', 16), tonumber(' 0xFFFFFFFF1', 16), tonumber('zzzzzzzz', 36), tonumber('12', 2), 1}
   return tonumber()
+  local packed = struct.pack('dLc0xLc0', 1.5, 3, 'abc', 0, '') return {packed, struct.size('>bLi5'), struct.unpack('dLc0xLc0', packed)}
+  local packed = struct.pack('>i8 I6<l i5B', -2^40 - 5, 1799072692123, -1, -2^33, 7) return {packed, struct.unpack('>i8 I6<l i5B', 'x' .. packed, 2)}
+  return string.format('%x %016X %14x %o %u %08x', 1799072692123, 2^53 - 1, 2^40, 2^40 + 9, 2^33, 2^31)
+  return {redis.acl_check_cmd('set', 'a', 1), redis.breakpoint(), {big_number = '1\r\n2'}, redis.debug('a')}
+  redis.sha1hex()
   math.randomseed(1799072692123) return {math.random(100), math.random(-5, 5.5), tostring(math.random())}
   math.randomseed('-7') return {math.random(1e9), (pcall(math.random, 0))}
   return true
@@ -247,6 +278,16 @@ test("inline commands are split as in Redis", async () => {
     for (const client of pair) client.write(`${line}\n`);
     expect(await pair[0].next(), line).toEqual(await pair[1].next());
   }
+});
+
+test("COMMAND GETKEYS finds the keys that Redis finds", async () => {
+  const requests = `GET a; MSET a 1 b 2; BLPOP a b 0; EVAL x 2 a b c; EVAL x 0; ZUNIONSTORE a 2 b c WEIGHTS 1 2
+    BLMPOP 0 1 a LEFT; ZINTER 5 a; XREAD COUNT 1 STREAMS a b 0 0; XREADGROUP GROUP streams c STREAMS a >
+    SORT a BY store STORE b STORE c; XGROUP CREATE a g 0; MEMORY USAGE a; PING a; NOSUCH a; GET a b`;
+  const commands = requests
+    .split(/\s*[;\n]\s*/)
+    .map((text) => `COMMAND GETKEYS ${text}`.split(" "));
+  await expectSame(await (await startBoth(2)).connect(), commands);
 });
 
 test("COMMAND gives each command's arity and the positions of its keys", async () => {

@@ -1,17 +1,20 @@
 // The table of all commands, from which the guide's list is generated. A subcommand is named as in `client|id`.
 
 import type { Words } from "../clients/services.js";
+import { patternTest } from "../core/commands/collections.js";
 import {
   containersOf,
+  nameOf,
   PRIMARY_COMMANDS,
   PRIMARY_GROUPS,
   type PrimaryCommand,
 } from "../core/commands/command-table.js";
-import type { Reply } from "../core/replies.js";
+import { helpReply } from "../core/commands/stream-shared.js";
+import { fail, failSyntax, Refusal, type Reply } from "../core/replies.js";
 import { type AgentCommand, type AgentCommands, atOnce } from "./agent-command.js";
 import { CLIENT_COMMANDS } from "./clients.js";
 import { CONNECTION_COMMANDS } from "./connection.js";
-import { descriptionOf } from "./descriptions.js";
+import { descriptionOf, keysIn } from "./descriptions.js";
 import { MESSAGE_COMMANDS } from "./messages.js";
 import { SERVER_COMMANDS } from "./server.js";
 import { TRANSACTION_COMMANDS } from "./transactions.js";
@@ -26,10 +29,42 @@ function describe(names: Words): Reply {
   });
 }
 
+function list(words: Words): Reply {
+  const names = [...new Set([...NAMES, ...COMMANDS.keys()])];
+  const [option, filter, pattern = ""] = words.map((word) => word.toLowerCase());
+  if (option === undefined) return names;
+  if (option !== "filterby" || words.length !== 3) failSyntax();
+  if (filter === "aclcat") throw new Refusal("categories of commands", "filter by a pattern");
+  if (filter === "module") return [];
+  return filter === "pattern" ? names.filter(patternTest(pattern)) : failSyntax();
+}
+
+function getKeys(words: Words): Reply {
+  return keysIn(
+    COMMANDS.get(nameOf(words, CONTAINERS)) ?? fail("Invalid command specified"),
+    words,
+  );
+}
+
+/** The error for an unknown subcommand refers to HELP, which lists the subcommands that this server has. */
+function helpOf(container: string): AgentCommand {
+  const name = `${container}|help`;
+  const run = (): Reply => {
+    const names = [...COMMANDS.keys()].filter(
+      (each) => each.startsWith(`${container}|`) && each !== name,
+    );
+    const lines = names.map((each) => each.slice(container.length + 1).toUpperCase());
+    return helpReply(container.toUpperCase(), lines);
+  };
+  return { name, ...atOnce(2, run) };
+}
+
 const DESCRIBING_COMMANDS: AgentCommands = {
   command: atOnce(-1, () => describe([])),
   "command|info": atOnce(-2, (_, names) => describe(names)),
   "command|count": atOnce(2, () => NAMES.length),
+  "command|list": atOnce(-2, (_, words) => list(words)),
+  "command|getkeys": atOnce(-4, (_, words) => getKeys(words)),
   "command|docs": atOnce(-2, () => ({ type: "map", items: [] })),
 };
 
@@ -48,17 +83,18 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly string[]>> = Objec
   ]),
 );
 
+export const CONTAINERS: ReadonlySet<string> = containersOf(Object.values(COMMAND_GROUPS).flat());
+
 /** Where both have a command, the agent answers it. */
 export const COMMANDS: ReadonlyMap<string, AgentCommand | PrimaryCommand> = new Map<
   string,
   AgentCommand | PrimaryCommand
 >([
+  ...Array.from(CONTAINERS, helpOf).map((help) => [help.name, help] as const),
   ...PRIMARY_COMMANDS,
   ...Object.values(AGENT_GROUPS)
     .flatMap((group) => Object.entries(group))
     .map(([name, command]) => [name, { name, ...command }] as const),
 ]);
-
-export const CONTAINERS: ReadonlySet<string> = containersOf(COMMANDS.keys());
 
 const NAMES = [...new Set(Array.from(COMMANDS.keys(), (name) => name.replace(/\|.*/, "")))];

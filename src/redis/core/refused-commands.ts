@@ -14,10 +14,7 @@ const ADVICE: readonly [RegExp, string][] = [
   [/^(replicaof|slaveof|replconf|failover)$/, "the agents replicate the keys themselves"],
   [/^acl$/, "there is one password"],
   [/^client\|(tracking|caching|getredir)/, "there is no client-side caching"],
-  [
-    /^(debug|shutdown|module|latency\|.*|lolwut|lastsave|memory\|.*|object\|(freq|idletime))$/,
-    SEE_GUIDE,
-  ],
+  [/^(debug|shutdown|module|latency\|.*|lolwut|lastsave|memory\|.*|object\|idletime)$/, SEE_GUIDE],
 ];
 /** These commands are answered by a client's own agent, so the primary cannot run them. */
 const OF_AGENTS = /^(info|pubsub|command|slowlog)$/;

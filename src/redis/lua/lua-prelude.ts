@@ -90,6 +90,14 @@ function redis.error_reply(...)
 end
 function redis.replicate_commands() return true end
 function redis.set_repl() end
+function redis.acl_check_cmd() return true end
+function redis.breakpoint() return false end
+function redis.debug() end
+local sha1hex = redis.sha1hex
+function redis.sha1hex(...)
+  if select('#', ...) ~= 1 then error({ err = 'ERR wrong number of arguments' }) end
+  return (sha1hex(...))
+end
 redis.REPL_NONE, redis.REPL_AOF, redis.REPL_SLAVE, redis.REPL_REPLICA, redis.REPL_ALL = 0, 1, 2, 2, 3
 redis.REDIS_VERSION, redis.REDIS_VERSION_NUM = '7.0.15', 0x07000f
 
@@ -117,6 +125,13 @@ local function hasWideNumber(...)
   end
 end
 
+local function wideDigitsOf(number, flags, letter)
+  if not flags:find('^%d*$') then refuse('width') end
+  local part = (letter == 'o' and '%08' or '%06') .. letter
+  local digits = format(part:rep(3), number / 2 ^ 48, number / 2 ^ 24 % 2 ^ 24, number % 2 ^ 24):gsub('^0+', '')
+  return ('0'):rep(flags:find('^0') and tonumber(flags) - #digits or 0) .. digits
+end
+
 function string.format(pattern, ...)
   if not hasWideNumber(...) then return (format(pattern, ...)) end
   local values, index = { ... }, 0
@@ -126,7 +141,11 @@ function string.format(pattern, ...)
     local number = letter:find('[diuoxX]') and tonumber(values[index] or false)
     local isSigned = letter:find('[di]')
     if not number or (number < 2 ^ 31 and number >= (isSigned and -2 ^ 31 or 0)) then return nil end
-    if precision ~= '' or not isSigned or math.abs(number) >= 2 ^ 63 then refuse('width') end
+    if precision ~= '' or math.abs(number) >= 2 ^ 63 or (number < 0 and not isSigned) then refuse('width') end
+    if letter:find('[oxX]') then
+      values[index] = wideDigitsOf(number, flags, letter)
+      return '%' .. flags:gsub('^0+', '') .. 's'
+    end
     values[index] = math.modf(number)
     return '%' .. flags .. '.0f'
   end
@@ -146,19 +165,55 @@ function _G.tonumber(...)
   return wide
 end
 
-for _, name in ipairs({ 'pack', 'unpack', 'size' }) do
-  local plain = struct[name]
-  struct[name] = function(layout, ...)
-    if layout:find('[lLT]') or layout:find('[iI][5-9]') or layout:find('[iI]%d%d') then refuse('width') end
-    local values, index = { ... }, 0
-    for letter in (name == 'pack' and layout or ''):gmatch('[bBhHiIfdcs]') do
-      index = index + 1
-      local number = letter:find('[bBhHiI]') and tonumber(values[index] or false)
-      if number and math.abs(number) >= 2 ^ 63 then refuse('width') end
-      if number then values[index] = math.modf(number) % 2 ^ 32 end
+-- An integer of 5 to 8 bytes goes to the library struct as a string.
+local plainPack, plainUnpack, plainSize = struct.pack, struct.unpack, struct.size
+local function wideSizeOf(layout, letter, digits)
+  local size = letter:find('[lLT]') and 8 or letter:find('[iI]') and tonumber(digits) or 0
+  if size > 8 or (size > 4 and layout:find('!')) then refuse('width') end
+  return size > 4 and size
+end
+local function narrowed(layout)
+  return (layout:gsub('(%a)(%d*)', function(letter, digits)
+    local size = wideSizeOf(layout, letter, digits)
+    return size and 'c' .. size
+  end))
+end
+function struct.size(layout) return (plainSize(narrowed(layout))) end
+function struct.pack(layout, ...)
+  local values, index, order = { ... }, 0, '<'
+  for letter, digits in layout:gmatch('([<>bBhHiIlLTfdcs])(%d*)') do
+    if letter:find('[<>]') then order = letter else index = index + 1 end
+    local number = letter:find('[bBhHiIlLT]') and tonumber(values[index] or false)
+    local size = wideSizeOf(layout, letter, digits)
+    if (size and not number) or (number and math.abs(number) >= 2 ^ 63) then refuse('width') end
+    if number then values[index] = math.modf(number) % 2 ^ 32 end
+    if size then
+      local bytes = plainPack('<I4I4', values[index], floor(math.modf(number) / 2 ^ 32) % 2 ^ 32):sub(1, size)
+      values[index] = order == '>' and bytes:reverse() or bytes
     end
-    return plain(layout, unpack(values, 1, select('#', ...)))
   end
+  return (plainPack(narrowed(layout), unpack(values, 1, select('#', ...))))
+end
+function struct.unpack(layout, text, at)
+  if narrowed(layout) == layout then return plainUnpack(layout, text, at) end
+  local values, order = {}, '<'
+  for letter, digits in layout:gmatch('(%S)(%d*)') do
+    local size, value = wideSizeOf(layout, letter, digits), nil
+    -- The previous value is the length of c0.
+    local length = letter .. digits == 'c0' and remove(values)
+    if letter:find('[<>]') then order = letter
+    elseif letter == 'x' then at = plainUnpack('x', text, at)
+    elseif length == 0 then value = ''
+    else value, at = plainUnpack(order .. ((size or length) and 'c' .. (size or length) or letter .. digits), text, at) end
+    if size then
+      local halves = '<I4' .. (letter:find('[il]') and 'i' or 'I') .. (size - 4)
+      local low, high = plainUnpack(halves, order == '>' and value:reverse() or value)
+      value = high * 2 ^ 32 + low
+    end
+    values[#values + 1] = value
+  end
+  values[#values + 1] = at
+  return unpack(values)
 end
 
 local function hasWideKey(value, depth)
@@ -211,7 +266,7 @@ local function replyOf(value, depth)
   if type(rawget(value, 'err')) == 'string' then return { err = value.err } end
   if type(rawget(value, 'ok')) == 'string' then return { ok = '+' .. value.ok } end
   if type(rawget(value, 'double')) == 'number' then return { double = value.double } end
-  if type(rawget(value, 'big_number')) == 'string' then return { ok = '(' .. value.big_number } end
+  if type(rawget(value, 'big_number')) == 'string' then return { ok = '(' .. value.big_number:gsub('[\\r\\n]', ' ') } end
   local verbatim = rawget(value, 'verbatim_string')
   if type(verbatim) == 'table' and type(verbatim.string) == 'string' then return { ok = '=' .. verbatim.string } end
   local copy = {}

@@ -44,7 +44,7 @@ const KEY_TEMPLATES = Object.fromEntries(
 );
 const ANY_TYPE = `${basic.LIFETIME_TEMPLATES}; TYPE key; DEL|UNLINK|EXISTS|TOUCH|MGET key [key]
   RENAME|RENAMENX key other|other|anykey; COPY key other|anykey [DB database] [REPLACE|x]; MOVE key database
-  OBJECT REFCOUNT nokey; OBJECT ENCODING nokey; MEMORY USAGE nokey [SAMPLES small]`;
+  OBJECT FREQ key; OBJECT REFCOUNT nokey; OBJECT ENCODING nokey; MEMORY USAGE nokey [SAMPLES small]`;
 const WITHOUT_KEY = `PING [text]; ECHO text; TIME; PUBLISH|SPUBLISH text value; PUBSUB NUMSUB|SHARDNUMSUB {text}; UNWATCH
   PUBSUB CHANNELS|SHARDCHANNELS [pattern]; PUBSUB NUMPAT; CLIENT SETNAME text; CLIENT GETNAME; CLIENT SETINFO lib-name a
   SCRIPT EXISTS text {text}; SCRIPT LOAD text; SCRIPT KILL; EVAL_RO text 0; EVALSHA_RO text 0; NOSUCH {text}`;

@@ -26,8 +26,8 @@ test("an unsupported command gets an error that suggests an alternative, and is 
 
 test.each([
   ["catches the refusal of a command", "pcall(redis.call, 'PFADD', 'b', 'c') return 1"],
-  ["prints 64 bits in hexadecimal", "return string.format('%x', 2^40)"],
-  ["packs 64 bits", "return struct.pack('>i8', 2^40)"],
+  ["prints a negative number in hexadecimal", "return string.format('%x', -1)"],
+  ["aligns 64 bits", "return struct.pack('!bl', 1, 2^40)"],
   ["repeats a string without end", "return string.rep('', 2e9)"],
   ["returns a table that contains itself", "local t = {} t[1] = t return t"],
   ["never ends, and catches errors", "while true do pcall(function() while true do end end) end"],
@@ -118,6 +118,18 @@ test.each([
     ]);
   },
 );
+
+test("no key is evicted while another agent is set to refuse", async () => {
+  const stores = ["evict", "refuse"].map((whenFull) => ({ maxBytes: 500_000, whenFull }));
+  for (const order of [stores, stores.toReversed()]) {
+    const { client } = await startRedisServers(2, (index) => ({ store: order[index] }));
+    await client.call("SET", "session", HALF);
+    expect(await client.pipeline(["SET b 1", "EXISTS session"])).toEqual([
+      expect.stringMatching(/^-OOM/),
+      ":1",
+    ]);
+  }
+});
 
 test.each([
   ["repeats one member", ["SRANDMEMBER", "set", -1_000]],

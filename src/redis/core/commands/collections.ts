@@ -5,10 +5,28 @@ import { randomIndex } from "../../../base/core/random.js";
 import { type Entry, NameMap } from "../data/name-map.js";
 import type { Value } from "../data/value.js";
 import { LIMITS } from "../limits.js";
-import { doubleOf, indexOf, integerOf, MAX_INTEGER } from "../numbers.js";
+import { doubleOf, indexOf, integerIn, integerOf, MAX_INTEGER } from "../numbers.js";
 import { fail, failSyntax, flatten, pairsOf, Refusal, type Reply } from "../replies.js";
 import { Blocked } from "./command.js";
 import type { Session } from "./session.js";
+
+/** The limits up to which Redis 7.0 uses its compact encodings by default. */
+export const COMPACT = { hash: 512, zset: 128, set: 512, itemBytes: 64, stringBytes: 44 } as const;
+
+/** Whether Redis would keep a new value with this content in a listpack or an intset. */
+export function isCompact(value: Value, type: "hash" | "set" | "zset"): boolean {
+  const map = new NameMap(value);
+  if (map.size > COMPACT[type]) return false;
+  for (let index = 0; index < map.size; index += 1) {
+    const [name, text] = map.at(index);
+    const fits =
+      type === "set"
+        ? integerIn(name) !== undefined
+        : Math.max(name.length, text.length) <= COMPACT.itemBytes;
+    if (!fits) return false;
+  }
+  return true;
+}
 
 /** Converts an inclusive range, whose negative indexes count from the end, to a start and an end within `length`. */
 export function sliceOf(start: number, end: number, length: number): [number, number] {
@@ -63,7 +81,12 @@ export function scanCollection(
   if (value === undefined) return ["0", []];
   const { match, count } = scanOptionsOf(words, false);
   const matches = patternTest(match);
-  const { cursor, entries } = new NameMap(value).scan(start, count);
+  const map = new NameMap(value);
+  // As in Redis, a compact collection is returned in one step.
+  const isWhole = start === 0 && (map.size <= count || isCompact(value, type));
+  const { cursor, entries } = isWhole
+    ? { cursor: 0, entries: map.entries() }
+    : map.scan(start, count);
   return [String(cursor), itemsOf(entries.filter(([name]) => matches(name)))];
 }
 

@@ -68,7 +68,7 @@ export const PRIMARY_COMMANDS: ReadonlyMap<string, PrimaryCommand> = new Map(
 const CONTAINERS = containersOf(PRIMARY_COMMANDS.keys());
 /** The commands that Redis does not allow in scripts. */
 const NOT_IN_SCRIPTS =
-  /^(eval|script|b[lr]pop|blmove|bzpop|[ps]?(un)?subscribe$|multi$|exec$|discard$|(un)?watch$|auth$|hello$|client|config|reset$|quit$|wait$|monitor$|role$|debug$)/;
+  /^(eval|script|b[lr]pop|blmove|bzpop|[ps]?(un)?subscribe$|multi$|exec$|discard$|(un)?watch$|auth$|hello$|client|config|reset$|quit$|wait$|monitor$|role$|debug$|cluster|function|fcall|(bg)?save$|replicaof$|slaveof$|acl$|shutdown$)/;
 
 /** Returns the names of the commands that have subcommands. */
 export function containersOf(names: Iterable<string>): ReadonlySet<string> {

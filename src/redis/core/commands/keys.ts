@@ -132,14 +132,16 @@ function countOf(
 }
 
 const DELETE = write(-2, (db, keys) => countOf(keys, (key) => db.delete(key)));
-const EXISTS = read(-2, (db, keys) => countOf(keys, (key) => db.find(key)));
 
 export const KEY_COMMANDS: Commands = {
   del: DELETE,
   unlink: DELETE,
-  exists: EXISTS,
-  touch: EXISTS,
-  type: read(2, (db, [key]) => ({ type: "status", text: db.find(key)?.type ?? "none" })),
+  exists: read(-2, (db, keys) => countOf(keys, (key) => db.keyspace.inspect(db.database, key))),
+  touch: read(-2, (db, keys) => countOf(keys, (key) => db.find(key))),
+  type: read(2, (db, [key]) => ({
+    type: "status",
+    text: db.keyspace.inspect(db.database, key)?.type ?? "none",
+  })),
   rename: write(3, (db, args) => {
     rename(db, args, true);
     return OK;

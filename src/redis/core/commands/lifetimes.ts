@@ -89,7 +89,7 @@ function expire(unit: TimeUnit): Command {
 
 function timeLeft({ unitMs, isAbsolute }: TimeUnit): Command {
   return read(2, (db, [key]) => {
-    const value = db.find(key);
+    const value = db.keyspace.inspect(db.database, key);
     if (value === undefined) return -2;
     const atMs = value.expiresAtMs;
     if (atMs === undefined) return -1;

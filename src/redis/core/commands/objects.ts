@@ -1,15 +1,16 @@
 // OBJECT and MEMORY USAGE, which describe how a value is kept.
 
 import { ITEM_BYTES } from "../../../store/core/model/store-record.js";
-import { NameMap } from "../data/name-map.js";
 import { lengthOf, textOf } from "../data/text.js";
 import type { Value } from "../data/value.js";
 import { indexOf, integerIn } from "../numbers.js";
-import { failSyntax, pairsOf, type Reply } from "../replies.js";
+import { fail, failSyntax, pairsOf, type Reply } from "../replies.js";
+import { COMPACT, isCompact } from "./collections.js";
 import { type Command, type Commands, read } from "./command.js";
 
-/** The limits up to which Redis 7.0 uses its compact encodings by default. */
-const COMPACT = { hash: 512, zset: 128, set: 512, itemBytes: 64, stringBytes: 44 };
+const NO_FREQUENCY =
+  "An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching between " +
+  "policies at runtime LRU and LFU data will take some time to adjust.";
 
 /** Returns the encoding that Redis would choose for a new value with this content. */
 function encodingOf(value: Value): string {
@@ -20,11 +21,8 @@ function encodingOf(value: Value): string {
     if (lengthOf(value) > COMPACT.stringBytes) return "raw";
     return integerIn(textOf(value)) === undefined ? "embstr" : "int";
   }
-  const entries = value.size <= COMPACT[type] ? new NameMap(value).entries() : undefined;
-  if (type === "set")
-    return entries?.every(([name]) => integerIn(name) !== undefined) ? "intset" : "hashtable";
-  if (entries?.flat().every(({ length }) => length <= COMPACT.itemBytes)) return "listpack";
-  return type === "hash" ? "hashtable" : "skiplist";
+  if (isCompact(value, type)) return type === "set" ? "intset" : "listpack";
+  return type === "zset" ? "skiplist" : "hashtable";
 }
 
 /** Returns about the bytes that the value counts against `maxBytes`. */
@@ -46,6 +44,7 @@ const USAGE = describing(-3, storedBytesOf);
 
 export const OBJECT_COMMANDS: Commands = {
   "object|encoding": describing(3, encodingOf),
+  "object|freq": describing(3, () => fail(NO_FREQUENCY)),
   "object|refcount": describing(3, () => 1),
   "memory|usage": read(-3, (db, args) => {
     const words = args.slice(1);

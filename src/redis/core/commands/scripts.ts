@@ -1,52 +1,40 @@
-// The commands for Lua scripts. The scripts are a hash in the hidden database, so a digest works at every agent, and
-// after a failover.
+// The commands for Lua scripts.
 
-import type { Keyspace } from "../data/keyspace.js";
-import { NameMap } from "../data/name-map.js";
-import { HIDDEN_DATABASE } from "../data/stored-format.js";
-import type { Value } from "../data/value.js";
-import { LIMITS } from "../limits.js";
 import { indexOf } from "../numbers.js";
 import { ErrorReply, fail, hasArity, OK, outOfMemory, type Reply } from "../replies.js";
 import type { OnCall, Paused, Script } from "../script-engine.js";
 import { type Args, type Command, type Commands, read, write } from "./command.js";
 import { checkFlushMode } from "./keys.js";
+import {
+  BY_DIGEST,
+  EVALUATED,
+  isStored,
+  promote,
+  sourceIn,
+  store,
+  storedScripts,
+} from "./script-cache.js";
 import { type NamedCommand, Session } from "./session.js";
 
-const SCRIPTS_KEY = "scripts";
 const FLAGS = ["no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"];
 
 /** Returns the command that a script's words name, or the error for them. It throws a refusal. */
 export type FindCommand = (words: readonly string[]) => NamedCommand | ErrorReply;
 
-export function storedScripts(keyspace: Keyspace): Value | undefined {
-  return keyspace.peek(HIDDEN_DATABASE, SCRIPTS_KEY);
-}
-
-function storedSource(db: Session, sha: string): string | undefined {
-  const scripts = storedScripts(db.keyspace);
-  return scripts && new NameMap(scripts).get(sha);
-}
-
-/** Compiles and stores a script. If the scripts then take too much room, it drops others, which clients load again. */
+/** Compiles and stores a script. */
 function load(db: Session, source: string): Script {
   const script = { sha: db.host.scripts.shaOf(source), source };
-  if (storedSource(db, script.sha) !== undefined) return script;
+  if (isStored(db, script.sha)) return script;
   flagsOf(source);
   const problem = db.host.scripts.compile(script);
   if (problem !== undefined) throw problem;
-  const value = storedScripts(db.keyspace) ?? db.create(SCRIPTS_KEY, "hash", HIDDEN_DATABASE);
-  const scripts = new NameMap(value);
-  const maxBytes = LIMITS.scriptBytes - source.length;
-  while (scripts.size > 0 && value.sequence(0).bytes > maxBytes)
-    scripts.delete(scripts.at(Math.floor(db.random() * scripts.size))[0]);
-  scripts.set(script.sha, source);
+  store(db, EVALUATED, script);
   return script;
 }
 
 function find(db: Session, given: string): Script {
   const sha = given.toLowerCase();
-  const source = storedSource(db, sha);
+  const source = sourceIn(db, BY_DIGEST, sha) ?? promote(db, sha);
   if (source === undefined) throw new ErrorReply("NOSCRIPT No matching script. Please use EVAL.");
   return { sha, source };
 }
@@ -132,14 +120,13 @@ export function scriptCommands(findCommand: FindCommand): Commands {
     eval_ro: evaluating(findCommand, load, true),
     evalsha: evaluating(findCommand, find, false),
     evalsha_ro: evaluating(findCommand, find, true),
-    "script|load": write(3, (db, [source]) => load(db, source).sha),
+    "script|load": write(3, (db, [source]) => find(db, load(db, source).sha).sha),
     "script|exists": read(-3, (db, shas) =>
-      shas.map((sha) => Number(storedSource(db, sha.toLowerCase()) !== undefined)),
+      shas.map((sha) => Number(isStored(db, sha.toLowerCase()))),
     ),
     "script|flush": write(-2, ({ keyspace }, args) => {
       checkFlushMode(args, "SCRIPT FLUSH only support SYNC|ASYNC option");
-      const scripts = storedScripts(keyspace);
-      if (scripts !== undefined) keyspace.delete(scripts);
+      for (const scripts of storedScripts(keyspace)) keyspace.delete(scripts);
       return OK;
     }),
     // No command runs beside a script, because the time limit ends it.

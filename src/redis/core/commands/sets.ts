@@ -4,19 +4,17 @@ import { type Entry, NameMap } from "../data/name-map.js";
 import type { Value } from "../data/value.js";
 import { countOf, type Integer, integerIn } from "../numbers.js";
 import { fail, failSyntax, type Reply } from "../replies.js";
-import { positiveOf, sample, scanCollection, signedCountOf } from "./collections.js";
+import { COMPACT, positiveOf, sample, scanCollection, signedCountOf } from "./collections.js";
 import { type Args, type Command, type Commands, grow, read, write } from "./command.js";
 import { mapAt, removeNames } from "./hashes.js";
 import type { Session } from "./session.js";
 
-/** Redis keeps a set of at most this many integers in rising order, and applications rely on that. */
-const MAX_SORTED_INTEGERS = 512;
-
 /** Computes the members of a result from sets, of which an absent one is undefined. */
 type Operation = (sets: readonly (NameMap | undefined)[]) => string[];
 
-function ordered(members: string[]): string[] {
-  if (members.length > MAX_SORTED_INTEGERS) return members;
+/** Redis keeps a small set of integers in rising order, and applications rely on that. */
+export function ordered(members: string[]): string[] {
+  if (members.length > COMPACT.set) return members;
   const integers: Integer[] = [];
   for (const member of members) {
     const integer = integerIn(member);

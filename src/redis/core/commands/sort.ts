@@ -8,6 +8,7 @@ import { indexOf, scoreOf } from "../numbers.js";
 import { caught, fail, failSyntax, type Reply } from "../replies.js";
 import { type Args, type Commands, grow, read } from "./command.js";
 import { failType, type Session } from "./session.js";
+import { ordered } from "./sets.js";
 import { beforeNul, lenientNumber, mirrored, type Span } from "./sorted-set-bounds.js";
 
 /** For a smaller number, `strtod` reports an underflow. */
@@ -87,7 +88,7 @@ function lookupOf(db: Session, pattern: string): Lookup {
 function itemsOf(value: Value, [start, end]: Span): string[] {
   if (value.type === "list") return value.sequence(0).slice(start, end);
   if (value.type === "zset") return new SortedSet(value).members(start, end);
-  return new NameMap(value).names().slice(start, end);
+  return ordered(new NameMap(value).names()).slice(start, end);
 }
 
 function numberOf(text: string): number {

@@ -32,8 +32,8 @@ function mapReply(fields: Fields): Reply {
 }
 
 function streamFields(stream: Stream): Fields {
-  // There is no radix tree here, so its sizes are estimates of Redis's.
-  const nodeCount = Math.ceil(stream.size / stream.nodeSize);
+  // There is no radix tree here, so the count of its inner nodes is an estimate.
+  const { nodeCount } = stream;
   return {
     length: stream.size,
     "radix-tree-keys": nodeCount,

@@ -85,10 +85,9 @@ function trim(db: Session, stream: Stream, options: Options): number {
   const { entries, size } = stream;
   let count = typeof threshold === "number" ? size - threshold : entries.rankOf(threshold);
   if (isApproximate && limit > 0) count = Math.min(count, limit);
-  // Redis removes only whole nodes, of which the last need not be full.
-  if (isApproximate && count < size) count -= count % stream.nodeSize;
+  if (isApproximate && count > 0) count = stream.countInWholeNodes(count);
   if (count <= 0) return 0;
-  entries.splice(0, count);
+  stream.removeFirst(count);
   db.changed(stream.value, "xtrim");
   return count;
 }

@@ -6,7 +6,7 @@
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { classOf } from "../../../store/core/memory/record-classes.js";
 import { LIMITS } from "../limits.js";
-import { unpack } from "../packing.js";
+import { detached, unpack } from "../packing.js";
 import { Refusal } from "../replies.js";
 import {
   DATABASE_COUNT,
@@ -69,14 +69,20 @@ export class Keyspace implements ValueHost {
 
   /** Returns the key's value. An expired key is absent, and a batch that may write deletes it. */
   find(database: number, key: string): Value | undefined {
-    const value = this.peek(database, key);
-    if (value === undefined) this.misses += 1;
-    else this.hits += 1;
+    const value = this.inspect(database, key);
     if (value !== undefined) this.#view.use(value.address.headKey);
     return value;
   }
 
-  /** Like {@link find}, but does not count as a use of the key. */
+  /** Like {@link find}, but does not delay the key's eviction. */
+  inspect(database: number, key: string): Value | undefined {
+    const value = this.peek(database, key);
+    if (value === undefined) this.misses += 1;
+    else this.hits += 1;
+    return value;
+  }
+
+  /** Like {@link inspect}, but counts no hit or miss. */
   peek(database: number, key: string): Value | undefined {
     return this.live(this.#addressOf(database, key));
   }
@@ -99,6 +105,8 @@ export class Keyspace implements ValueHost {
     const value = Value.decode(this, address, head);
     this.onHandled(head.length);
     if (value.sequences.length === 0) return value;
+    // The key is a slice of a request, which would otherwise stay alive uncounted.
+    value.address = { ...address, key: detached(address.key) };
     this.#values.set(headKey, value);
     this.onDecoded(VALUE_BYTES + 2 * head.length);
     return value;

@@ -78,12 +78,19 @@ export class NameMap {
     return this.#items.slice().map(entryOf);
   }
 
-  /** Returns about `count` entries, and the next cursor or 0. As in Redis, a small map is returned in one step. */
+  /** Returns about `count` entries, and the next cursor or 0. */
   scan(cursor: number, count: number): { readonly cursor: number; readonly entries: Entry[] } {
-    if (!this.#isSorted) return { cursor: 0, entries: this.entries() };
+    const start = uint32Text(cursor);
+    const items = this.#items;
+    const rest = this.#isSorted
+      ? items.from(items.rankOf(start))
+      : items
+          .slice()
+          .filter((item) => item >= start)
+          .sort();
     const entries: Entry[] = [];
     let lastHash = 0;
-    for (const item of this.#items.from(this.#items.rankOf(uint32Text(cursor)))) {
+    for (const item of rest) {
       const hash = uint32At(item, 0);
       if (entries.length >= count && hash !== lastHash) return { cursor: hash, entries };
       entries.push(entryOf(item));

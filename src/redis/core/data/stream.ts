@@ -1,8 +1,8 @@
 // A value of the type stream. This layout is part of stored format 2. `stream-id.ts` defines the 16 bytes of an id.
 //
-// The value's text is empty in a new stream. Later it is the last id, the highest id that XDEL has deleted, and eight
-// bytes that count the entries ever added. Each sequence is sorted by bytes. Names are packed, and times are decimal
-// milliseconds since 1970.
+// The value's text is empty in a new stream. Later it is the last id, the highest id that XDEL has deleted, eight
+// bytes that count the entries ever added, and the summary of the last node, as `stream-nodes.ts` defines it. Each
+// sequence is sorted by bytes. Names are packed, and times are decimal milliseconds since 1970.
 //
 // 0. Entries: the id, and the packed fields and values.
 // 1. Groups: the name, the last delivered id, and the decimal count of entries read, which is -1 if it is unknown.
@@ -10,13 +10,22 @@
 // 3. Pending entries: the group's name, the id, and three packed texts: the consumer's name, the time of the last
 //    delivery, and the decimal count of deliveries.
 // 4. An index of the pending entries: the group's name, the consumer's name, and the id.
+// 5. The id at which each node begins, except the first node. No node is empty.
 
 import { pack } from "../packing.js";
 import type { Sequence } from "./sequence.js";
-import { halfAt, halfOf, ID_BYTES, MIN_HALF, MIN_ID, stepped } from "./stream-id.js";
+import { HALF_BYTES, halfAt, halfOf, ID_BYTES, MIN_HALF, MIN_ID, stepped } from "./stream-id.js";
+import { lastNodeAfter } from "./stream-nodes.js";
 import type { Value } from "./value.js";
 
-export const SEQUENCES = { entries: 0, groups: 1, consumers: 2, pending: 3, owned: 4 } as const;
+export const SEQUENCES = {
+  entries: 0,
+  groups: 1,
+  consumers: 2,
+  pending: 3,
+  owned: 4,
+  nodes: 5,
+} as const;
 /** It sorts after every byte. So a prefix with this ending sorts after all items that have the prefix. */
 export const AFTER_BYTES = "\u0100";
 /** A count of entries that cannot be derived, because entries were deleted or a group was moved. */
@@ -24,8 +33,7 @@ export const UNKNOWN_COUNT = -1n;
 
 const NEW_HEADER = MIN_ID + MIN_ID + MIN_HALF;
 const ADDED_AT = 2 * ID_BYTES;
-/** The default limits of a node of Redis's streams. */
-const NODE = { entries: 100, bytes: 4_096 };
+const LAST_NODE_AT = ADDED_AT + HALF_BYTES;
 
 /** How far a group has read. */
 export interface Progress {
@@ -65,21 +73,33 @@ export class Stream {
     return BigInt(halfAt(this.#header, ADDED_AT));
   }
 
-  /** About how many entries Redis would keep in one node. It is the step in which `~` trims. */
-  get nodeSize(): number {
-    const { size, bytes } = this.entries;
-    if (size === 0) return NODE.entries;
-    return Math.max(1, Math.min(NODE.entries, Math.floor((NODE.bytes * size) / bytes)));
+  get nodeCount(): number {
+    return this.size === 0 ? 0 : this.#nodeStarts.size + 1;
   }
 
   setHeader(lastId: string, maxDeletedId: string, entriesAdded: bigint): void {
-    this.value.text = lastId + maxDeletedId + halfOf(entriesAdded);
+    this.value.text = lastId + maxDeletedId + halfOf(entriesAdded) + this.#lastNode;
   }
 
   append(id: string, fields: readonly string[]): void {
-    const added = stepped(this.#header.slice(ADDED_AT), 1) ?? MIN_HALF;
+    const added = stepped(this.#header.slice(ADDED_AT, LAST_NODE_AT), 1) ?? MIN_HALF;
+    const node = lastNodeAfter(this.#lastNode, id, fields);
+    if (this.size > 0 && node.startsWith(id)) this.#nodeStarts.push(id);
     this.entries.push(id + pack(fields));
-    this.value.text = id + this.maxDeletedId + added;
+    this.value.text = id + this.maxDeletedId + added + node;
+  }
+
+  /** Returns how many of the first `count` entries lie in nodes that have no later entry. */
+  countInWholeNodes(count: number): number {
+    const next = this.entries.at(count);
+    if (next === undefined) return count;
+    const start = this.#nodeStarts.at(this.#nodeOf(next) - 1);
+    return start === undefined ? 0 : this.entries.rankOf(start);
+  }
+
+  removeFirst(count: number): void {
+    this.entries.splice(0, count);
+    this.#nodeStarts.splice(0, this.#nodeOf(this.entries.at(0) ?? this.lastId));
   }
 
   /** Returns the entry as it is stored. */
@@ -93,6 +113,7 @@ export class Stream {
     const index = this.entries.rankOf(id);
     if (!this.entries.at(index)?.startsWith(id)) return false;
     this.entries.splice(index, 1);
+    this.#dropIfEmpty(this.#nodeOf(id));
     if (id > this.maxDeletedId) this.setHeader(this.lastId, id, this.entriesAdded);
     return true;
   }
@@ -120,6 +141,28 @@ export class Stream {
 
   get #header(): string {
     return this.value.text || NEW_HEADER;
+  }
+
+  get #nodeStarts(): Sequence {
+    return this.value.sequence(SEQUENCES.nodes);
+  }
+
+  get #lastNode(): string {
+    return this.size === 0 ? "" : this.#header.slice(LAST_NODE_AT);
+  }
+
+  /** Returns the index of the node for an entry, or for an id. */
+  #nodeOf(entry: string): number {
+    return this.#nodeStarts.rankOf(entry.slice(0, ID_BYTES) + AFTER_BYTES);
+  }
+
+  #dropIfEmpty(node: number): void {
+    const starts = this.#nodeStarts;
+    const first = this.entries.at(this.entries.rankOf(starts.at(node - 1) ?? MIN_ID));
+    if (first !== undefined && this.#nodeOf(first) === node) return;
+    // The node before the last was full.
+    if (node === starts.size) this.value.text = this.#header.slice(0, LAST_NODE_AT);
+    starts.splice(Math.max(0, node - 1), 1);
   }
 
   /** Whether XDEL has removed an entry that would be neither before `id` nor before the first entry. */

@@ -2,7 +2,7 @@
 
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import type { KeyspaceFigures } from "../batch-format.js";
-import { storedScripts } from "../commands/scripts.js";
+import { storedScripts } from "../commands/script-cache.js";
 import { DATABASE_COUNT, databaseIn, expiryIn, HEAD_START_BYTES } from "../data/stored-format.js";
 import type { CommandRunner } from "./command-runner.js";
 
@@ -12,7 +12,7 @@ export function keyspaceFiguresOf(view: AtomicView, runner: CommandRunner): Keys
   const { keyspace, log } = runner;
   const { usedBytes, maxBytes, whenFull, backupCount } = view;
   const ttls = sampledTtls(view, runner);
-  const scripts = storedScripts(keyspace)?.sequence(0);
+  const scripts = storedScripts(keyspace).map((value) => value.sequence(0));
   return {
     databases: ttls.map((sample, database) => ({
       ...keyspace.countsOf(database),
@@ -22,8 +22,8 @@ export function keyspaceFiguresOf(view: AtomicView, runner: CommandRunner): Keys
     maxBytes,
     whenFull,
     backupCount,
-    scriptCount: scripts?.size ?? 0,
-    scriptBytes: scripts?.bytes ?? 0,
+    scriptCount: scripts.reduce((sum, { size }) => sum + size, 0),
+    scriptBytes: scripts.reduce((sum, { bytes }) => sum + bytes, 0),
   };
 }
 

@@ -1,0 +1,42 @@
+// Replies that depend on how Redis keeps its values, and that libraries rely on.
+
+import { expect, test } from "vitest";
+import { startRedisServers } from "../../support/redis/servers.js";
+
+const range = (length) => Array.from({ length }, (_, index) => index);
+
+test("SSCAN returns a small set of strings in steps, and a small set of integers at once", async () => {
+  const { client } = await startRedisServers(1);
+  await client.call("SADD", "integers", ...range(65));
+  await client.call("SADD", "strings", ...range(65).map((index) => `job:${index}`));
+  const step = async (key, from) => {
+    const [, cursor, [, ...members]] = await client.call("SSCAN", key, from, "COUNT", 50);
+    return { cursor: cursor.slice(1), members };
+  };
+  const first = await step("strings", 0);
+  const second = await step("strings", first.cursor);
+  expect([first.members.length, second.members.length, second.cursor]).toEqual([50, 15, "0"]);
+  expect(new Set([...first.members, ...second.members]).size).toBe(65);
+  expect((await step("integers", 0)).members).toHaveLength(65);
+});
+
+test("an approximate trim of a stream stops at the start of a node, also after an exact one", async () => {
+  const { client } = await startRedisServers(1);
+  await client.pipeline(range(1_000).map((index) => `XADD s * item ${index}`));
+  const trims = ["XTRIM s MAXLEN 555", "XTRIM s MAXLEN ~ 444", "XTRIM s MAXLEN ~ 400"];
+  expect(await client.pipeline(trims)).toEqual([":445", ":55", ":100"]);
+});
+
+test("SORT without a pattern to sort by lists a small set of integers in rising order", async () => {
+  const { client } = await startRedisServers(1);
+  await client.call("SADD", "ids", 30, 4, 200);
+  expect(await client.call("SORT", "ids", "BY", "nosort")).toEqual(["*", "$4", "$30", "$200"]);
+});
+
+test("generated scripts do not displace a script that is run by its digest", async () => {
+  const { client } = await startRedisServers(1);
+  const sha = (await client.call("SCRIPT", "LOAD", "return 1")).slice(1);
+  const comment = "x".repeat(2_000_000);
+  for (const index of range(40)) await client.call("EVAL", `return ${index} --${comment}`, 0);
+  expect(await client.call("EVALSHA", sha, 0)).toBe(":1");
+});
