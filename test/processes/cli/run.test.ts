@@ -160,11 +160,14 @@ test("a missing program gives 127, and one that cannot be executed 126", async (
   expect(await gossip(["run", "--", testFolder()], inDev())).toMatchObject({ code: 126 });
 });
 
-test("Ctrl-C in a terminal reaches the program once", async () => {
+test("Ctrl-C in a terminal reaches the program once, even behind npm start", async () => {
   needsLinux("the command script of util-linux");
-  const words = [...GOSSIP, "run", "--", ...PROGRAM];
+  const setup = inDev();
+  const scripts = { start: `exec ${PROGRAM.join(" ")}` };
+  writeFileSync(join(setup.cwd, "package.json"), JSON.stringify({ scripts }));
+  const words = run("npm", "--no-update-notifier", "--silent", "start");
   const line = `exec ${words.map((word) => `'${word}'`).join(" ")}`;
-  const terminal = launch(inDev(), ["script", "-qec", line, "/dev/null"]);
+  const terminal = launch(setup, ["script", "-qec", line, "/dev/null"]);
   const shows = (text) => terminal.lines.next((each) => each.includes(text));
   await shows("started");
   terminal.write("\x03");

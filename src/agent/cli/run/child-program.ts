@@ -55,9 +55,8 @@ export class ChildProgram {
     if (group === undefined) {
       if (signal === "SIGTERM") this.#child?.kill();
     } else if (isCtrlC(signal)) {
-      // A terminal interrupts every process of a job.
-      for (const pid of group.pids()) if (!ignores(pid, signal)) this.#stopped.add(pid);
-      group.signal(signal);
+      // A terminal interrupts every process of a job. A package manager is left out, because it would repeat the signal.
+      this.#stopAll(group.pids(), signal);
     } else {
       const { pid } = this.#child ?? {};
       this.#stopAll(pid === undefined ? group.roots() : [pid], signal);
@@ -65,7 +64,7 @@ export class ChildProgram {
   }
 
   #stopAll(pids: readonly number[], signal: NodeJS.Signals): void {
-    for (const pid of pids.flatMap((each) => this.group?.stopTargets(each) ?? [])) {
+    for (const pid of new Set(pids.flatMap((each) => this.group?.stopTargets(each) ?? []))) {
       if (!ignores(pid, signal)) this.#stopped.add(pid);
       send(pid, signal);
     }
