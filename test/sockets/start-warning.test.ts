@@ -89,6 +89,13 @@ function resolvingTo(...ips: string[]) {
   return async () => ips;
 }
 
+test("the start-up warning names GOSSIP_LISTEN if a peer on loopback has seeds on other hosts", async () => {
+  // The filter keeps the peer from dialling the seed.
+  const warning = await warningWith({ seeds: ["192.0.2.1:1"], allowedAddresses: ["127.0.0.0/8"] });
+  expect(warning).toContain("GOSSIP_LISTEN");
+  expect(warning).not.toMatch(/alone/i);
+});
+
 describe.skipIf(!hasIpv6Loopback())("with IPv6 seeds", () => {
   testEach({
     quick: [["an IP address", { seeds: ["[::1]:1"] }]],

@@ -2,7 +2,7 @@
 // the seeds ended.
 
 import { isLoopback, parseAddress, parseListenAddress } from "../../base/core/members/address.js";
-import type { ResolvedOptions } from "../options/options.js";
+import { isOnLoopback, type ResolvedOptions } from "../options/options.js";
 import type { SeedAttempt, Seeds } from "./seeds.js";
 
 /** Matches the DNS errors that mean that a name has no record. */
@@ -16,19 +16,32 @@ const HEALTHY_ONLY =
 
 /** Returns what the operator should check or change so that the peer can join. */
 export function seekingAdvice(seeds: Seeds, options: ResolvedOptions): string {
-  if (seeds.haveAnswer) return REFUSED;
-  const ipv6 = ipv6Advice(seeds, options);
+  const loopback = loopbackAdvice(seeds, options);
+  if (loopback === undefined && seeds.haveAnswer) return REFUSED;
+  const listening = loopback ?? ipv6Advice(seeds, options);
   // Do not suggest `aloneAfterMs` here: every replica has the same problem, so each would continue as a separate
   // cluster with its own data, such as sessions.
-  if (ipv6 !== undefined) return `${ipv6}. Also ${UNREACHED}`;
+  if (listening !== undefined) return `${listening}. Also ${UNREACHED}`;
   const mayHideReplicas = seeds.latest.some((attempt) => mayListOnlyHealthy(attempt, seeds));
   return [UNREACHED, ...(mayHideReplicas ? [HEALTHY_ONLY] : []), aloneAdvice(options)].join(". ");
+}
+
+/** Returns advice if the peer listens on loopback, but its seeds are on other hosts. */
+function loopbackAdvice(seeds: Seeds, { address }: ResolvedOptions): string | undefined {
+  const dialled = dialledAddresses(seeds);
+  if (!isOnLoopback(address) || dialled.length === 0 || dialled.some(isOnLoopback))
+    return undefined;
+  return `it listens only on ${address}, which other hosts cannot reach, so set GOSSIP_LISTEN (the option address) to 0.0.0.0:7946 at every replica`;
+}
+
+function dialledAddresses(seeds: Seeds): string[] {
+  return seeds.latest.flatMap(({ seed }) => [...seeds.findingsAt(seed).keys()]);
 }
 
 /** Returns advice if the peer listens on IPv4 but its seeds resolve only to IPv6 addresses, and undefined otherwise. */
 export function ipv6Advice(seeds: Seeds, { address }: ResolvedOptions): string | undefined {
   const listen = parseListenAddress(address);
-  const dialled = seeds.latest.flatMap(({ seed }) => [...seeds.findingsAt(seed).keys()]);
+  const dialled = dialledAddresses(seeds);
   const areIpv6 = dialled.every((each) => parseAddress(each)?.hostType === "ipv6");
   if (listen?.hostType !== "ipv4" || dialled.length === 0 || !areIpv6) return undefined;
   return `its seeds have only IPv6 addresses, but ${address} accepts only IPv4, so let every replica listen on [::]:${listen.port} (GOSSIP_LISTEN)`;
