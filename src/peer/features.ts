@@ -34,6 +34,7 @@ export interface FeatureHost
       | "metadataOf"
       | "hasMinMembersWithout"
       | "hasBacking"
+      | "isLastMember"
       | "isServiceEnding"
       | "noticeMs"
       | "isDev"

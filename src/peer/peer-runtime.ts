@@ -358,6 +358,7 @@ export class PeerRuntime {
       hasBacking: (store) => this.checks.backedStores.has(store),
       noticeMs: () => this.noticeMs,
       isServiceEnding: () => this.isShuttingDown || this.setup.isProduction === true,
+      isLastMember: () => !hasFormerMembers(this.setup) && this.seeds.areClosed,
       standing: () => ({
         isJoined: join.hasJoined() && !readiness.isJoining,
         isListening: !join.hasJoined() && join.stage === "agreed" && !readiness.isJoining,

@@ -7,7 +7,7 @@ import type { StoresContext } from "./stores-context.js";
 
 const DEFAULT_WAIT_MS = 10_000;
 
-type Context = Pick<StoresContext, "join" | "standing">;
+type Context = Pick<StoresContext, "join" | "standing" | "isLastMember">;
 
 /**
  * Waits up to `recoveryMs` for this peer to join its cluster. Resolves with true if the store should open alone, and in
@@ -19,6 +19,11 @@ export async function waitForSeeds(store: StoreState, context: Context): Promise
   const isFound = (): boolean => join.hasJoined() && !join.hasGoneAlone;
   await store.waits.until(isFound, { timeoutMs }, String).catch(() => {});
   if (store.stage !== "running" || !join.isSeeking || !standing().mayTakeOver) return false;
+  // After an orderly scale-down to one member, nothing can be missing, so the whole peer goes on.
+  if (context.isLastMember()) {
+    join.goAlone();
+    return false;
+  }
   store.faults.report(
     "STATE_LOST",
     "it opens alone, because no seed answers, and this member was the last to hold it. If other members run elsewhere, keys may be missing or old until they meet. If they are gone for good, remove them from the seeds",

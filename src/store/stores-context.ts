@@ -35,6 +35,8 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
   readonly isDev: boolean;
   readonly isOneOff: boolean;
   standing(): Standing;
+  /** Whether all other members had left before this peer's restart, and no peer runs at any of its seeds. */
+  isLastMember(): boolean;
   /**
    * Whether the peer is stopping through a graceful shutdown, or is stopping in production. Only then is the loss of a
    * store's keys worth a warning, because tests and scripts expect to lose their keys when they stop.

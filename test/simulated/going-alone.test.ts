@@ -54,6 +54,29 @@ test.each([
   },
 );
 
+test.each([
+  ["has left", "leave", true],
+  ["has crashed", "stop", false],
+])(
+  "without aloneAfterMs, a last holder restarts after the other member %s (%s): it is ready: %s",
+  async (_, end, isReady) => {
+    const { sim, logger, start } = twoHosts({ aloneAfterMs: undefined });
+    const [first, second] = [start(0), start(1)];
+    await settle(sim, Promise.all([first, second].map((peer) => peer.store("sessions").ready())));
+    await settle(sim, first.store("sessions").set("ada", 1));
+    await settle(sim, second[end]());
+    await sim.runForAsync(10_000);
+    sim.crash(sim.peer(0));
+    const peer = start(0);
+    const sessions = peer.store("sessions");
+    await sim.runForAsync(15_000);
+    expect(peer.health().isJoined).toBe(isReady);
+    if (!isReady) return;
+    expect(await settle(sim, sessions.get("ada"))).toBe(1);
+    expect(logger.messages.join()).not.toContain("opens alone");
+  },
+);
+
 test("a peer with minMembers: 2 keeps looking for other members after aloneAfterMs, instead of starting alone", async () => {
   const { sim, start } = twoHosts({ minMembers: 2 });
   const peer = start(0);

@@ -123,6 +123,15 @@ export class Seeds {
     return seeds.length > 0 && !this.leadToOthers && seeds.every(listsOnlyThisPeer);
   }
 
+  /** Whether no peer runs at any seed: the port is closed at each address, except for this peer's own. */
+  get areClosed(): boolean {
+    const isClosed = (seed: string): boolean => {
+      const findings = [...this.findingsAt(seed).values()];
+      return findings.length > 0 && findings.every((each) => each === "closed" || each === "self");
+    };
+    return [...this.#ends.keys()].every((seed) => seed === this.#engine.address || isClosed(seed));
+  }
+
   get areAllTried(): boolean {
     return ![...this.#ends.values()].includes(undefined);
   }
