@@ -1,6 +1,11 @@
 // The replies to commands, and their encoding in RESP2 and RESP3. In all of `src/redis`, a string holds one byte in
 // each character.
 
+import { detached } from "./packing.js";
+
+/** A long reply is copied in parts of this many items, unless they take this many bytes. */
+const JOINED = { items: 1_000, bytes: 100_000 };
+
 /** An error reply. Its message begins with Redis's error code, such as ERR or WRONGTYPE. */
 export class ErrorReply extends Error {}
 
@@ -154,6 +159,13 @@ function encodeItems(
   count = items.length,
 ): string {
   let text = `${mark}${count}\r\n`;
-  for (const item of items) text += encodeReply(item, protocol);
+  for (let at = 0; at < items.length; at += JOINED.items) {
+    let part = "";
+    const end = Math.min(items.length, at + JOINED.items);
+    for (let index = at; index < end; index += 1)
+      part += encodeReply(items[index] as Reply, protocol);
+    // In V8, a concatenation keeps all its pieces, which for short items take many times their length.
+    text += end < items.length && part.length < JOINED.bytes ? detached(part) : part;
+  }
   return text;
 }

@@ -27,6 +27,15 @@ test("an approximate trim of a stream stops at the start of a node, also after a
   expect(await client.pipeline(trims)).toEqual([":445", ":55", ":100"]);
 });
 
+test("a large sorted set that is stored and trimmed at once keeps its scores and ranks", async () => {
+  const { client } = await startRedisServers(1);
+  await client.call("ZADD", "a", ...range(2_000).flatMap((score) => [score, `m${score}`]));
+  const changes = ["ZUNIONSTORE b 1 a", "ZREMRANGEBYSCORE b 10 1009"];
+  const reads = ["ZRANK b m1010", "ZSCORE b m9", "ZSCORE b m10", "ZADD b 5 m1009 6 m1999"];
+  const replies = await client.pipeline([...changes, ...reads]);
+  expect(replies).toEqual([":2000", ":1000", ":10", "$9", "_$", ":1"]);
+});
+
 test("SORT without a pattern to sort by lists a small set of integers in rising order", async () => {
   const { client } = await startRedisServers(1);
   await client.call("SADD", "ids", 30, 4, 200);

@@ -36,7 +36,8 @@ function setsAt(db: Session, keys: readonly string[]): (NameMap | undefined)[] {
 function add(db: Session, value: Value, members: readonly string[], event: string): number {
   const set = new NameMap(value);
   const before = set.size;
-  for (const member of members) if (!set.has(member)) set.set(member, "");
+  if (before === 0) set.fill(Array.from(new Set(members), (member): Entry => [member, ""]));
+  else for (const member of members) if (!set.has(member)) set.set(member, "");
   if (set.size > before) db.changed(value, event);
   return set.size - before;
 }
@@ -71,9 +72,7 @@ function pop(db: Session, args: Args): Reply {
   const value = db.get(args[0], "set");
   const items = pick(db, value, count);
   if (value !== undefined && count > 0) {
-    const set = new NameMap(value);
-    if (count >= set.size) value.sequence(0).splice(0, set.size);
-    else for (const member of items) set.delete(member);
+    new NameMap(value).deleteAll(items);
     db.changed(value, "spop");
   }
   return args.length === 1 ? (items[0] ?? null) : { type: "set", items };

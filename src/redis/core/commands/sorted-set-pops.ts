@@ -17,9 +17,11 @@ function take(db: Session, value: Value, end: End, count: number): Scored[] {
   const zset = new SortedSet(value);
   const { size } = zset;
   const taken = Math.min(count, size);
-  const entries = end === "min" ? zset.remove(0, taken) : zset.remove(size - taken, size).reverse();
+  const start = end === "min" ? 0 : size - taken;
+  const entries = zset.entries(start, start + taken);
+  zset.remove(start, start + taken);
   db.changed(value, end === "min" ? "zpopmin" : "zpopmax");
-  return entries;
+  return end === "min" ? entries : entries.reverse();
 }
 
 function pop(end: End): Command {

@@ -11,6 +11,8 @@ import type { Value } from "./value.js";
 
 /** Redis keeps the order of at most 512 fields of 64 bytes, with values of that size. */
 const UNSORTED = { items: 512, bytes: 72 * 1_024 };
+/** To delete more than this share of the names, one pass over all items is faster than a search for each. */
+const REBUILT_SHARE = 1 / 16;
 const SORTED = "s";
 const HASH_SEED = 0x52_45_44_49;
 const HASH_BYTES = 4;
@@ -48,11 +50,29 @@ export class NameMap {
     const index = this.#placeOf(prefix);
     const isNew = items.at(index)?.startsWith(prefix) !== true;
     items.splice(index, isNew ? 0 : 1, [prefix + text]);
-    if (!this.#isSorted && (items.size > UNSORTED.items || items.bytes > UNSORTED.bytes)) {
-      items.splice(0, items.size, items.slice().sort());
-      this.#value.text = SORTED;
-    }
+    this.#sortIfLarge();
     return isNew;
+  }
+
+  /** Fills an empty map. The names must differ. */
+  fill(entries: readonly Entry[]): void {
+    const items = entries.map(([name, text]) => prefixOf(name) + text);
+    if (items.length > UNSORTED.items) this.#value.text = SORTED;
+    this.#items.splice(0, 0, this.#isSorted ? items.sort() : items);
+    this.#sortIfLarge();
+  }
+
+  /** The names must exist, and must differ. */
+  deleteAll(names: readonly string[]): void {
+    const items = this.#items;
+    if (names.length === items.size) return items.splice(0, items.size);
+    if (names.length <= REBUILT_SHARE * items.size) {
+      for (const name of names) this.delete(name);
+      return;
+    }
+    const deleted = new Set(names);
+    const kept = items.slice().filter((item) => !deleted.has(unpackOne(item, HASH_BYTES)));
+    items.splice(0, items.size, kept);
   }
 
   /** Returns the text that the name had. */
@@ -101,6 +121,13 @@ export class NameMap {
 
   get #isSorted(): boolean {
     return this.#value.text === SORTED;
+  }
+
+  #sortIfLarge(): void {
+    const items = this.#items;
+    if (this.#isSorted || (items.size <= UNSORTED.items && items.bytes <= UNSORTED.bytes)) return;
+    items.splice(0, items.size, items.slice().sort());
+    this.#value.text = SORTED;
   }
 
   /** Returns the index at which the item with this prefix is, or would be added. */

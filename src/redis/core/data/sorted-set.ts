@@ -7,7 +7,7 @@
 // other only its sign bit, so the texts sort as the numbers do. Negative zero is stored as zero.
 
 import { uint32At, uint32Text } from "../packing.js";
-import { NameMap } from "./name-map.js";
+import { type Entry, NameMap } from "./name-map.js";
 import type { Sequence } from "./sequence.js";
 import type { Value } from "./value.js";
 
@@ -75,13 +75,9 @@ export class SortedSet {
 
   /** Fills an empty sorted set. The entries may come in any order, and their members must differ. */
   fill(entries: readonly Scored[]): void {
-    const items: string[] = [];
-    for (const [member, score] of entries) {
-      const text = encodeScore(score);
-      this.#scores.set(member, text);
-      items.push(text + member);
-    }
-    this.#ranking.splice(0, 0, items.sort());
+    const texts = entries.map(([member, score]): Entry => [member, encodeScore(score)]);
+    this.#scores.fill(texts);
+    this.#ranking.splice(0, 0, texts.map(([member, text]) => text + member).sort());
   }
 
   /** Returns whether the member existed. */
@@ -92,12 +88,10 @@ export class SortedSet {
     return true;
   }
 
-  /** Removes and returns the entries from the rank `start` to before `end`. Both must be from 0 to `size`. */
-  remove(start: number, end: number): Scored[] {
-    const entries = this.entries(start, end);
-    for (const [member] of entries) this.#scores.delete(member);
-    this.#ranking.splice(start, entries.length);
-    return entries;
+  /** Removes the entries from the rank `start` to before `end`. Both must be from 0 to `size`. */
+  remove(start: number, end: number): void {
+    this.#scores.deleteAll(this.members(start, end));
+    this.#ranking.splice(start, end - start);
   }
 }
 
