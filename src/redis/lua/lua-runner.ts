@@ -47,7 +47,7 @@ const TOO_MUCH = new Refusal(
 /** A script's run until it ends or pauses. */
 interface Turn {
   readonly call: ScriptCall;
-  readonly limit: TimeLimit;
+  limit: TimeLimit;
   hasCalled: boolean;
 }
 
@@ -101,12 +101,21 @@ export class LuaRunner implements ScriptEngine {
   ): Reply | Paused {
     const turn: Turn = { call, limit: new TimeLimit(LIMITS.scriptMs), hasCalled: false };
     let isPaused = false;
+    let isDue = false;
     this.#turn = turn;
     const reply = this.#use(code, call.keyCount, words, (command, protocol) => {
       turn.hasCalled = true;
-      if (command[0] !== SHOULD_PAUSE) return call.onCall(command, protocol);
-      isPaused = call.wantsPause?.() === true && this.#engine?.canYield(command[1] ?? "") === true;
-      return isPaused ? 1 : null;
+      if (command[0] === SHOULD_PAUSE) {
+        isPaused = isDue && this.#engine?.canYield(command[1] ?? "") === true;
+        return isPaused ? 1 : null;
+      }
+      const result = call.onCall(command, protocol);
+      if (!isDue && call.wantsPause?.() === true) {
+        // A slow command may have used up the limit, and the script must still reach its next command to pause.
+        isDue = true;
+        turn.limit = new TimeLimit(LIMITS.scriptMs);
+      }
+      return result;
     });
     if (!isPaused) return reply instanceof ErrorReply ? withLine(reply, call.script) : reply;
     if (wholeLimit?.isOver) throw this.#ban(nameWithKeys(call), TOO_MUCH);
