@@ -644,9 +644,9 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Switches to the given shared keys or, without an argument, rereads {@link PeerOptions.keysFile}. Links that were
-   * established with a removed key are replaced. If the new keys are unusable, the call rejects and the current ones
-   * stay in use.
+   * Switches to the given cluster secrets or, without an argument, rereads {@link PeerOptions.keysFile}. Links that
+   * were established with a removed secret are replaced. If the new secrets are unusable, the call rejects and the
+   * current ones stay in use.
    *
    * @throws {@link GossipError} INVALID_OPTION for unusable keys, or for a peer that was started without keys; STOPPED.
    */
