@@ -68,16 +68,16 @@ export class BackedSaves {
     }
   }
 
-  /** Writes the copy to the row again, if a touch has overwritten the row with older data during a save. */
-  async restoreRow(id: string, saved: HostObject): Promise<void> {
-    if (!this.#copies.areRead || !this.#backing.canTouch) return;
+  /** Writes the copy to the row again, if a touch has overwritten the row with the data from `before` a save. */
+  async restoreRow(id: string, before: HostObject, saved: HostObject): Promise<void> {
+    if (!this.#copies.areRead || !this.#backing.canTouch || hasSameData(before, saved)) return;
     const row = await this.#backing.get(id);
-    if (row === undefined || hasSameData(row, saved)) return;
+    if (row === undefined || !hasSameData(row, before)) return;
     for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
       const entry = await this.#copies.entry(id);
-      // Another touch may have discarded the copy, because it differed from the row.
-      if (await this.replaceUnlessEnded(id, sessionOf(entry) ?? saved, entry?.version)) return;
-      if (await this.#logouts.hasMarker(id)) return;
+      // Without a copy, no version protects a later save or logout from this write.
+      if (entry === undefined) return;
+      if (await this.replaceUnlessEnded(id, sessionOf(entry), entry.version)) return;
     }
     throw tooManyConflicts();
   }
@@ -86,9 +86,8 @@ export class BackedSaves {
   async endIfRowIsGone(id: string): Promise<boolean> {
     if (!this.#copies.areReloaded) return false;
     // Read the copy first: a copy that a later save creates has a row again.
-    const [entry, row] = [await this.#copies.entry(id), await this.#backing.get(id)];
-    if (row !== undefined || (entry !== undefined && !(await this.#copies.hadRow(entry))))
-      return false;
+    const [entry, hasRow] = [await this.#copies.entry(id), await this.#hasRow(id)];
+    if (hasRow || (entry !== undefined && !(await this.#copies.hadRow(entry)))) return false;
     if (entry !== undefined) await this.#copies.discard(id, entry);
     return true;
   }
@@ -114,16 +113,11 @@ export class BackedSaves {
     entry: SessionCopy | undefined,
     wasLoaded: boolean,
   ): Promise<boolean> {
-    if (entry === undefined) {
-      const isCreated = await this.#create(id, session, wasLoaded);
-      // No touch is under way for a new session.
-      if (isCreated && wasLoaded) await this.restoreRow(id, session);
-      return isCreated;
-    }
+    if (entry === undefined) return await this.#create(id, session, wasLoaded);
     await this.#backing.set(id, session);
     if (wasLoaded && (await this.#logouts.endIfMarked(id))) return true;
     const isReplaced = await this.#replaceCopy(id, session, entry.version);
-    if (isReplaced) await this.restoreRow(id, session);
+    if (isReplaced) await this.restoreRow(id, entry.value, session);
     return isReplaced;
   }
 

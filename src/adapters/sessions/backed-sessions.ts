@@ -153,7 +153,7 @@ export class BackedSessions implements SessionStorage {
     }
     if (await this.#saves.endIfRowIsGone(id)) return false;
     if (await this.#saves.replaceUnlessEnded(id, session, stored.version)) {
-      await this.#saves.restoreRow(id, session);
+      await this.#saves.restoreRow(id, stored.value, session);
       return true;
     }
     // The save conflicted with a concurrent change, but has already written its stale session to the backing store.

@@ -52,7 +52,7 @@ export class BackedTouches {
     await this.#write(id, copy, copy.cookie, attempt + 1);
   }
 
-  /** Returns the session's current data, and discards a copy that differs from its row. */
+  /** Returns the session's current data, and corrects a copy that differs from its row. */
   async #read(id: string): Promise<HostObject> {
     const { areRead, areReloaded } = this.#copies;
     // A leaving peer sends its last touches when it can no longer read from the cluster.
@@ -60,15 +60,17 @@ export class BackedTouches {
     if (entry !== undefined && !areReloaded) return sessionOf(entry);
     const row = await this.#backing.get(id);
     if (entry === undefined) return row;
-    const isContradicted =
-      row === undefined ? await this.#copies.hadRow(entry) : !hasSameData(row, entry.value);
-    if (isContradicted) {
+    const copy = sessionOf(entry);
+    if (row === undefined) {
+      if (!(await this.#copies.hadRow(entry))) return copy;
       await this.#copies.discard(id, entry);
-      return row;
+      return undefined;
     }
-    if (row !== undefined && entry.stamp === undefined)
-      await this.#copies.replace(id, sessionOf(entry), entry.version);
-    return sessionOf(entry);
+    if (entry.stamp !== undefined && hasSameData(row, copy)) return copy;
+    // Deleting the copy instead would log the user out at a replica that reads only from the cluster.
+    const current = { ...row, cookie: copy.cookie };
+    await this.#copies.replace(id, current, entry.version);
+    return current;
   }
 
   async #readCopy(id: string): Promise<HostObject> {
