@@ -54,7 +54,9 @@ function ping(client: Client, args: Words): Reply | Promise<Reply> {
   // Health checks send PING, so it must fail where every other command would.
   const { splitFault } = client.services.link.store;
   if (splitFault !== undefined)
-    return new ErrorReply(`MASTERDOWN the keys are not served here, because ${bytesOf(splitFault)}`);
+    return new ErrorReply(
+      `MASTERDOWN the keys are not served here, because ${bytesOf(splitFault)}`,
+    );
   if (!client.isSubscribed) return pong;
   const reply = client.isOnlyListening ? ["pong", args[0] ?? ""] : pong;
   return client.services.follower.catchUp().then(() => reply);
