@@ -165,10 +165,10 @@ const resourcesBefore = await resources();
 await run();
 let resourcesAfter = await resources();
 const deadlineMs = performance.now() + SETTLE_BOUND_MS;
-while (
-  (resourcesAfter.length > resourcesBefore.length || pending.size > 0) &&
-  performance.now() < deadlineMs
-) {
+// Each kind is compared by itself, because the file operations of the TypeScript loader come and go.
+const countOf = (kinds, kind) => kinds.filter((each) => each === kind).length;
+const hasGrown = (kind) => countOf(resourcesAfter, kind) > countOf(resourcesBefore, kind);
+while ((resourcesAfter.some(hasGrown) || pending.size > 0) && performance.now() < deadlineMs) {
   resourcesAfter = await resources();
 }
 
