@@ -97,4 +97,6 @@ const rounds = await inTurns(Object.values(systems), Number(flags.rounds), measu
 printColumns(
   Object.fromEntries(Object.keys(systems).map((name, at) => [name, medians(rounds[at])])),
 );
+// A stopped last holder would wait for a successor.
+for (const agent of agents) agent.kill("SIGKILL");
 await Promise.all([broker.server, postgres, ...agents].map((each) => each.stop()));
