@@ -168,7 +168,8 @@ export class Connection implements ClientOutput {
     client.queue.resume();
     const isStarved = this.#acceptCommands();
     if (this.isEnding && client.queue.isBlocked) {
-      this.quit();
+      // A retry in flight keeps the client blocked, and each `quit` would schedule this method again.
+      if (this.#stage !== "closing") this.quit();
       client.abandon();
     }
     // A socket that was paused may have more input waiting.

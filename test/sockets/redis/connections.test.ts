@@ -1,5 +1,7 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { pubSubClient } from "../../../src/adapters/pubsub.js";
+import { CommandQueue } from "../../../src/redis/clients/command-queue.js";
+import { Connection } from "../../../src/redis/clients/connection.js";
 import { checkRedisOptions } from "../../../src/redis/server.js";
 import { eventually } from "../../support/eventually.js";
 import { startPeer } from "../../support/peers.js";
@@ -199,4 +201,22 @@ test("a program that uses the library shares the channels, and each side counts 
     "$b",
   ]);
   await eventually(() => expect(received.toSorted()).toEqual(["a", "b"]));
+});
+
+test("a connection that ends while its blocked command is retried gets its item, and the agent goes on", async () => {
+  const { client, connect } = await startRedisServers(2);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const [worker, progress] = [await connect(), vi.spyOn(Connection.prototype, "onProgress")];
+  worker.write("BLPOP jobs 0\r\n");
+  await eventually(() => expect(progress).toHaveBeenCalled());
+  const [connection] = progress.mock.contexts;
+  const { take } = CommandQueue.prototype;
+  vi.spyOn(CommandQueue.prototype, "take").mockImplementation(function () {
+    if (this.isBlocked) connection.drain();
+    return take.call(this);
+  });
+  await client.call("RPUSH", "jobs", "a");
+  expect(await worker.next()).toEqual(["*", "$jobs", "$a"]);
+  await worker.closed;
+  expect(await client.call("PING")).toBe("+PONG");
 });
