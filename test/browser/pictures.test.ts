@@ -7,6 +7,7 @@ import { expectUsable, openMock } from "./support/open-page.js";
 
 const GRAPH = ".graph canvas";
 const MATRIX = ".reach-figure canvas";
+const FAILED = ".legend .is-failed .badge-mark";
 const MANY = 60;
 /** The minimum contrast ratio that WCAG requires for graphics. */
 const LEAST_CONTRAST = 3;
@@ -19,23 +20,27 @@ async function open(view: string) {
   return page;
 }
 
-function isWithin({ x, y, width, height }: Mark, room: { width: number; height: number }): boolean {
-  return x > 0 && y > 0 && x + width < room.width && y + height < room.height;
+/** Counts the failed members that the graph draws as whole squares within its canvas. */
+async function countFailed(page): Promise<number> {
+  const room = await page.locator(GRAPH).first().boundingBox();
+  const marks = await marksLike(page, GRAPH, FAILED);
+  const isWithin = ({ x, y, width, height }: Mark) =>
+    x > 0 && y > 0 && x + width < room.width && y + height < room.height;
+  return marks.filter((mark) => isWithin(mark) && mark.fill > 0.9).length;
 }
 
-test("the dashboard's graph of 60 members initially fits all failed members on the canvas, and draws each failed member as the legend's square", async () => {
+test("the dashboard's graph of 60 members fits all failed members on the canvas, also after a resize during a zoom, and draws each as the legend's square", async () => {
   const page = await open("graph");
-  await page.getByText(/60 members, 1\d\d links|60 members, 2\d\d links/).waitFor();
-  const legend = ".legend .is-failed .badge-mark";
-  const room = await page.locator(GRAPH).first().boundingBox();
-  if (room === null) throw new Error("the graph is seen");
-  await expect
-    .poll(async () => {
-      const marks = await marksLike(page, GRAPH, legend);
-      return marks.filter((mark) => isWithin(mark, room) && mark.fill > 0.9).length;
-    })
-    .toBe(3);
-  expect(await page.locator(legend).evaluate((mark) => getComputedStyle(mark).rotate)).toBe("none");
+  await page.getByText(/60 members, [12]\d\d links/).waitFor();
+  await expect.poll(() => countFailed(page)).toBe(3);
+  expect(await page.locator(FAILED).evaluate((mark) => getComputedStyle(mark).rotate)).toBe("none");
+
+  await page.getByRole("button", { name: "Show all" }).evaluate((button) => {
+    button.click();
+    document.querySelector(".graph").style.height = "400px";
+  });
+  await expect.poll(async () => (await page.locator(GRAPH).first().boundingBox()).height).toBe(400);
+  await expect.poll(() => countFailed(page)).toBe(3);
 });
 
 test.each(["light", "dark"] as const)(

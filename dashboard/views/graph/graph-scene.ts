@@ -39,8 +39,11 @@ export interface SceneEvents {
   onOpen(address: string): void;
 }
 
-const ZOOM_MS = 250;
-const FIT_MS = 500;
+/**
+ * The library cannot cancel an animation of the viewport, which overwrites any other change until it ends. So every
+ * change is animated for the same time, and the latest one ends last.
+ */
+const ZOOM_MS = 400;
 const EASE = 0.14;
 const NEAR_PX = 0.3;
 
@@ -62,6 +65,8 @@ export class GraphScene {
     this.#palette = palette;
     this.#looks = linkStyles(0, palette);
     this.#graph = new ForceGraph<GraphNode, GraphLink>(element)
+      .width(element.clientWidth)
+      .height(element.clientHeight)
       .cooldownTicks(0)
       .autoPauseRedraw(true)
       .enableNodeDrag(false)
@@ -105,7 +110,7 @@ export class GraphScene {
     this.#redraw();
     // The layout puts members on concentric rings, and a change of the links can move a member to another ring. Adjust
     // the viewport to keep all members in view.
-    this.#fitViewport(this.#frame === undefined ? 0 : FIT_MS);
+    this.#fitViewport();
   }
 
   /** Starts an animation that shows a change spreading along the links. */
@@ -129,8 +134,7 @@ export class GraphScene {
   /** Resizes the canvas, and fits the members into view again unless the user has panned or zoomed. */
   resize(widthPx: number, heightPx: number): void {
     this.#graph.width(widthPx).height(heightPx);
-    this.#frame = undefined;
-    this.#fitViewport(0);
+    this.#fitViewport(true);
   }
 
   /** Zooms by `factor`, and stops adjusting the viewport automatically to the members' positions. */
@@ -142,8 +146,7 @@ export class GraphScene {
   /** Fits all members into view, and resumes adjusting the viewport automatically when they move. */
   fit(): void {
     this.#isFollowing = true;
-    this.#frame = undefined;
-    this.#fitViewport(FIT_MS);
+    this.#fitViewport(true);
   }
 
   /** Releases the graph's resources. */
@@ -202,14 +205,15 @@ export class GraphScene {
   /**
    * Centres and zooms the viewport to show the target positions of all members, unless the user has panned or zoomed.
    */
-  #fitViewport(durationMs: number): void {
+  #fitViewport(isForced = false): void {
     if (!this.#isFollowing) return;
     const goals = Array.from(this.#nodes.values(), ({ goalX = 0, goalY = 0 }) => ({
       x: goalX,
       y: goalY,
     }));
     const frame = frameOf(goals, this.#graph.width(), this.#graph.height());
-    if (frame === undefined || isSame(frame, this.#frame)) return;
+    if (frame === undefined || (!isForced && isSame(frame, this.#frame))) return;
+    const durationMs = this.#frame === undefined ? 0 : ZOOM_MS;
     this.#frame = frame;
     this.#graph.centerAt(frame.x, frame.y, durationMs).zoom(frame.scale, durationMs);
   }
