@@ -18,7 +18,7 @@ const { values: flags } = parseArgs({
   options: { rounds: { type: "string", default: "3" }, jobs: { type: "string", default: "5000" } },
 });
 const JOBS = Number(flags.jobs);
-/** For each of the three replicas, both in adding jobs and in running them. */
+/** The concurrency of each of the three replicas, both when it adds jobs and when it runs them. */
 const CONCURRENCY = 16;
 const LONE_JOBS = 100;
 const DATA = { text: "t".repeat(200) };

@@ -52,7 +52,8 @@ export function Findings() {
 }
 
 function FindingItem({ finding: { severity, check, problem, remedy, at }, addresses }: Shared) {
-  // The reason for a failure names the member that noticed it, which must not look like the one that failed.
+  // Keep a failure's reason out of the headline. It names the member that noticed the failure, which a reader could
+  // mistake for the failed member.
   const [, headline = problem, reason] =
     (check === "failed" && /^(.*?) \((.*)\)$/s.exec(problem)) || [];
   return (

@@ -54,7 +54,7 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
   return {
     shouldRun: (key) => {
       const mayRun = side.goesOn && claimRun(key);
-      // A claim skips the witnesses that do not answer, so a split may have shown itself by the time it ends.
+      // Check the side again, because a split may have been detected while the claim waited for unreachable witnesses.
       return typeof mayRun === "boolean" ? mayRun : mayRun.then((isWon) => isWon && side.goesOn);
     },
   };

@@ -11,15 +11,15 @@ import { DEFAULT_GRACE_PERIOD_MS } from "./shutdown-deadlines.js";
 const STOP_SIGNALS = ["SIGTERM", "SIGINT"] as const;
 
 /**
- * Tells the echo of a signal from a second signal. A terminal, systemd and dumb-init signal a whole process group, in
- * which npm or `node --watch` forwards the signal again.
+ * Distinguishes a duplicate of a signal (an echo) from a deliberate second signal. A terminal, systemd and dumb-init
+ * signal a whole process group, in which npm or `node --watch` forwards the signal again.
  */
 export class SignalEcho {
   isExpected = false;
 
   expectAfter(signal: NodeJS.Signals): void {
     this.isExpected = true;
-    // The further turn delivers an echo that has arrived while the event loop was busy.
+    // Wait one more event-loop iteration, which delivers any echo that arrived while the loop was busy.
     void pause(signal === "SIGINT" ? 500 : 100)
       .then(() => nextTurn())
       .then(() => {
@@ -33,7 +33,10 @@ export function isUnderPm2(): boolean {
   return process.env["pm_id"] !== undefined;
 }
 
-/** Whether a person has probably typed the signal. No successor comes then. Some platforms stop with SIGINT too. */
+/**
+ * Whether the signal probably comes from Ctrl-C, after which no successor starts. SIGINT alone does not show that,
+ * because some platforms stop a process with it.
+ */
 export function isCtrlC(signal: NodeJS.Signals): boolean {
   return signal === "SIGINT" && !isUnderPm2() && [0, 1, 2].some((each) => isatty(each));
 }
@@ -42,8 +45,8 @@ export function isCtrlC(signal: NodeJS.Signals): boolean {
  * Where a stop signal would kill the process, lets the peers that hold stores, shards or singletons leave first.
  *
  * If a signal has other listeners, they decide when the process ends. This listener then removes itself before they
- * run, because libraries such as signal-exit raise the signal again only if their listener is the only one. It returns
- * when the last of them has gone, so it gets that repeat.
+ * run, because libraries such as signal-exit raise the signal again only if their listener is the only one. This
+ * listener is added again when the last other listener is removed, so that it receives the re-raised signal.
  */
 class Holders {
   /** The latest stop signal that this listener has seen. */
@@ -52,7 +55,10 @@ class Holders {
   readonly #shutdowns: Shutdown[] = [];
   readonly #echo = new SignalEcho();
   #isLeaving = false;
-  /** Whether another listener has gone in this tick, as one from `prependOnceListener` has before this listener runs. */
+  /**
+   * Whether another listener was removed in this tick. A listener from `prependOnceListener` is removed before this
+   * listener runs, so the listener count misses it.
+   */
   #hasOtherJustGone = false;
 
   add(peer: LeavingPeer): void {
@@ -97,7 +103,7 @@ class Holders {
 
   #yield(signal: NodeJS.Signals): void {
     process.off(signal, this.listener);
-    // A program may go on after SIGINT.
+    // Keep taking work after SIGINT, because the program may handle that signal and keep running.
     if (signal === "SIGINT" && !isUnderPm2()) return;
     // The shards move to other holders while the program finishes its work.
     void nextTurn().then(() => {
@@ -124,7 +130,10 @@ class Holders {
 
 export const holders = processWide("holders", () => new Holders());
 
-/** Listens only once the peer has something to hand over, because a blocked event loop delays a signal that has a listener. */
+/**
+ * Makes the peer leave on a stop signal. The listeners are added only once the peer has something to hand over, because
+ * a signal with a listener cannot kill a process whose event loop is blocked.
+ */
 export function leaveOnStopSignal(peer: LeavingPeer): void {
   const { runtime } = peer;
   runtime.features.shards.onFirstHost = () => holders.add(peer);

@@ -69,7 +69,7 @@ export interface SelfReport {
   /** Why the member still waits for its seeds, if it does. */
   readonly seeking?: string | undefined;
   readonly setup: SetupReport;
-  /** What the member's Redis port has refused in the last hour. */
+  /** What the member's Redis port has refused in the last five minutes. */
   readonly redisRefusals?: readonly string[] | undefined;
 }
 

@@ -6,8 +6,8 @@ import { monotonicMs } from "../base/platform-timers.js";
 export const DEFAULT_GRACE_PERIOD_MS = 30_000;
 
 /**
- * The time at the end of the grace period that running requests do not get, by the work that follows them. It is at
- * most `share` of the period.
+ * The time reserved at the end of the grace period for the steps after the drain, by the work that remains for those
+ * steps. A reserve is at most `maxMs`, and at most `share` of the period.
  */
 const RESERVES = {
   handOver: { maxMs: 15_000, share: 1 / 2 },

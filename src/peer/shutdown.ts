@@ -20,7 +20,10 @@ const HANDLERS_SHARE = 0.75;
 const STORE_CUT_MS = 2_500;
 /** How often a last holder saves its keys ahead of the leave. A shutdown that ends sooner saves them only once. */
 const SAVE_PERIOD_MS = 1_500;
-/** The time for a leave that begins after its deadline. The platform evidently allows more than the grace period. */
+/**
+ * The timeout of a leave that begins after its deadline. The process is still running then, so the platform allows more
+ * time than `gracePeriodMs` says.
+ */
 const LATE_LEAVE_MS = 15_000;
 
 export const RAISE_GRACE_PERIOD = "raise your platform's grace period and GOSSIP_GRACE_PERIOD";
@@ -130,7 +133,7 @@ export class Shutdown {
     this.takesParts = false;
     const parts = this.#parts;
     await this.#awaitNotice();
-    // The peer may have started during the notice, and parts have been added.
+    // Plan again, because further parts may have been added, and the peer may have started during the notice.
     this.#deadlines = this.#plan();
     const deadlines = this.#deadlines;
     await this.#awaitSuccessor();
@@ -182,7 +185,7 @@ export class Shutdown {
     deadlines.postpone(await runtime.awaitSuccessor(wait.signal, extraMs));
   }
 
-  /** Returns the time that it took. */
+  /** Waits for the adapters' running work, and returns the time that this took. */
   async #drainAdapters(timeoutMs: number): Promise<number> {
     const drains = this.peer?.runtime.drains;
     if (!drains?.size) return 0;

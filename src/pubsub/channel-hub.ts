@@ -91,7 +91,7 @@ export class ChannelHub {
     return Promise.all([sent, this.#endOfIteration()]).then(([count]) => count + localCount);
   }
 
-  /** From now on {@link relay} sends nothing to these members, because they get the messages in another way. */
+  /** Excludes these members from {@link relay}. They are agents, which get the messages from the Redis primary. */
   leaveOut(addresses: readonly string[]): void {
     this.#sender.leftOut = new Set(addresses.map(inboxOf));
   }
@@ -109,7 +109,7 @@ export class ChannelHub {
       );
   }
 
-  /** Whether a member that is not left out has a pub/sub client, and so may publish. */
+  /** Whether any member that {@link leaveOut} has not excluded has a pub/sub client, and so may publish. */
   get hasOtherClients(): boolean {
     const members = this.#context.mesh.context.membership.liveMembers();
     const isOther = (address: string): boolean => !this.#sender.leftOut.has(inboxOf(address));
@@ -124,7 +124,7 @@ export class ChannelHub {
     return this.#index.totalOf(channel) + others;
   }
 
-  /** Like {@link count}, as far as this peer knows. */
+  /** Like {@link count}, but does not wait until this peer knows the subscribers. */
   countNow(key: string): number {
     return this.#index.countOf("channels", key) + this.#directory.countOf(key);
   }

@@ -29,7 +29,7 @@ const MAX_UNREAD_MS = 100;
 const MAX_HELD_FOR_INPUT = 256;
 
 export class ChannelSender {
-  /** The inboxes of the members that get this peer's messages in another way. */
+  /** The inboxes to which nothing is sent, because their members get this peer's messages from the Redis primary. */
   leftOut: ReadonlySet<string> = new Set();
   readonly #context: PubSubContext;
   readonly #directory: ChannelDirectory;

@@ -15,8 +15,8 @@ import type { PortProbeOutcome } from "../transport/transport.js";
 const PROBE_TIMEOUT_MS = 1_000;
 const PROBE_HOLD_MS = 270;
 /**
- * How long a verdict is valid. That of a crash lasts until the failure is declared, because a platform may have removed
- * the crashed process's address by then.
+ * How long a probe's result stays valid. `crashed` must last until the member is declared failed. A second probe could
+ * not confirm the crash, because the platform may have removed the address by then.
  */
 const REMEMBERED_MS = { crashed: 20_000, running: 2_000 };
 

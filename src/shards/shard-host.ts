@@ -101,7 +101,7 @@ export class ShardHost<State = unknown> {
   readonly #placement: Placement | undefined;
   readonly #opensAlone: (() => boolean) | undefined;
   readonly #staysClosed: (() => boolean) | undefined;
-  /** This member's side of a split. Undefined if the group goes on at either side. */
+  /** This member's side of a split. Undefined for a singleton with a lease, which needs no majority. */
   readonly #side: SplitSide | undefined;
   #goesOn = true;
   #stalledAtMs = Number.NEGATIVE_INFINITY;
@@ -193,7 +193,8 @@ export class ShardHost<State = unknown> {
     const placement = this.#placement;
     const spares = registry.core.sparingAllWithout(CANDIDATES_TABLE, this.#group);
     if (placement === undefined) return registry.core.confirm(onDone, now, spares);
-    // An excluded member may be beyond a split and not have failed yet, so it must not make this side the larger one.
+    // Skip an excluded holder's confirmation only if this side is the larger one without the excluded holders. They may
+    // be on the other side of a split, and not yet declared failed.
     const isSpared = (address: string): boolean =>
       placement.excluded.has(address) &&
       this.#side?.prevailsWithout([...placement.excluded]) !== false;

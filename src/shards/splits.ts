@@ -41,7 +41,7 @@ interface Watch {
 export class Splits implements Service {
   readonly timesOutAlone = true;
   readonly crashes: CrashedMembers;
-  /** The groups to which the application sends calls. A singleton or a scheduled job is none of them. */
+  /** The stores and shard sets that the application calls. Only these affect readiness; singletons and jobs do not. */
   readonly called = new Set<GroupId>();
   readonly #context: SplitsContext;
   readonly #watches = new Map<GroupId, Watch>();
@@ -64,7 +64,7 @@ export class Splits implements Service {
     context.mesh.add(this);
   }
 
-  /** Why the groups that serve nothing here do so. */
+  /** One warning for each group that a split has stopped at this peer. */
   get warnings(): string[] {
     return [...this.#watches.keys()].flatMap((group) => this.faultOf(group) ?? []);
   }

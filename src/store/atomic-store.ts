@@ -33,7 +33,7 @@ export class AtomicStore {
     user: AtomicUser,
   ): AtomicStore {
     const { whenFull, onError } = options;
-    // Such a store keeps the keys without a lifetime, so its other defaults are those of a store that refuses.
+    // "evict-expiring" never evicts keys without a lifetime, so it takes the defaults of "refuse", such as a journal.
     const common = { ...options, whenFull: whenFull === "evict-expiring" ? "refuse" : whenFull };
     const rules = settingsOf(common, undefined);
     const member = table.members.get(atomicName(name)) ?? table.add(atomicName(name));

@@ -23,7 +23,10 @@ export class JournalOffers {
     void (member?.role === "caller" ? this.#offerIfMissed(member) : this.#offer(name));
   }
 
-  /** A caller loads no other journal, because the holders would then wait for this member after each full stop. */
+  /**
+   * With `hold: false`, loads the journal only if holders are waiting for it. Loading it in any other case would make
+   * the holders wait for this member after each full stop.
+   */
   async #offerIfMissed(member: StoreMember): Promise<void> {
     const id = await this.#table.context.storeFolder?.id().catch(() => undefined);
     if (id !== undefined && member.core.gate.isMissed(id)) await member.load();

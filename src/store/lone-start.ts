@@ -19,7 +19,8 @@ export async function waitForSeeds(store: StoreState, context: Context): Promise
   const isFound = (): boolean => join.hasJoined() && !join.hasGoneAlone;
   await store.waits.until(isFound, { timeoutMs }, String).catch(() => {});
   if (store.stage !== "running" || !join.isSeeking || !standing().mayTakeOver) return false;
-  // After an orderly scale-down to one member, nothing can be missing, so the whole peer goes on.
+  // After an orderly scale-down to one member, no other member has newer data. So end the whole peer's wait for its
+  // seeds.
   if (context.isLastMember()) {
     join.goAlone();
     return false;

@@ -98,7 +98,7 @@ export class PeerStores implements Feature {
     const isHolding = hold && !this.#context.isOneOff;
     if (options.journal === true && isHolding && this.#context.storeFolder === undefined) {
       const fault = `${subject} has no journal, because its peer has no dataDir`;
-      // The same code may run on a laptop or in a test without a directory.
+      // Outside production only warn, because the same code may run on a laptop or in a test without a data directory.
       if (this.#context.isServiceEnding())
         throw invalidOption(`${fault}: set GOSSIP_DATA_DIR, or remove journal`);
       warnOnce(logger, fault);

@@ -287,8 +287,8 @@ export class StoreMember implements StoreState {
   }
 
   /**
-   * If this member is the last holder, keeps its keys where a kill cannot take them. A platform may allow less time
-   * than the grace period says, as Docker does by default.
+   * If this member is the last holder, starts a journal and a backup at an heir, so that the keys survive a kill. The
+   * platform may kill the process before `gracePeriodMs` has passed, as Docker does by default.
    */
   saveLastCopies(): void {
     if (this.role !== "holder" || this.stage !== "running") return;

@@ -1,4 +1,4 @@
-// Builds a store's operations on one key, and sends those on a whole shard.
+// Builds a store's single-key operations, and sends the operations that scan a whole shard.
 
 import { fieldsIn, fieldsText } from "../base/core/json-fields.js";
 import type { Operation } from "./core/model/operation.js";

@@ -155,7 +155,8 @@ export class StoreService implements Service<StoreFrame> {
   /** Adds a store that this peer has not opened, if the frame is from its last holder, which looks for an heir. */
   #newHeir({ kind, name }: StoreFrame): StoreMember | undefined {
     if (kind !== "adopt") return kind === "keep" ? this.table.heirOf(name) : undefined;
-    // A peer that has just restarted knows no holder yet, and the frame was meant for its predecessor.
+    // A peer that has just restarted knows no holder yet. It ignores the frame, which was meant for its previous
+    // process.
     const { holders, hasTaker } = this.table.viewOf(name);
     return holders.size > 0 && !hasTaker ? this.table.heirOf(name) : undefined;
   }

@@ -88,7 +88,7 @@ test("on a phone, the dashboard shows why the agent could not join a cluster, pr
   expect(await agent.ended()).toBe(0);
 });
 
-test("at 390 by 720, the dashboard shows every column of a store and whole events, and its timeline says that the agent restarted", async () => {
+test("on a phone's screen, the dashboard cuts off no store column or event, and its timeline reports the agent's restart", async () => {
   const flags = ["--admin", `127.0.0.1:${(await freePorts(1))[0]}`, "--store", "carts"];
   await using other = await start("bo");
   await using agent = await start("anna", "--seed", other.address, ...flags);

@@ -53,7 +53,7 @@ async function openValue(page: Page, name: string) {
   return page.getByRole("dialog");
 }
 
-test("the dashboard's verdict is the doctor's, follows a frozen member at once, and names that member and the time", async () => {
+test("the dashboard shows the same findings as gossip doctor, and reports a frozen member promptly, with its name and the time", async () => {
   const anna = await start("anna");
   const [bo] = await Promise.all(["bo", "cy"].map((name) => start(name, "--seed", anna.address)));
   const lines = await eventually(async () => {
@@ -129,7 +129,7 @@ test("the dashboard finds Redis keys by database, pattern and type, and shows bi
   expect(await isFocused(page.getByLabel("Pattern"))).toBe(true);
 });
 
-test("on a phone, the dashboard shows each type of Redis value in its own form, fetches a large one in pages, and changes no figure", async () => {
+test("on a phone's screen, the dashboard shows each type of Redis value, pages through a large one, and changes no statistics", async () => {
   const members = Array.from({ length: 20_000 }, (_, at) => [20_000 - at, `m${at}`]);
   const { page, redis } = await openKeys(
     (client) =>

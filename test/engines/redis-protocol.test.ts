@@ -11,7 +11,7 @@ import { CommandMaker } from "./support/redis-commands.js";
 
 const COUNT = Number(process.env["REDIS_COMMANDS"] ?? 15_000);
 const SEED = Number(process.env["REDIS_SEED"] ?? 1);
-/** The agents go through an incident after each such number of commands. */
+/** The number of commands between two incidents, such as a crash of the primary. */
 const INCIDENT_COMMANDS = Math.min(10_000, COUNT / 5);
 /** The commands that the random test need not cover. Later tests compare them, or their replies describe the server. */
 const NOT_RANDOM =
@@ -131,7 +131,7 @@ test.each([2, 3])(
   180_000 + 5 * COUNT,
 );
 
-test("a stream is trimmed at the nodes of Redis, whatever the sizes of its entries", async () => {
+test("approximate trims of a stream remove the same entries as in Redis, for entries of any size", async () => {
   const pair = await (await startBoth(2)).connect();
   const random = seededRandom(SEED);
   const pick = (items) => items[Math.floor(random() * items.length)];

@@ -26,7 +26,7 @@ async function startHolders({ hosts }: Network) {
 function startLoad(members) {
   const acknowledged = new Map(KEYS.map((key) => [key, 0]));
   const stale = [];
-  /** For each member, when it began the latest write to each key that has succeeded. */
+  /** For each member and key, the start time of the latest successful write. */
   const writtenAtMs = members.map(() => new Map());
   let isOver = false;
   const work = async (member, index, key) => {

@@ -146,7 +146,7 @@ test("a job whose due time differs between members runs once a day, also after a
 });
 
 test.each([1, 3])(
-  "the only member with the job runs it every time, at place %i in line",
+  "the only member that schedules a job runs it every time, from position %i in ownership order",
   async (place) => {
     const { due, replaceOwner } = await startSettled();
     expect(await due(FIRST, [place])).toEqual([true]);
@@ -159,15 +159,18 @@ test.each([1, 3])(
 test.each([
   ["no other member has", 0],
   ["all members have", 12],
-])("two workers at the end of the line run a job once if %s a coordinator", async (_, count) => {
-  const { line, due } = start({}, 12);
-  for (const { peer } of line.slice(0, count)) runCoordinator(peer);
-  const decisions = await due(FIRST, [10, 11]);
-  expect(decisions.toSorted()).toEqual([false, true]);
-  const runner = 10 + decisions.indexOf(true);
-  expect(await dueInTurn(due, 2, [10, 11])).toEqual([runner]);
-  expect(await dueInTurn(due, 3, [11, 10])).toEqual([runner]);
-});
+])(
+  "a job that only the last two members in ownership order schedule runs once if %s a coordinator",
+  async (_, count) => {
+    const { line, due } = start({}, 12);
+    for (const { peer } of line.slice(0, count)) runCoordinator(peer);
+    const decisions = await due(FIRST, [10, 11]);
+    expect(decisions.toSorted()).toEqual([false, true]);
+    const runner = 10 + decisions.indexOf(true);
+    expect(await dueInTurn(due, 2, [10, 11])).toEqual([runner]);
+    expect(await dueInTurn(due, 3, [11, 10])).toEqual([runner]);
+  },
+);
 
 test("a stand-in runs a job with a very long name, and the owner does not repeat the run", async () => {
   const { sim } = await startSettled();
@@ -182,14 +185,14 @@ test("a stand-in runs a job with a very long name, and the owner does not repeat
   expect(await Promise.all(decisions)).toEqual([true, false]);
 });
 
-test("the owner makes the run if the stand-in that it waits for shuts down", async () => {
+test("the owner runs the job if the stand-in that ran it last shuts down", async () => {
   const { sim, line, due } = await startSettled();
   expect(await due(FIRST, [1])).toEqual([true]);
   sim.after(100, () => void shutDown(line[1].peer, { servers: [] }));
   expect(await due(SECOND, [0, 1])).toEqual([true, false]);
 });
 
-test("an owner that is due after both stand-ins does not repeat their run, but takes the later runs", async () => {
+test("an owner whose due time is later than its stand-ins' skips the run that they made, and runs the job from the next day on", async () => {
   const { due } = await startSettled();
   expect(await due(FIRST, [1, 2])).toEqual([true, false]);
   expect(await due(SECOND, [0])).toEqual([false]);

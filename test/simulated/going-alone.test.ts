@@ -58,7 +58,7 @@ test.each([
   ["has left", "leave", true],
   ["has crashed", "stop", false],
 ])(
-  "without aloneAfterMs, a last holder restarts after the other member %s (%s): it is ready: %s",
+  "without aloneAfterMs, if the other member %s (%s), the last holder is ready after its restart: %s",
   async (_, end, isReady) => {
     const { sim, logger, start } = twoHosts({ aloneAfterMs: undefined });
     const [first, second] = [start(0), start(1)];

@@ -104,7 +104,7 @@ describe("a store", () => {
     expect(results.filter((each, index) => results.indexOf(each) < index)).toEqual([]);
   });
 
-  test("two of five holders take no shard from an unresponsive third that has not failed yet", async () => {
+  test("after two of five hosts vanish, two holders do not take over the shards of a paused third holder", async () => {
     const { sim, peers, values } = await filled(5);
     const takeovers = () =>
       peers.slice(0, 2).map(({ peer }) => peer.storeStats()[0].own.movedShards);
@@ -132,7 +132,7 @@ describe("a store", () => {
     expect(readinessOf(peer).isReady).toBe(true);
   });
 
-  test("a member that no other answers is not ready within seconds, although it still lists the others", async () => {
+  test("a cut-off member reports itself not ready within seconds, although it still lists the other members", async () => {
     const { sim, peers, stores, run, splitOff } = await filled(5);
     splitOff(1);
     await sim.runForAsync(5_000);
@@ -174,7 +174,7 @@ describe("a store", () => {
     expect(errors[0].code).toBe("STATE_LOST");
   });
 
-  test("a cache opens such a shard empty at once", async () => {
+  test("a cache opens a shard empty at once if both its copies are on the smaller side", async () => {
     const { sim, peers, values } = await filled(5, { whenFull: "evict" });
     sim.partition(peers.slice(0, 3), peers.slice(3));
     await sim.runForAsync(10_000);

@@ -265,7 +265,7 @@ test("a new pub/sub subscriber gets a gap event for a paused member that runs re
   ]);
 });
 
-test("a client whose peer reaches no seed is not ready, its calls end, and it works once the seed is up", async () => {
+test("while its peer reaches no seed, a client stays connecting and its calls fail with NOT_READY; it works once the seed is up", async () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "seeded" });
   sim.crash(sim.peer(0));
   const client = pubSubClient(sim.peer(1).peer);

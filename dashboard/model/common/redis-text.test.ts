@@ -10,7 +10,7 @@ test.each([
   [utf8("a\n\u202e"), "a\\x0a\\xe2\\x80\\xae"],
   [utf8("\\xff"), "\\x5cxff"],
 ])(
-  "the dashboard shows a Redis key as a text from which a search gets the same bytes (%#)",
+  "a Redis key's bytes survive the round trip through shownBytes and typedBytes (%#)",
   (bytes, text) => {
     expect(shownBytes(bytes)).toBe(text);
     expect(typedBytes(text)).toEqual(bytes);

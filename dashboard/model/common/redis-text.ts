@@ -7,7 +7,7 @@ const SPECIAL =
   /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|\\(?=x[\da-f]{2})/g;
 const DECODER = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Returns a text that no other bytes have. With `keepsLines`, it keeps line feeds and tabs. */
+/** Escapes bytes for display, so that different bytes give different texts. `keepsLines` leaves line feeds and tabs. */
 export function shownBytes(bytes: Uint8Array, keepsLines = false): string {
   return latin1Of(bytes).replace(SPECIAL, (match) => {
     if (keepsLines && (match === "\n" || match === "\t")) return match;

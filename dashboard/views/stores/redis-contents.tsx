@@ -16,7 +16,7 @@ import { type Search, SearchCard } from "./search-card.js";
 import { KeyList } from "./store-keys.js";
 import { UsageCards } from "./store-usage.js";
 
-/** An empty field selects all. */
+/** An empty `database` or `type` matches every key. */
 interface RedisQuery extends Search {
   readonly database: string;
   readonly type: string;
@@ -36,7 +36,7 @@ export function RedisContents({ store }: { readonly store: StoreSummary }) {
   const readKeys = (signal: AbortSignal) => admin.getRedisKeyPage({ search }, { signal });
   const outcome = useCall(useCallback(readKeys, [query]));
   const { answer } = outcome;
-  // The list of databases stays during a search.
+  // Keep the previous sizes while a search runs, so that the list of databases does not disappear.
   const sizes = useRef<readonly number[]>([]);
   sizes.current = answer?.databaseSizes ?? sizes.current;
   const isAll = text + database + type === "";

@@ -21,7 +21,7 @@ interface Progress {
 
 interface UsageProps<Step extends Progress> {
   measure(limit: number, signal: AbortSignal): AsyncIterable<Step>;
-  /** The number of the keys to measure, and whether they are all the store's. */
+  /** The number of keys to measure. `isAll` is true if no filter excludes any key of the store. */
   readonly keys: number;
   readonly isAll: boolean;
   /** Renders the prefix of a group, or the key of one of the largest entries. */

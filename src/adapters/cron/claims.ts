@@ -18,7 +18,7 @@ const WITNESSES = 3;
  */
 const STAND_IN_WITNESSES = WITNESSES + 2;
 const CLAIM_TIMEOUT_MS = 5_000;
-/** How long a member waits for those ahead of it, by its place in line. */
+/** How long a stand-in waits before it claims a run, by its position in the job's ownership order. */
 const TURNS_MS = [0, 250, 500];
 const LAST_TURN_MS = 550;
 /**
@@ -47,8 +47,9 @@ export async function claimAsOwner(run: Run): Promise<boolean> {
   const standIn = witness.takeEarlyRun(key);
   const isCovered = (): boolean => standIn !== undefined && run.line().includes(standIn);
   if (!isCovered()) return claimPastSilence(run);
-  // A stand-in ran this job recently. If it shares this due time, it claims this run during the wait. Otherwise its
-  // earlier run replaces this one, and the owner claims it only to show that it has the job.
+  // A stand-in ran this job recently. If the stand-in has the same due time, it claims this run during the wait.
+  // Otherwise the stand-in's earlier run replaces this run. The owner then claims the run without executing it, so that
+  // the witnesses learn that the owner has the job.
   const isWon = (await staysOpen(peer, PROBED_WITHIN_MS)) && (await claimPastSilence(run));
   witness.takeEarlyRun(key);
   return isWon && !isCovered();
@@ -99,7 +100,8 @@ async function probe(run: Run, timeoutMs: number): Promise<Map<string, Answer>> 
         answers.set(address, await ask(peer, address, probeKeyOf(key), timeoutMs));
       }),
     );
-  // The first members in line may have no witness, so the stand-ins also meet at the first that have one.
+  // The first members in ownership order may not have called `runCoordinator`. So also ask the first members that have,
+  // which gives all stand-ins some witnesses in common.
   const announced = witness.announced();
   const withWitness = line.filter((address) => announced.has(address)).slice(0, WITNESSES);
   await askAll([...line.slice(0, STAND_IN_WITNESSES), ...withWitness, peer.address]);

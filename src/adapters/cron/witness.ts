@@ -38,9 +38,9 @@ export function probeKeyOf(key: Uint8Array): Uint8Array {
 
 interface Runner {
   readonly address: string;
-  /** Tells the runner's process from a later one at the same address. */
+  /** The start time of the runner's process, which distinguishes it from a later process at the same address. */
   readonly startedAtMs: number | undefined;
-  /** The time of the run, if this member had finished starting by then and has not been due since. */
+  /** When the run was granted. Undefined if this member was still starting then, or once `takeEarlyRun` has read it. */
   ranAtMs?: number | undefined;
 }
 
@@ -110,7 +110,7 @@ export class Witness {
     return !this.#runners.has(runOf(key)) && this.latestRunner(key) !== owner;
   }
 
-  /** Returns the other member that has run the job recently, and clears the time of that run. */
+  /** If another member has run the job within `EARLY_RUN_MS`, returns that member's address, but only once. */
   takeEarlyRun(key: Uint8Array): string | undefined {
     const runner = this.#latestRunners.get(jobOf(runOf(key)));
     if (runner?.ranAtMs === undefined || runner.address === this.#peer.address) return;

@@ -85,8 +85,9 @@ export class Counters {
   }
 
   /**
-   * Reserves the keys of a limiter that has no prefix of its own. The result runs the limiter's calls. A limiter whose
-   * settings are unknown shares its keys with no other limiter.
+   * Reserves the keys of a limiter that has no prefix of its own. Returns a function that delays each of the limiter's
+   * calls until the reservation has succeeded. A limiter whose settings are unknown shares its keys with no other
+   * limiter.
    *
    * @throws GossipError INVALID_OPTION if a limiter with other settings has the keys. If the peer is still starting,
    * the calls reject with that error instead.

@@ -11,7 +11,7 @@ import type { TagManifest, TagTimes } from "./next-host.js";
 
 /** A revalidation expires from the map after this time, which bounds the map's size. */
 export const TAG_LIFETIME_MS = 7 * 86_400_000;
-/** Longer than any build stays in use. */
+/** The lifetime of an entry in `replacedPages`. It must exceed the time for which any build stays in use. */
 const REPLACED_LIFETIME_MS = 365 * 86_400_000;
 /** How long requests wait for the map's initial synchronization after startup. */
 const JOIN_TIMEOUT_MS = 10_000;

@@ -82,10 +82,14 @@ export class BackedSaves {
     throw tooManyConflicts();
   }
 
-  /** If the backing store has ended the session, deletes its copy and returns true. A save would revive it. */
+  /**
+   * If the session's row was deleted, deletes its copy and returns true. The caller must then skip its save, which
+   * would revive the session.
+   */
   async endIfRowIsGone(id: string): Promise<boolean> {
     if (!this.#copies.areReloaded) return false;
-    // Read the copy first: a copy that a later save creates has a row again.
+    // Read the copy before the row. In the other order, a concurrent save could create both between the reads, and its
+    // copy would be deleted.
     const [entry, hasRow] = [await this.#copies.entry(id), await this.#hasRow(id)];
     if (hasRow || (entry !== undefined && !(await this.#copies.hadRow(entry)))) return false;
     if (entry !== undefined) await this.#copies.discard(id, entry);

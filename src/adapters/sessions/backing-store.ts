@@ -121,7 +121,7 @@ export class Backing {
     return await withTimeout(environment, this.#timeoutMs, undefined, invoke).catch((error) => {
       if (timeout?.aborted)
         throw timedOut(`the backing store did not answer ${method}`, this.#timeoutMs);
-      // A database's message may name the row, whose ID is a login.
+      // The database's error may quote the session ID. That ID is a credential, so hide it from the log.
       const [id] = given;
       if (id) logAs(Object(error), loggedText(error).replaceAll(id, "[hidden]"));
       throw error;

@@ -25,7 +25,7 @@ export class LoadedSessions {
     Reflect.defineProperty(session, "destroy", { value, configurable: true, writable: true });
   }
 
-  /** Call it when the session's own request destroys it. That request may then save it as a new session. */
+  /** Forgets a session that its own request has destroyed. That request may then save the object as a new session. */
   delete(session: HostObject): void {
     this.#sessions.delete(session);
   }

@@ -1,5 +1,6 @@
-// A copy's cookie has a stamp, the time at which its row was known to exist. The stamp tells a session that the backing
-// store has ended from a session that has no row yet, as during a migration. The application never sees it.
+// The cluster's copy of a session has a stamp in its cookie: the time at which its row was last known to exist. If the
+// row is missing, a stamp means that the backing store has ended the session. No stamp means that the session has no
+// row yet, as during a migration. The application never sees the stamp.
 
 import type { HostObject } from "./host-types.js";
 

@@ -13,7 +13,9 @@ export const MAX_ATTEMPTS = 20;
 
 /** The prefix of the keys that are not sessions. */
 export const MARKER_PREFIX = "gossip/ended/";
-/** Holds the time before which stamps prove nothing, because an operator may have emptied the backing store since. */
+/**
+ * The key of a cut-off time. Earlier stamps are ignored, because an operator may have emptied the backing store since.
+ */
 const STAMPS_END_KEY = MARKER_PREFIX;
 /** Browsers keep a cookie for at most 400 days. */
 const STAMPS_END_TTL_MS = 400 * 86_400_000;
@@ -48,7 +50,7 @@ export class SessionCopies {
     return stamp !== undefined && stamp > Number((await this.#store.get(STAMPS_END_KEY)) ?? 0);
   }
 
-  /** A migration empties the backing store while the replicas read only from the cluster. */
+  /** Invalidates all existing stamps, because a migration empties the backing store while `readFrom` is "cluster". */
   async endStamps(): Promise<void> {
     await this.#store.ready();
     await this.#store.set(STAMPS_END_KEY, Date.now(), { ttlMs: STAMPS_END_TTL_MS });
@@ -72,7 +74,7 @@ export class SessionCopies {
     return this.extend(id, session, { version, stamp: this.#newStamp() });
   }
 
-  /** Writes a copy with the stamp that it had. */
+  /** Writes a copy and keeps its existing stamp, because its row has not been checked. */
   extend(
     id: string,
     session: HostObject,

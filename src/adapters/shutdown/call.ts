@@ -96,7 +96,7 @@ export class ShutdownCall implements ShutdownPart {
     for (const closer of this.#closers) this.#warnOfCut(closer.cutRequests());
   }
 
-  /** Warns of the awaited requests outside the servers, and of the hooks, that the exit is about to cut. */
+  /** Warns if the exit will interrupt running hooks, or running requests that do not belong to `servers`. */
   onLeft(): void {
     this.#warnOfCut(this.#countRunning());
     // `shutDown` does not exit the process, so an unfinished `onDrain` keeps running and needs no warning.

@@ -131,8 +131,9 @@ export class ServerCloser {
   }
 
   /**
-   * Returns how many requests it has cut, or undefined if the server does not show that. HTTP/2 requests count too, but
-   * only the exit cuts them, because a handler that responds on a destroyed stream would throw.
+   * Closes the connections of running requests. Returns the number of those requests, or undefined if it is unknown.
+   * HTTP/2 requests are counted but left open until the exit, because a handler that responds on a destroyed stream
+   * would throw.
    */
   cutRequests(): number | undefined {
     const requests = [...this.#sockets].filter((socket) => !isLongLived(socket));

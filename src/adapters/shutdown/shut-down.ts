@@ -18,7 +18,7 @@ export async function shutDown(
   options: Omit<ShutdownOptions, "signals"> = {},
 ): Promise<void> {
   const call = new ShutdownCall("shutDown", peer, options);
-  // Without a signal, the call may come from the end of a test, which no successor follows.
+  // Without a signal, wait for a successor only in a deployment. Otherwise the caller may be a test that is ending.
   const awaitsSuccessor = holders.signal
     ? !isCtrlC(holders.signal)
     : !!call.peer && isDeployed(call.peer);

@@ -196,7 +196,7 @@ test.each([true, false])(
   },
 );
 
-test("both waits for a stuck adapter share one timeoutMs", async () => {
+test("a stuck adapter delays a shutdown by one timeoutMs in total, although it is drained before and after the hand-over", async () => {
   const adapterDrain = (deadline) => pause(99_000, deadline);
   const steps = await stepSeconds({ adapterDrain, drain: endsAfter(0), timeoutMs: 4_000 });
   expect(steps).toMatchObject({ leave: 4 });

@@ -38,7 +38,10 @@ export class SignalListeners {
     return process.listeners(signal).filter((listener) => !own.includes(listener));
   }
 
-  /** Whether SIGINT is left to its other listeners. PM2, or a call that names both signals, makes it act like SIGTERM. */
+  /**
+   * Whether to leave SIGINT to the program's other listeners. False under PM2, or if a call lists both SIGINT and
+   * SIGTERM.
+   */
   get #mustYield(): boolean {
     const namesBoth = (named: Signals = []): boolean =>
       named.includes("SIGINT") && named.includes("SIGTERM");

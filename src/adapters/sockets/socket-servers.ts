@@ -64,7 +64,10 @@ export class SocketServers {
   #lastId = 0;
   #queuedBytes = 0;
   #hasGreeted = false;
-  /** Whether this peer has had several servers for one namespace, which then read its own messages. */
+  /**
+   * Whether this peer has ever had several servers for one namespace. If so, it also receives the messages that it has
+   * published itself.
+   */
   #hasSiblings = false;
   /**
    * Aborted when the peer's last server closes, which ends the subscription. Undefined while there is no server.

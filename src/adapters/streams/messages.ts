@@ -12,7 +12,8 @@ export const MAX_PIECE_BYTES = 262_144;
 /** A run is one start of a stream. Its random number keeps a reader from mixing two streams with the same id. */
 export type Position = readonly [run: number, offset: number];
 /**
- * How many bytes the response carries for one position, and the ending if they are the last. Null for an unknown run.
+ * The reply for one position: the number of bytes in the response, and the stream's ending if no bytes follow. Null if
+ * the run is unknown.
  */
 export type Reply = readonly [length: number, ending?: Ending] | null;
 export type RunState = "running" | "ending" | "unknown";

@@ -159,7 +159,7 @@ export class Producers {
   }
 }
 
-/** Calls back when any of the productions has news, or when the returned function is called. */
+/** Calls `callback` when any of the productions has new bytes or has ended, or when the returned function is called. */
 function onceNews(productions: readonly Production[], callback: () => void): () => void {
   const end = (): void => {
     for (const { onNews } of productions) onNews.delete(end);

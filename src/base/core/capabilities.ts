@@ -7,8 +7,8 @@ export const REQUIRED_CAPABILITIES = 0b111_1110_1100_1111_1111;
 /** The features that a member may lack. The next new feature takes the bit 2 ** 19. */
 export const CAPABILITIES = {
   /**
-   * In a small cluster, every member may open a registry link to this one. Every hello has this bit, and the metadata
-   * withholds it if the member accepts too few connections.
+   * This member accepts a direct registry link from every member of a small cluster. The bit is always set in a hello.
+   * The metadata omits it if the member's connection limits are too low.
    */
   directLinks: 2 ** 15,
 } as const;

@@ -1,6 +1,6 @@
-// The names by which users know stores.
+// Converts a store's internal name to the name that users see.
 
-/** The name alone marks a store as atomic, so members that only keep or inspect its copy know that too. */
+/** The name prefix of an atomic store. It lets a member recognise such a store without having opened it. */
 export const ATOMIC_PREFIX = "gossip/atomic/";
 
 export function shownStoreName(name: string): string {

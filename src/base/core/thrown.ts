@@ -63,7 +63,7 @@ const HANDLER_FAILED =
 /** The message of `JSON.parse`, which quotes its input. */
 const QUOTED_JSON = /Unexpected token .* is not valid JSON/s;
 
-/** Has `summary` logged in place of an error's message, which may quote an application's value. */
+/** Makes {@link loggedText} return `summary` for this error, whose own message may quote an application's value. */
 export function logAs(error: Error, summary: string): void {
   SUMMARIES.set(error, summary);
 }

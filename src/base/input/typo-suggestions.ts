@@ -9,7 +9,7 @@ interface Shape {
   readonly wrapped?: Shape;
 }
 
-/** The largest share of its letters in which a mistyped name may differ from the name that is suggested. */
+/** The largest edit distance, as a share of the longer name's length, at which a known name is suggested. */
 const MAX_DIFFERENCE = 0.5;
 
 /**

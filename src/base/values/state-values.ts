@@ -40,7 +40,10 @@ export class ValuesContext {
     this.logger = logger;
   }
 
-  /** The line has neither the key nor the schema's issues, because a key can be a login, and an issue quotes the value. */
+  /**
+   * Counts and logs an invalid value. The log omits the key, which may be a session ID, and the schema's issues, which
+   * quote the value.
+   */
   onInvalid(what: string): void {
     this.invalidReads += 1;
     const text = `a value in ${what} is kept, but does not match this peer's schema or codec: the read's error has the details`;

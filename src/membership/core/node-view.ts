@@ -156,7 +156,10 @@ export class NodeView {
     return this.#parts.table.entries();
   }
 
-  /** The highest generation at this address that has left, was forgotten or has been succeeded, or 0. */
+  /**
+   * The highest generation at this address that is known to have ended, or 0. A generation has ended if it has left,
+   * was forgotten, or was replaced by a later one.
+   */
   endedGenerationOf(address: string): number {
     const { generation = 1, status } = this.#parts.table.get(address)?.record ?? {};
     return status === "left" || status === "forgotten" ? generation : generation - 1;

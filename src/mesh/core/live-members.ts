@@ -1,4 +1,4 @@
-// A service's view of the member list, which changes only when the service asks for it.
+// A service's snapshot of the member list, which changes only when the service calls `update`.
 
 import type { LiveMember } from "../../membership/core/table/member-capabilities.js";
 import type { Membership } from "./member-lookup.js";

@@ -18,7 +18,10 @@ export interface Membership {
   generation(): number;
   /** A member's generation, or 0 if it is unknown. */
   generationOf(address: string): number;
-  /** The highest generation at this address that has left, was forgotten or has been succeeded, or 0. */
+  /**
+   * The highest generation at this address that is known to have ended, or 0. A generation has ended if it has left,
+   * was forgotten, or was replaced by a later one.
+   */
   endedGenerationOf(address: string): number;
   /**
    * The optional protocol features that a member supports, as a sum of `CAPABILITIES` flags. Returns 0 for an address

@@ -62,7 +62,7 @@ const CHECKS: Record<string, (facts: SetupFacts) => Iterable<Mistake>> = {
 export const NO_KEYS = "no-keys";
 export const NO_SEEDS = "no-seeds";
 
-// Only `gossip doctor` and `gossip check` run the next three checks. A peer never logs warnings for them.
+// Only `gossip doctor` and `gossip check` run the next two checks. A peer never logs warnings for them.
 export const ONE_MACHINE = "one-machine";
 export const NO_SUCCESSOR_WAIT = "no-successor-wait";
 

@@ -111,7 +111,7 @@ export class SetupChecks {
   }
 
   #failed(): FailedCheck[] {
-    // A shutdown removes holders, which is no mistake.
+    // Skip the checks during a shutdown, when a store is expected to lose holders.
     if (!this.#isEnabled || this.#peer.shutdown.aborted) return [];
     try {
       return failedChecks(this.#facts()).filter(({ check }) => !this.#isIgnored(check));

@@ -1,4 +1,4 @@
-// Refuses to start a peer whose set-up would leak its data, or serve apart from the other replicas.
+// Refuses to start a peer that would expose its data to the network, or would never join the other replicas.
 
 import { GossipError } from "../../base/core/errors.js";
 import { isOnLoopback, type ResolvedOptions } from "../options/options.js";
@@ -8,7 +8,8 @@ import { NO_KEYS, NO_SEEDS } from "./check-table.js";
 /** @throws GossipError INVALID_OPTION */
 export function refuseUnsafeStart(options: ResolvedOptions): void {
   const { address, keys, tls } = options;
-  // Options that are written in code have no settings. On loopback, they are a first program's or a test's.
+  // This default applies if the options did not come from `optionsFromEnv`. A peer on loopback is exempt, because it
+  // probably belongs to a test or a small example.
   const isDeployed = process.env["NODE_ENV"] === "production" && !isOnLoopback(address);
   const { isProduction = isDeployed, ignored } = checkSettingsOf(address);
   if (!isOnLoopback(address) && (keys ?? tls) === undefined && !ignored.includes(NO_KEYS)) {

@@ -25,7 +25,7 @@ export function refuseStrayCharacters(variables: Variables): void {
   for (const name of Object.keys(variables)) {
     const [, setting] = SETTING_NAME.exec(name.replace(INVISIBLE, "")) ?? [];
     const [stray] = /\W/u.exec(name) ?? [];
-    // A comment line of an env file may become a variable, and the right name may be given as well.
+    // Accept a comment line of an env file that has become a variable, and a stray name beside the correct name.
     if (setting === undefined || stray === undefined || /#.*$/.test(name)) continue;
     if (variables[`GOSSIP_${setting}`] !== undefined) continue;
     const message = `the name of a variable looks like GOSSIP_${setting}, but has ${characterText(stray)}`;

@@ -75,7 +75,10 @@ export class SnapshotKeeper {
   readonly #maxBytes: number;
   readonly #cluster: string;
   readonly #logger: Logger;
-  /** Whether an unusable directory refuses the start. In development mode, the user has not chosen the directory. */
+  /**
+   * Whether an unusable directory makes the start fail. False in development mode, where the user has not chosen the
+   * directory.
+   */
   readonly #isStrict: boolean;
   readonly #environment: SnapshotKeeperSetup["environment"];
   #take: (() => Snapshot) | undefined;

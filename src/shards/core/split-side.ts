@@ -134,7 +134,7 @@ export class SplitSide {
     return outweighs(own, [...others, ...this.#counted]);
   }
 
-  /** Whether the other live voters would go on if these were on the other side of a split. */
+  /** Whether the remaining live voters would be the larger side if a split cut off the voters at `addresses`. */
   prevailsWithout(addresses: readonly string[]): boolean {
     const { blocked } = this.#context;
     return this.prevails(
@@ -205,7 +205,7 @@ export class SplitSide {
     return now - this.#outnumberedAtMs < REUNION_MS && !this.#isReunited ? "unsure" : "larger";
   }
 
-  /** Whether the voter's process may still be running out of this member's sight. */
+  /** Whether the voter's process may still be running on the other side of a split. */
   #maySplit({ address, generation }: Voter): boolean {
     const { membership, knowsEntriesOf } = this.#context;
     if (address === membership.address || membership.endedGenerationOf(address) >= generation)

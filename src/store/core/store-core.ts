@@ -47,7 +47,9 @@ const STAMP_HEADROOM = 2 ** 50;
  */
 const MAX_UNREAD_FRAMES = 65_536;
 
-/** The user of an atomic store at one member. Its callbacks must not throw, and must not call the store at once. */
+/**
+ * The user of an atomic store at one member. Its callbacks must not throw, and must not call the store synchronously.
+ */
 export interface AtomicUser {
   readonly program: Program;
   /** Returns how many of the user's keys the records hold. One key may take many records. */

@@ -23,12 +23,15 @@ export class ChangingAgents {
     return agents;
   }
 
-  /** Connects to each agent in turn. */
+  /** Connects to one agent, which changes after each incident. */
   connect() {
     return connectTo(this.#agents[this.#count % 3].redisAddress);
   }
 
-  /** In turn, the primary crashes, leaves and crashes, and then all agents leave. Those that have ended start again. */
+  /**
+   * Causes the next incident of a cycle, and restarts the ended agents. The cycle is: the primary crashes, the primary
+   * leaves, the primary crashes, and all agents leave.
+   */
   async nextIncident() {
     const kind = this.#count++ % 4;
     const primary = await eventually(() => this.#agents.find(isPrimary) ?? Promise.reject());

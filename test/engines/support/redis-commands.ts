@@ -99,7 +99,8 @@ export class CommandMaker {
   step() {
     const { key, type } = this.#place();
     const one = () => this.#forKey(key, type);
-    // Here, a change of a stream's groups counts for WATCH, and in Redis it does not.
+    // Leave watched streams unchanged. A change of a stream's groups aborts the transaction at an agent, but not in
+    // Redis.
     const beforeExec = () => (type === "stream" ? [] : withoutWaits(one()));
     const dice = this.#random();
     if (dice < 0.01 && type in FILLS) return [FILLS[type](key, this.#items())];

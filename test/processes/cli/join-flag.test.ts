@@ -38,7 +38,7 @@ test("--join reaches the application in GOSSIP_LISTEN, although GOSSIP_CONFIG de
   expect(stdout).toContain(application.address);
 });
 
-test("--join offers the keys in GOSSIP_CONFIG at once to the agent in GOSSIP_LISTEN", async () => {
+test("--join uses the cluster secret of GOSSIP_CONFIG in its first handshake with the agent at GOSSIP_LISTEN", async () => {
   const [key, folder] = [randomBytes(32).toString("base64"), testFolder()];
   const agent = await startPeer({ keys: [key] });
   const [config, keysFile] = [join(folder, "gossip.json"), join(folder, "keys")];

@@ -59,7 +59,7 @@ test("the arguments, the streams and the exit code pass through, even without --
   expect(ended).toEqual({ code: 7, stdout: "in|--version|$HOME x|", stderr: "" });
 });
 
-test("the program gets every signal once, and a stop signal to the command's group too", async () => {
+test("the program gets each signal exactly once if it is sent to the command's whole process group", async () => {
   needsLinux("the command setsid of util-linux");
   const replica = await started(inDev(), ["setsid", ...run(...PROGRAM)]);
   for (const signal of ["SIGHUP", "SIGTERM", "SIGQUIT", "SIGINT"]) {
@@ -292,7 +292,7 @@ test("a replica whose terminal has closed does not start its program again", asy
   await hasEnded(pid);
 });
 
-test("a second signal ends a last holder's wait, and the program gets only one", async () => {
+test("a second signal ends a last holder's wait for a successor, and the program gets only one signal", async () => {
   needsPosix("signals");
   const replica = await started(await soleReplica());
   await replica.ask("INCR count");

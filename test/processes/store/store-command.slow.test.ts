@@ -169,7 +169,7 @@ test("`gossip store export` exits with code 3 when the agent stops answering dur
   expect((await command.ended).code).toBe(3);
 });
 
-test("`gossip store accept-old` opens the Redis keys from a copy that another holder has outlived", async () => {
+test("`gossip store accept-old` opens the Redis keys from the outdated copy of the holder that stopped first", async () => {
   const flags = ["--redis", "127.0.0.1:0", "--admin-stores", "--data-dir"];
   const start = async (dataDir: string, ...more: string[]) => {
     const agent = await startAgent([...flags, dataDir, ...more]);

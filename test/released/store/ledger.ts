@@ -16,7 +16,7 @@ interface Entry {
   readonly expiresAt?: number | undefined;
 }
 
-/** A model of the contents that they must have. */
+/** A model of what the store, the map and the sessions must contain after the acknowledged writes. */
 export class StoreLedger {
   rounds = 0;
   /** Every key ever written, with its expected entry, or undefined if the key must be absent. */

@@ -141,7 +141,7 @@ test.each([
   },
 );
 
-test("subscriptions that are not awaited take effect before a task that was sent after them is answered", async () => {
+test("an unconfirmed SUBSCRIBE receives a message that another client publishes in response to a later command", async () => {
   const { sim, run, connect, primary } = await startAgents(3);
   const [member] = otherThan(sim, primary());
   const [listener, producer, worker] = [connect(member), connect(member), connect(primary())];
@@ -217,7 +217,7 @@ test("deleted, expired and flushed keys leave no record behind", async () => {
   expect(bytes()).toBeLessThan(1_000);
 });
 
-test("a journal that is cut at any byte has whole transactions", async () => {
+test("a journal that is truncated at any byte restores only whole transactions", async () => {
   const { sim, run, connect, restart } = await startAgents(1, { peerOptions: { dataDir: "disk" } });
   const member = sim.peer(0);
   const journalOf = (disk) => [...disk.files].findLast(([name]) => name.endsWith(".journal"))[1];

@@ -90,7 +90,7 @@ test("if a new session under a logged-out ID cannot be read back, its save fails
 });
 
 test.each(["no backing", "both"])(
-  "a running request undoes no logout, in its own process or in another (readFrom: %s)",
+  "a running request's save does not undo a logout at the same or another member (readFrom: %s)",
   async (readFrom) => {
     for (const index of [0, 1]) {
       const { adapters, here, run, load, userAt } = await withLogin([readFrom, readFrom]);

@@ -97,7 +97,7 @@ test.each([
   ["has keys", 3, KEYS],
   ["is empty", 0, []],
 ])(
-  "if three holders of a store with one shard shut down, and it %s, %i of them wait",
+  "if all three holders of a one-shard store that %s shut down, %i of them wait for a successor",
   async (_, expected, keys) => {
     const { sim, olds, next, start } = await holders(3, { shardCount: 1, keys });
     let waitingCount = olds.length;

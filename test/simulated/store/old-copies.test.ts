@@ -102,14 +102,14 @@ test("an old copy's keys can still be accepted if a member without data has star
   expect(await each(0, "get")).toContain(1);
 });
 
-test("after two crashes beside a running holder, the return of either member opens all shards", async () => {
+test("after two of three holders crash, the return of one of them opens all shards", async () => {
   const { start, end, each } = await world();
   await end("crash", [1, 2]);
   await start([1]);
   expect(await each(0, "get")).toEqual([1]);
 });
 
-test("the member that stopped last returns its keys, even if it no longer holds the store", async () => {
+test("the member that stopped last hands over the keys in its journal, even if it restarts with hold: false", async () => {
   const { start, end, each } = await world();
   await end("leave", [0, 1]);
   await each(2, "set", 2);

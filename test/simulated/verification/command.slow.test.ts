@@ -98,7 +98,7 @@ describe("gossip simulate with a single random run", () => {
 });
 
 describe("gossip simulate: many random runs", { tags: "release" }, () => {
-  test("sum up how often each kind of fault fired: gossip simulate --runs outputs these totals as text and JSON", async () => {
+  test("--runs prints how often each kind of fault fired, as text and as JSON", async () => {
     const runs = ["--seed", "3", "--runs", "2"];
     const { code, stdout, stderr } = await simulate(...runs, "--json");
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });

@@ -20,14 +20,14 @@ test("SSCAN returns a small set of strings in steps, and a small set of integers
   expect((await step("integers", 0)).members).toHaveLength(65);
 });
 
-test("an approximate trim of a stream stops at the start of a node, also after an exact one", async () => {
+test("an approximate XTRIM removes only whole nodes, even after an exact XTRIM has split a node", async () => {
   const { client } = await startRedisServers(1);
   await client.pipeline(range(1_000).map((index) => `XADD s * item ${index}`));
   const trims = ["XTRIM s MAXLEN 555", "XTRIM s MAXLEN ~ 444", "XTRIM s MAXLEN ~ 400"];
   expect(await client.pipeline(trims)).toEqual([":445", ":55", ":100"]);
 });
 
-test("a large sorted set that is stored and trimmed at once keeps its scores and ranks", async () => {
+test("a large sorted set keeps its scores and ranks after ZUNIONSTORE and a range removal in one pipeline", async () => {
   const { client } = await startRedisServers(1);
   await client.call("ZADD", "a", ...range(2_000).flatMap((score) => [score, `m${score}`]));
   const changes = ["ZUNIONSTORE b 1 a", "ZREMRANGEBYSCORE b 10 1009"];

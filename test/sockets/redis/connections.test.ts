@@ -173,7 +173,7 @@ test("CLIENT LIST, CLIENT KILL and INFO cover all agents", async () => {
   await worker.closed;
 });
 
-test("CONFIG SET turns on notifications for the whole cluster, and a subscription before that is logged", async () => {
+test("CONFIG SET turns on keyspace notifications at all agents, and subscribing while they are off logs a warning", async () => {
   const { client, connect, logger } = await startRedisServers(2);
   const listener = await connect(1);
   await listener.pipeline(["SUBSCRIBE __keyspace@0__:a", "PING"]);
@@ -184,7 +184,7 @@ test("CONFIG SET turns on notifications for the whole cluster, and a subscriptio
   expect((await listener.next()).at(-1)).toBe("$set");
 });
 
-test("a program that uses the library shares the channels, and each side counts the other", async () => {
+test("Redis clients and gossip/pubsub clients get each other's messages, and PUBLISH counts both kinds of subscriber", async () => {
   const { client, connect, peers } = await startRedisServers(2);
   const library = pubSubClient(await startPeer({ seeds: [peers[0].address] }));
   const received = [];
@@ -203,7 +203,7 @@ test("a program that uses the library shares the channels, and each side counts 
   await eventually(() => expect(received.toSorted()).toEqual(["a", "b"]));
 });
 
-test("a connection that ends while its blocked command is retried gets its item, and the agent goes on", async () => {
+test("a connection that is drained during the retry of its BLPOP gets the item and closes, without hanging the agent", async () => {
   const { client, connect } = await startRedisServers(2);
   onTestFinished(() => void vi.restoreAllMocks());
   const [worker, progress] = [await connect(), vi.spyOn(Connection.prototype, "onProgress")];

@@ -14,7 +14,7 @@ const BUSY = `
   end
   return {first, count, redis.call('GET', 'absent') == nil and 'nil', redis.call('DECRBY', KEYS[1], count - 1)}`;
 
-test("a long script pauses for the agent's members, and other clients see none of its steps", async () => {
+test("a long script yields to the event loop, and other clients see none of its intermediate writes", async () => {
   const { client, connect, peers } = await startRedisServers(2);
   const other = await connect(1);
   const seen = new Set();

@@ -97,7 +97,7 @@ test.each([
   ["evict", ":0"],
   ["evict-expiring", ":1"],
 ])(
-  "with whenFull %s, the least recently used keys go, and a key without a lifetime exists %s",
+  "with whenFull %s, the least recently used keys are evicted, and EXISTS answers %s for a key without a lifetime",
   async (whenFull, exists) => {
     const { client } = await startRedisServers(2, { store: { maxBytes: 200_000, whenFull } });
     await client.pipeline([

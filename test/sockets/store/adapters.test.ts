@@ -193,7 +193,7 @@ test("the session store's load() returns a session with the expiry of its last t
   expect(await store.ids()).toEqual(["id"]);
 });
 
-test("a session may have a timestamp as its maxAge, and values that JSON changes, as with Redis", async () => {
+test("as with Redis, a session is saved even if its expiry is decades away, or it holds an Error that JSON empties", async () => {
   const sessions = sessionStore(await startPeer());
   const cookie = { expires: new Date(2 * Date.now()) };
   await sessions.set("ada", { cookie, flash: [new Error("failed")] });

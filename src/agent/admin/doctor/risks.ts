@@ -82,7 +82,10 @@ function oneMachine({ name }: StoreSummary, holders: readonly ReportingMember[])
   return [{ ...noteOf(first, ONE_MACHINE, problem, remedy), harmless }];
 }
 
-/** Skipping the wait states that all replicas stop before the new ones start, so the stores must survive that. */
+/**
+ * A holder with `successorWaitMs: 0` expects deploys that stop all replicas first. Reports a store that such a stop
+ * would lose.
+ */
 function skippedWait(holder: ReportingMember, held: readonly Survival[]): Note[] {
   const lost = held.find(({ stopOfReplicas }) => !stopOfReplicas);
   if (!holder.setup.skipsSuccessorWait || lost === undefined) return [];

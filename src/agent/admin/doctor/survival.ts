@@ -44,7 +44,10 @@ export function survivalOf(store: StoreSummary, members: Members): Survival {
   };
 }
 
-/** The replicas that outlast the running deploy decide, because that deploy may be removing the backing store. */
+/**
+ * Whether the store has a backing store. Replicas that are stopping are ignored, because the running deploy may be
+ * removing the backing store.
+ */
 function isBacked(name: string, members: Members): boolean {
   const all = [...members.values()];
   const staying = all.filter((member) => !isStopping(member) && !isAgent(member));

@@ -14,7 +14,10 @@ import type { AdminRequest } from "../http/http-messages.js";
 /** The rate limit for log lines about admin calls that were refused for lack of credentials. */
 const MAX_LINES_PER_SECOND = 10;
 
-/** The methods that show only the cluster and its statistics. Any other method is guarded, so a new one is too. */
+/**
+ * The methods that need no credentials, because they show only members and statistics. New methods are guarded by
+ * default.
+ */
 const OPEN_METHODS: ReadonlySet<string> = new Set<keyof typeof AdminService.method>([
   "diagnose",
   "explain",
@@ -59,7 +62,8 @@ export class AccessGuard {
   refusal(method: DescMethod, request: AdminRequest): ConnectError | undefined {
     if (method.parent !== AdminService || OPEN_METHODS.has(method.localName)) return undefined;
     if (this.#tokenHash === undefined && !this.#takesCertificates) {
-      // Beyond loopback such a service is read-only, and its methods themselves refuse actions.
+      // Without a token or TLS, a service beyond loopback is read-only. Let actions pass, because their methods refuse
+      // them.
       if (this.#isOnLoopback || isAction(method)) return undefined;
       return new ConnectError(NO_CREDENTIALS, Code.PermissionDenied);
     }

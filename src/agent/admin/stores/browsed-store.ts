@@ -1,4 +1,5 @@
-// What the admin service needs of a store. The Redis keys offer it too, although their store has other records.
+// The interface through which the admin service reads and writes a store. `RedisKeys` implements it too, and presents
+// whole Redis keys in place of the underlying records.
 
 import { isUint8Array } from "node:util/types";
 import type { Store, StoreEntry } from "gossip";

@@ -24,7 +24,7 @@ import { compareTexts, FirstItems } from "./first-items.js";
 import { MAX_PAGE_KEYS, measureUsage } from "./store-contents.js";
 import type { Usage } from "./usage-tally.js";
 
-/** A page takes no further key once its names have this size. */
+/** A page ends once the names of its keys total this many bytes. */
 const PAGE_BYTES = 1_048_576;
 /** Matches the start of a pattern, up to its first wildcard. */
 const LITERAL_START = /^(?:[^*?[\\]|\\.)*/s;
@@ -130,7 +130,7 @@ function resultOf(usage: Usage) {
   };
 }
 
-/** Returns one text for a place: a character for the database, and then the key. */
+/** Encodes a database and a key as one string, whose first character is the database's number. */
 function joined({ database, key }: Place): string {
   return String.fromCharCode(database) + key;
 }

@@ -50,7 +50,7 @@ export async function holdRedisKeys(
 ): Promise<void> {
   const { AgentServices, REDIS_STORE } = await import("gossip/internal/redis.js");
   const options = { store: stores[REDIS_STORE], notifications, enginePath: LUA_ENGINE };
-  // It fails only when the peer stops.
+  // Ignore the rejection, which happens only when the peer stops.
   void kept(new AgentServices(peer, options, () => {}).ready({ signal: peer.runtime.shutdown }));
 }
 

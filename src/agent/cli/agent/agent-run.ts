@@ -21,10 +21,13 @@ import { openLog } from "./log.js";
 import type { GivenSettings } from "./settings-precedence.js";
 import { type Ending, endAs, firstStopSignal } from "./stop-signals.js";
 
-/** The notice of an agent that no other member's Redis clients depend on. */
+/** The `noticeMs` of an agent that has no Redis port, or is the only member. */
 const SHORT_NOTICE_MS = 100;
 const NEVER = new Promise<never>(() => {});
-/** A replica starts its program only once it has the keys, and nothing tells when that program begins to serve. */
+/**
+ * How long a last holder allows for its successor's program to start. A replica starts its program only once it has the
+ * keys, and cannot detect when that program begins to serve.
+ */
 const PROGRAM_START_MS = 15_000;
 
 /** The program that an agent runs. */
@@ -59,7 +62,7 @@ class Agent {
   readonly #setup: AgentSetup;
   readonly #logger: PinoLogger;
   readonly #stopSignal = firstStopSignal((signal) => this.#onLaterSignal(signal));
-  /** A program gets SIGHUP itself. */
+  /** Reloads the settings on SIGHUP. Undefined under `gossip run`, which passes SIGHUP to the program. */
   readonly #hangups: Hangups | undefined;
   #shutdown: Shutdown | undefined;
   #isDraining = false;
@@ -128,7 +131,10 @@ class Agent {
     return this.#endingAfter(signal ?? "SIGTERM");
   }
 
-  /** Without a signal no successor comes, because a platform starts a replacement only after this process has ended. */
+  /**
+   * Runs the shutdown. Without a signal it waits for no successor, because the platform then starts a replacement only
+   * after this process has ended.
+   */
   async #shutDown(parts: AgentParts, signal: NodeJS.Signals | undefined): Promise<void> {
     const { peer, redis, outOfTime } = parts;
     const { program } = this.#setup;
@@ -152,7 +158,10 @@ class Agent {
     clearTimeout(timer);
   }
 
-  /** Ends any wait for a successor. If there is none, the signal goes to the program, or else ends this process. */
+  /**
+   * Handles a repeated stop signal. It ends a last holder's wait for a successor. Without such a wait, it ends this
+   * process if no program runs, and is passed to a program that is already being stopped.
+   */
   #onLaterSignal(signal: NodeJS.Signals): void {
     const { program } = this.#setup;
     if (this.#shutdown?.skipSuccessorWait()) return;

@@ -87,7 +87,10 @@ export function flagTextsOf(command: Command): FlagTexts {
   return texts;
 }
 
-/** A name that differs from a setting's in more of its letters may be the application's own. */
+/**
+ * The largest edit distance, as a share of the name's length, that counts as a typo. A more distant name may be one of
+ * the application's own variables.
+ */
 const MAX_TYPO_SHARE = 0.3;
 
 /** Refuses an unknown environment variable whose name resembles that of a setting, unless that variable is set too. */

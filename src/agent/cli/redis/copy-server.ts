@@ -59,7 +59,10 @@ async function connect(client: Redis, role: string): Promise<void> {
   });
 }
 
-/** A copy onto itself would delete each collection before it is read. Two agents of one cluster are one server too. */
+/**
+ * Throws if the source and the target share their keys, as two agents of one cluster do. The copy would then delete
+ * each collection before reading it.
+ */
 async function refuseOneServer({ from, to }: Route): Promise<void> {
   const probe = `gossip-copy-${crypto.randomUUID()}`;
   await to.set(probe, "", "EX", 60);

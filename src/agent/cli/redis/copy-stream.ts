@@ -8,7 +8,7 @@ type Word = Buffer | string;
 type Fields = ReadonlyMap<string, Word | null>;
 
 export async function copyStream(from: Redis, to: Redis, key: Buffer): Promise<void> {
-  // This creates a stream that may stay empty.
+  // Create the stream through a temporary group, because the source stream may have no entries to add.
   await to.call("XGROUP", "CREATE", key, "copy", "0", "MKSTREAM");
   await to.call("XGROUP", "DESTROY", key, "copy");
   const read = (start: string): Promise<unknown> =>

@@ -30,7 +30,10 @@ const LEFTOVERS_MS = 5_000;
 const IS_WINDOWS = process.platform === "win32";
 
 export class ChildProgram {
-  /** Resolves once no process of the program runs. A program that cannot start ends with a shell's code for that. */
+  /**
+   * Resolves once no process of the program runs. If the program cannot start, the exit code is 126 or 127, as in a
+   * shell.
+   */
   readonly ended: Promise<Ending>;
   /** Undefined if the program could not start, and on Windows. */
   group: ProcessGroup | undefined;

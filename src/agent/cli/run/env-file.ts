@@ -22,7 +22,10 @@ export async function refuseUnreadSettings(command: readonly string[]): Promise<
   }
 }
 
-/** For a command that would keep no keys. dotenv, Next.js and Bun read the file `.env` without any flag. */
+/**
+ * Refuses seeds or a data directory that are set only in `.env`. dotenv, Next.js and Bun read that file without any
+ * flag, but the agent does not, and would lose its keys at the exit.
+ */
 export async function refuseUnreadDefaultFile(): Promise<void> {
   await refuseUnread(".env", /^GOSSIP_(SEEDS|DATA_DIR)$/);
 }

@@ -29,8 +29,8 @@ export class ProcessGroup {
   }
 
   /**
-   * The processes that still run, without those that another of them has started. A server stops its workers itself,
-   * so only these are sent a stop signal.
+   * Returns the running processes whose parent is not in the group. Only these are sent a stop signal, because a server
+   * stops its own workers.
    */
   roots(): number[] {
     if (!send(-this.#leader, 0)) return [];
@@ -41,8 +41,9 @@ export class ProcessGroup {
   }
 
   /**
-   * The processes to which a stop signal for `pid` goes. A shell passes no signal on, so its children get it too. A
-   * package manager may pass it on, so only its children get it, and it ends when they do.
+   * Returns the processes that must get a stop signal meant for `pid`. A shell forwards no signal, so both the shell
+   * and its children are signalled. A package manager may forward the signal, so only its children are signalled. The
+   * package manager exits when they do.
    */
   stopTargets(pid: number): number[] {
     const launcher = launcherAt(pid);
@@ -53,8 +54,8 @@ export class ProcessGroup {
   }
 
   /**
-   * Starts a shell that kills the group if this process is killed. Returns a function that ends the shell. An image
-   * without a shell needs none, because a container's processes end together.
+   * Starts a watchdog shell that kills the group if this process is killed. Returns a function that ends the watchdog.
+   * A missing `/bin/sh` is ignored: that happens in container images, whose processes end together anyway.
    */
   killWithThisProcess(): () => void {
     const script = `read line || kill -s KILL -- -${this.#leader}`;

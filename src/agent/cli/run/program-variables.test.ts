@@ -12,7 +12,7 @@ test("the URL carries the password, and names loopback for a port on all address
   expect(redisVariables("[::1]:6379", undefined).REDIS_URL).toBe("redis://[::1]:6379");
 });
 
-test("a peer in the program gets ports and a folder of its own, and joins through the wrapper", () => {
+test("a peer that the program starts gets its own ports and data directory, and has the agent of gossip run as a seed", () => {
   const addresses = { listen: "0.0.0.0:7946", advertise: "10.0.0.5:7946", seeds: ["peers:7946"] };
   expect(peerVariables({ ...addresses, dataDir: "data" }, "10.0.0.5:7946")).toStrictEqual({
     GOSSIP_LISTEN: "0.0.0.0:0",

@@ -83,7 +83,8 @@ export class Replica implements Program {
     // A run without deployment settings is expected to lose its keys on exit, so suppress the warning about that.
     if (this.#setup.isTrial && logger.level === "warn")
       peer.runtime.beforeEnd.add(() => Object.assign(logger, { level: "error" }));
-    // If all replicas ended together, as when their database restarts, they would take the keys along.
+    // Keys without a disk would be lost if all replicas exited together, as when their database restarts. So restart a
+    // failed program instead.
     const restarts = peer.runtime.hasSeeds && !settings.dataDir && !settings.oneOff;
     for (let failureCount = 0; !signal.aborted; failureCount += 1) {
       if (this.ending !== undefined && this.#hasTerminalClosed) return;
@@ -116,7 +117,7 @@ export class Replica implements Program {
     // A terminal tells every process of a job that its size has changed.
     if (signal === "SIGWINCH" && process.stdout.isTTY) this.#child?.group?.signal(signal);
     else if (this.#child !== undefined) this.#child.pass(signal);
-    // No program is there to end the command.
+    // The terminal has closed while no program runs, so no program's exit will end this command. Stop it here.
     else if (signal === "SIGHUP" && this.#hasTerminalClosed) process.kill(process.pid, "SIGTERM");
   }
 

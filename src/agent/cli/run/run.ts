@@ -81,7 +81,7 @@ async function run(words: readonly string[], flags: RunFlags, self: Command): Pr
   const isTrial = !isProduction && !DEPLOYMENT_KEYS.some((key) => given.origins.has(key));
   const { listen, seeds, dataDir } = given.settings;
   if (seeds.length === 0 && !dataDir) await refuseUnreadDefaultFile();
-  // The program need not be Node's, so listening beyond loopback counts as production too.
+  // A program in another language may not set NODE_ENV, so listening beyond loopback counts as production too.
   const checks = {
     isEnabled: true,
     isQuiet: isTrial,

@@ -189,7 +189,10 @@ export class Detector implements Module {
     };
   }
 
-  /** Whether this peer suspects a member and hears from none, so that the others may declare it failed. */
+  /**
+   * Whether this peer suspects a member and receives no frames at all. The other members may then declare this peer
+   * failed.
+   */
   get isUnanswered(): boolean {
     return this.#suspicions.size > 0 && this.#isolation.isDeaf;
   }

@@ -86,8 +86,8 @@ export class Isolation {
   }
 
   /**
-   * Whether no frame has arrived for a few ping periods. Always false with one other member, which hears nobody either,
-   * and so declares no failure sooner than this peer.
+   * Whether no frame has arrived for a few ping periods. Always false in a cluster of two: the other member is just as
+   * isolated, and declares no failure sooner than this peer.
    */
   get isDeaf(): boolean {
     return this.#silentPeriods >= DEAF_PERIODS && this.#context.table.witnessCount > 1;

@@ -137,7 +137,8 @@ export class Prober implements Module {
     // live, because its list would otherwise show them as failed. Clear those marks.
     if (isExchange && answer.comparison.type === "same" && table.isWitness(address)) {
       if (isTimely) this.matchCount += 1;
-      // A one-off peer keeps the marks, because the matching list may come from a replica that is also cut off.
+      // A one-off peer keeps members marked as unreachable, because the matching list may come from a replica that is
+      // also cut off.
       if (table.isWitness(table.own.address)) table.setAllReachable();
       newcomers.onAgreed(now);
     }

@@ -11,7 +11,8 @@ import { type StoreRecord, sizeOf, TOMBSTONE_MS } from "../model/store-record.js
 
 /**
  * Runs one batch, and returns its answer. `from` is the caller's address. It must not throw. A long batch yields, so
- * that the holder can answer its members. No other batch runs on the view meanwhile, and this one may never go on.
+ * that the holder can answer other members. No other batch runs on the view meanwhile, but a paused batch may be
+ * abandoned and never resumed.
  */
 export type RunBatch = (request: string, from: string) => Generator<void, string>;
 
@@ -25,7 +26,7 @@ export interface AtomicParts {
     pendingKeys(): Iterable<string>;
   };
   readonly rules: { readonly maxBytes: number; readonly whenFull: string };
-  /** The setting that all holders allow. */
+  /** The `whenFull` that the holders agree on, which is the one that evicts least. */
   whenFull(): string;
   /** Whether the holder or a backup is too short of memory to take more. */
   isShort(): boolean;
@@ -51,7 +52,10 @@ export class AtomicView {
   #buffer = new Map<string, StoreRecord>();
   #used: string[] = [];
   #afterCommit: (() => void)[] = [];
-  /** By how many bytes the running batch grows the store, and by how many those do that await the backup. */
+  /**
+   * The bytes that the running batch adds to the store. `#pendingGrowth` is the same for the batches that await the
+   * backup.
+   */
   #growth = 0;
   #pendingGrowth = 0;
 
@@ -157,8 +161,8 @@ export class AtomicView {
 
   /**
    * Visits about `count` records from a cursor on, each with the first `startBytes` of its value. Returns the next
-   * cursor, or 0 at the end. A record that exists from cursor 0 to the end is visited at least once. Another holder
-   * begins anew, because its order differs.
+   * cursor, or 0 at the end. A record that exists from cursor 0 to the end is visited at least once. A cursor from
+   * another holder restarts the scan, because each holder orders its records differently.
    */
   scan(
     cursor: number,
@@ -180,7 +184,7 @@ export class AtomicView {
     });
   }
 
-  /** Returns the cursor at a share of the scan's order, from 0 to below 1. */
+  /** Returns a cursor that starts a scan at the fraction `share` of the table, from 0 to below 1. */
   cursorAt(share: number): number {
     return this.#parts.copy.records.cursorAt(share);
   }
@@ -212,7 +216,10 @@ export class AtomicView {
     this.#now = now;
   }
 
-  /** Gives the running batch's records new stamps, because a backup may have been told of theirs during a pause. */
+  /**
+   * Gives the running batch's records new stamps. While the batch was paused, a backup may have been told that it has
+   * all writes up to a later stamp.
+   */
   renewStamps(): void {
     for (const [key, record] of this.#buffer)
       this.#buffer.set(key, { ...record, stamp: this.newStamp() });

@@ -29,7 +29,10 @@ export class Batches {
     return this.#valid?.paused?.call === call;
   }
 
-  /** Returns undefined if the batch has paused. It goes on when it is passed again, unless another call came first. */
+  /**
+   * Runs a batch. Returns undefined if the batch has paused: passing the same call again resumes it. If another call is
+   * executed first, the paused batch starts from the beginning.
+   */
   execute(call: Call, from: string, now: number): Effect | undefined {
     const { id, operation } = call;
     if (this.#program === undefined) return unchanged(answerOf(id, "absent"));

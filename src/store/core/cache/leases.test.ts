@@ -130,7 +130,7 @@ test("a holder's read lease is not shortened when the grant of an earlier reques
   expect(useOwn(349)).toBe(true);
 });
 
-test("a shard holder's read lease needs the grants of a larger side", () => {
+test("a holder's read lease is valid only once enough holders have granted it to form the larger side", () => {
   const { leases, context, channels, useOwn, asked } = member(["self", "a", "b", "c", "d"]);
   context.side.prevails = (addresses) => addresses.length > 2;
   leases.keepers = () => ["c", "d"];
@@ -143,7 +143,7 @@ test("a shard holder's read lease needs the grants of a larger side", () => {
   expect(["a", "a", "b"].map(isValidAfter)).toEqual([false, false, true]);
 });
 
-test("among many holders, a holder's read lease comes from the keepers of its shards' copies, and needs all of them", () => {
+test("in a large cluster, a holder requests its read lease from the members with copies of its shards, and needs all their grants", () => {
   const { leases, context, channels, useOwn, asked } = member([..."abcdefghijk"]);
   context.side.prevails = (addresses) => addresses.length > 6;
   leases.keepers = () => ["j", "k"];
@@ -156,7 +156,7 @@ test("among many holders, a holder's read lease comes from the keepers of its sh
   expect(["j", "k"].map(isValidAfter)).toEqual([false, true]);
 });
 
-test("a holder does not request a lease from itself, or from members that are blocked, unlinked or too old to grant one", () => {
+test("a holder does not request a lease from itself, or from members that are blocked or unlinked", () => {
   const { useOwn, context, channels, asked } = member(["self", "blocked", "unlinked", "a", "b"]);
   context.mesh.blocked.add("blocked");
   channels.delete("unlinked");

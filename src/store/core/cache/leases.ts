@@ -99,7 +99,10 @@ export class Leases {
     return leftMs > 0;
   }
 
-  /** The keepers of copies that have not answered a request for a lease which this holder lacks. */
+  /**
+   * If this holder needs a read lease and has none, returns the members with copies of its shards that have not
+   * answered its request.
+   */
   awaited(now: number): string[] {
     if (now < this.#ownSinceMs + LEASE_MS || !this.#needsOwn) return [];
     return this.keepers().filter((address) => {
@@ -161,8 +164,9 @@ export class Leases {
   }
 
   /**
-   * Whether a reader's request makes a lease unnecessary. Another holder takes part in confirming every claim on its
-   * side of a split, so it would know if this holder had been replaced, unless a larger side has done that.
+   * Whether the reader's request proves that this holder has not been replaced, so that no lease is needed. That holds
+   * if the reader is another holder, and the two would form the larger side of a split. Any replacement would then have
+   * needed the reader's confirmation.
    */
   #vouches({ isOwn, address }: Channel): boolean {
     const { directory, side, mesh } = this.#context;
@@ -216,7 +220,8 @@ export class Leases {
     const { directory, mesh, channelTo } = this.#context;
     const { candidates } = directory;
     this.#mayAskForOwnAtMs = now + ASK_AGAIN_MS.answered;
-    // Ask all of a few holders, so that a paused holder delays no read. Among many holders, ask the keepers.
+    // In a small cluster, ask every holder, so that one paused holder delays no read. In a large cluster, ask only the
+    // members that keep copies of this holder's shards.
     const keepers = candidates.size > FEW_HOLDERS ? this.keepers() : [];
     let left = keepers.length || FEW_HOLDERS;
     for (const address of keepers.length > 0 ? keepers : candidates.keys()) {

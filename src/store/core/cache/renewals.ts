@@ -56,7 +56,8 @@ export class Renewals {
     // If this member has stalled, or has been excluded as blocked, a new holder may have taken over a shard without
     // this member's confirmation.
     const isInformed = !isStalled(now) && !directory.excluded.has(mesh.membership.address);
-    // A request for the sender's own shards must not make this holder ask in turn, or idle holders would never stop.
+    // If the sender only needs a lease for its own shards, request no lease in turn. Otherwise idle holders would keep
+    // triggering each other's requests.
     const mayRenew =
       isInformed && (isForOwn ? leases.isValidFor(channel, now) : leases.mayRenew(channel, now));
     const allowsCache = mayRenew && readers.renew(channel, now);

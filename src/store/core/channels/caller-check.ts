@@ -32,7 +32,10 @@ export class CallerCheck {
   #heardAtTick = 0;
   #lateAtMs = Number.NEGATIVE_INFINITY;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
-  /** Only an acknowledgement resets this. Any other frame may be stale, and a withdrawal may still follow it. */
+  /**
+   * Whether the caller has been unreachable. Only an acknowledgement resets this, because any other frame may be stale,
+   * and a withdrawal may still follow it.
+   */
   #isOutOfReach = false;
   #isAsking = false;
   #isLateSinceAsking = false;

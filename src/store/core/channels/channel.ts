@@ -225,8 +225,9 @@ export class Channel {
   }
 
   /**
-   * Adds the records and receipts of a batch, which the backup stores all or nothing, and returns the last frame. An
-   * unfinished frame has nothing else, because its acknowledgement does not mean that the backup has stored it.
+   * Adds the records and receipts of a batch, which the backup stores all or nothing, and returns the last frame. A
+   * batch that spans frames starts a new frame. The backup acknowledges a frame with `continues` before it stores the
+   * contents, so that frame must carry no other write.
    */
   addAtomically(records: readonly StoreRecord[], receipts: readonly Receipt[]): Batch {
     let bytes = this.#open.writes?.bytes ?? 0;

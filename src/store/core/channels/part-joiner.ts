@@ -58,7 +58,7 @@ export class PartJoiner {
     this.#call.add(id, operation.value);
     if (operation.name === "part") return [];
     const pieces = this.#call.take(id);
-    // A caller drops the unsent frames of a call that has timed out.
+    // Drop a call with missing parts. Parts go missing if the call timed out while some of its frames were unsent.
     if (pieces.length - 1 !== operation.ifVersion) return [];
     return [{ ...call, operation: { ...operation, value: pieces.join("") } }];
   }

@@ -166,8 +166,9 @@ export class Copy {
   }
 
   /**
-   * Whether a committed delete leaves a tombstone. In an atomic store, the version vector shows a delete to every copy
-   * of the same history. Only the copy that was lost when the store opened empty needs tombstones.
+   * Whether a committed delete leaves a tombstone. An atomic store normally needs none, because its version vector
+   * reveals a delete to every copy with the same history. It needs them only after it has opened empty, in case the
+   * lost copy returns.
    */
   needsTombstone({ stamp }: StoreRecord): boolean {
     const { wasLost, since } = this.versions;

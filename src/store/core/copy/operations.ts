@@ -197,7 +197,7 @@ function put(
   const bytes = sizeOf({ key, value });
   if (!view.hasRoom(bytes, bytes - (old ? sizeOf(old) : 0), now))
     return unchanged(answerOf(id, "full"));
-  // A loaded value comes from its source, so it is right even if another copy has an older one.
+  // A `fill` writes a value from the application's source, so it does not depend on the key's old value.
   const reliesOnOld = name === "increment" || (ifVersion !== undefined && name !== "fill");
   const record: StoreRecord = {
     kind: "value",

@@ -32,8 +32,8 @@ function isAheadOf(a: Summary, b: Summary): boolean {
 }
 
 /**
- * Whether `a` has the history that served last. Usually the other copy's extra writes were rolled back, and only `a`
- * has a later term, so no clock decides.
+ * Of two diverged copies, whether `a` served more recently than `b`. Usually the extra writes of one copy were rolled
+ * back, and only the other copy has a later term. Timestamps decide only if the terms do not.
  */
 function hasGoneOn(a: Summary, b: Summary): boolean {
   if (a.isOld !== b.isOld) return b.isOld;

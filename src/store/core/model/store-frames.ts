@@ -168,7 +168,7 @@ export interface CallsFrame {
   readonly kind: "calls";
   readonly from: Caller;
   readonly calls: Call[];
-  /** At most one for each shard. */
+  /** The receipts that the caller no longer needs, in at most one release for each shard. */
   readonly releases: readonly Release[];
 }
 

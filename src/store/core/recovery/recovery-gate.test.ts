@@ -321,7 +321,7 @@ describe("journal announcements", () => {
     ]);
   });
 
-  test("a member tells newcomers to wait for a member that has left, but only with a shard's last copy", () => {
+  test("a member announces that it awaits a departed member's journal only if some shard has no copy left", () => {
     const member = new Member([2, 3]).begin(1);
     member.lose(2, "left");
     expect(member.announced.at(-1)).toEqual(fields(1));

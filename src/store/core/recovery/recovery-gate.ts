@@ -40,7 +40,7 @@ interface Announcement {
   readonly standsFor: readonly number[];
   /** Whether the member's journal works and its appends are fast. */
   readonly isQuick: boolean;
-  /** Of the journals that other members wait for, those whose members the announcing member has seen fail. */
+  /** The ids of the awaited journals whose members the announcing member has seen fail. */
   readonly seenFailing: readonly number[];
 }
 
@@ -107,8 +107,8 @@ export class RecoveryGate implements Gate {
   #isStarting = false;
   #hasLostTwo = false;
   /**
-   * Whether only one journal is absent, and a running holder has seen its member fail. That member was then never the
-   * only holder, so another member has each of its writes.
+   * Whether exactly one journal is absent, and a running holder saw its member fail. The failed member was then not the
+   * only holder, so another member has each of its writes, and the journal is not needed.
    */
   #lacksOnlySpare = false;
   #isQuick = false;

@@ -51,7 +51,7 @@ export const LIFETIME_TEMPLATES = `TTL|PTTL|EXPIRETIME|PEXPIRETIME|PERSIST key
   EXPIREAT key seconds [NX|XX|GT|LT]; PEXPIREAT key milliseconds [NX|XX|GT|LT]`;
 
 export function placeholders({ pick, choose, between }) {
-  // No offset lies between this server's limit for a value and Redis's.
+  // Avoid offsets that only an agent would refuse: those between its limit for a value and Redis's limit.
   const badOffsets = ["-1", "abc", "", "01", "4294967296", "9223372036854775807"];
   // These offsets lie around the end of a string's fourth chunk, where a string also stops being plain.
   const bitOffset = () => choose([between(0, 100)], [between(262_100, 262_200)], badOffsets);

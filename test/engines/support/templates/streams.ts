@@ -39,7 +39,7 @@ export function placeholders({ pick, choose, between }) {
     idbound: () => pick(["", "", "("]) + pick(["-", "+", streamid(), streamid()]),
     group: () => choose(["g"], ["g", "aa"], ["", "\xff", "g".repeat(300)]),
     consumer: () => choose(["b", "aa"], ["", "\xff", "a\0b", "c".repeat(300)]),
-    // A limit is far from every idle time, so the time between two servers' commands changes no comparison.
+    // Each minimum idle time is 0 or very long, so the delay between the two servers' commands changes no result.
     minidle: () => choose(["0", "0", "100000000"], ["-1", "abc", "9223372036854775807"]),
   };
 }
