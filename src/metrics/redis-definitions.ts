@@ -3,8 +3,13 @@
 import { type MetricDefinition, metric, samplesBy } from "./metric.js";
 
 export const REDIS_DEFINITIONS: readonly MetricDefinition[] = [
-  metric("counter", "redis_commands_total", "Redis commands received", ["command"], ({ redis }) =>
-    samplesBy("command", Object.fromEntries(redis?.commands ?? [])),
+  metric(
+    "counter",
+    "redis_commands_total",
+    "Redis commands of clients and scripts",
+    ["command"],
+    ({ redis }) =>
+      Array.from(redis?.commands ?? [], ([command, { calls }]) => [{ command }, calls]),
   ),
   metric(
     "counter",

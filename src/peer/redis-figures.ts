@@ -1,8 +1,8 @@
 // What an agent's Redis server has done since its start. The peer passes it on to the metrics and the doctor.
 
 export interface RedisFigures {
-  /** The number of commands by name. */
-  readonly commands: ReadonlyMap<string, number>;
+  /** The commands by name, with those that scripts have called. */
+  readonly commands: ReadonlyMap<string, { readonly calls: number }>;
   /** The number of refusals by kind, such as `PFADD` or `a value of over 32 MiB`. */
   readonly refusals: ReadonlyMap<string, number>;
   readonly openConnections: number;

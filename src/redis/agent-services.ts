@@ -16,7 +16,6 @@ import { microsecondClock, WakeTimer } from "./cluster/primary-clocks.js";
 import { PrimaryLink } from "./cluster/primary-link.js";
 import { SLOW_LOG, SlowLog } from "./cluster/slow-log.js";
 import { bytesOf } from "./cluster/text-bytes.js";
-import { Traffic } from "./cluster/traffic.js";
 import type { Services } from "./commands/agent-command.js";
 import { answerClientQuestions } from "./commands/clients.js";
 import { COMMANDS, CONTAINERS } from "./commands/command-table.js";
@@ -47,7 +46,7 @@ export interface ServiceOptions {
 export class AgentServices implements Services {
   readonly environment: Services["environment"];
   readonly figures: Figures;
-  readonly traffic = new Traffic();
+  readonly traffic: Services["traffic"];
   readonly slowLog: SlowLog;
   readonly monitors: Monitors;
   readonly hasDisk: boolean;
@@ -74,6 +73,7 @@ export class AgentServices implements Services {
     this.password = options.password && bytesOf(options.password);
     this.#lastId = IDS_OF_AGENT * (environment.uniqueId() % 2 ** 22);
     this.figures = new Figures(peer.logger, environment);
+    this.traffic = this.figures.traffic;
     this.roster = new AgentRoster(peer, (addresses) => hub.leaveOut(addresses));
     const nowMicros = microsecondClock(environment);
     this.hasDisk = peer.runtime.setup.options.dataDir !== undefined;

@@ -15,7 +15,7 @@ const SEED = Number(process.env["REDIS_SEED"] ?? 1);
 const INCIDENT_COMMANDS = Math.min(10_000, COUNT / 5);
 /** The commands that the random test need not cover. Later tests compare them, or their replies describe the server. */
 const NOT_RANDOM =
-  /subscribe|^(info|auth|command.*|client.(id|info|list|kill|unblock)|config.*|slowlog.*|latency.*|function.*|.*help|monitor|role|wait|quit|reset)$/;
+  /subscribe|^(info|auth|command.*|client.(id|info|list|kill|reply|unblock)|config.*|slowlog.*|latency.*|function.*|.*help|monitor|role|wait|quit|reset)$/;
 
 async function startRedis() {
   const { server, address } = await startBroker("redis");
@@ -123,7 +123,7 @@ test.each([2, 3])(
     // The random steps flush rarely, so that the keys can grow.
     await expectSame(pair, [["FLUSHALL"], ["DBSIZE"]], "at the end");
     const namesOf = (table) => new Set(agents.figures.flatMap((each) => [...each[table].keys()]));
-    expect([...namesOf("refusals")]).toEqual(["NOSUCH"]);
+    expect([...namesOf("refusals")]).toEqual(["an unknown command"]);
     const used = namesOf("commands");
     const unused = [...COMMANDS.keys()].filter((name) => !used.has(name));
     expect(unused.filter((name) => !NOT_RANDOM.test(name))).toEqual([]);
@@ -283,21 +283,24 @@ test("inline commands are split as in Redis", async () => {
 test("COMMAND GETKEYS finds the keys that Redis finds", async () => {
   const requests = `GET a; MSET a 1 b 2; BLPOP a b 0; EVAL x 2 a b c; EVAL x 0; ZUNIONSTORE a 2 b c WEIGHTS 1 2
     BLMPOP 0 1 a LEFT; ZINTER 5 a; XREAD COUNT 1 STREAMS a b 0 0; XREADGROUP GROUP streams c STREAMS a >
-    SORT a BY store STORE b STORE c; XGROUP CREATE a g 0; MEMORY USAGE a; PING a; NOSUCH a; GET a b`;
+    SORT a BY store STORE b STORE c; XGROUP CREATE a g 0; MEMORY USAGE a; BITOP OR a b c; LCS a b; SPUBLISH a b
+    PING a; NOSUCH a; GET a b`;
   const commands = requests
     .split(/\s*[;\n]\s*/)
     .map((text) => `COMMAND GETKEYS ${text}`.split(" "));
   await expectSame(await (await startBoth(2)).connect(), commands);
 });
 
-test("COMMAND gives each command's arity and the positions of its keys", async () => {
+test("COMMAND describes each command as Redis does, apart from the order of sets and the notes", async () => {
   const pair = await (await startBoth(2)).connect();
+  const withoutNotes = (spec) => (spec[1] === "$notes" ? spec.toSpliced(1, 2) : spec);
   const [ours, theirs] = await Promise.all(
     pair.map(async (client) => {
-      const [, ...entries] = await client.call("COMMAND", "INFO", ...COMMANDS.keys());
-      return entries.map((entry) =>
-        [entry.length, entry[1], entry[2], ...entry.slice(4, 7)].join(),
-      );
+      const [, ...entries] = await client.call("COMMAND", "INFO", ...COMMANDS.keys(), "client");
+      return entries.map(([, name, arity, flags, first, last, step, categories, tips, specs]) => {
+        const sets = [flags, categories, tips].map((set) => set.toSorted());
+        return [name, arity, first, last, step, sets, specs.map(withoutNotes)].join(" ");
+      });
     }),
   );
   expect(ours).toEqual(theirs);

@@ -5,7 +5,7 @@ import { isPromise } from "node:util/types";
 import { failureOf } from "../cluster/primary-link.js";
 import { encodeUnit, UNIT, type UnitKind } from "../core/batch-format.js";
 import { nameOf, type PrimaryCommand } from "../core/commands/command-table.js";
-import { refusalOf, unknownCommand } from "../core/refused-commands.js";
+import { refusalOf, shownName, unknownCommand } from "../core/refused-commands.js";
 import {
   checkArity,
   ErrorReply,
@@ -28,6 +28,8 @@ const SUBSCRIBING = /^[ps]?(un)?subscribe$/;
 const MAX_CHANGES = 4_096;
 const WHILE_LISTENING = new Set(["ping", "quit", "reset"]);
 const NEVER_QUEUED = new Set(["multi", "exec", "discard", "watch", "quit", "reset"]);
+/** In a transaction, these would change the format of EXEC's reply, as a subscription would. */
+const CHANGING_REPLIES = new Set(["hello", "monitor", "client|reply"]);
 /** Clients probe for these newer commands, and expect Redis 7.0's error. That error does not count as a refusal. */
 const PROBES = new Set(["client|setinfo", "client|maint_notifications"]);
 
@@ -47,6 +49,8 @@ export class Client {
   transaction: Transaction<Client> | undefined;
   /** What WATCH has seen of each key, as the primary has packed it. */
   watches = "";
+  /** Infinity after CLIENT REPLY OFF. */
+  repliesToDrop = 0;
   #subscriptions: Subscriptions | undefined;
   /** Whether later commands must wait for a command that changes the client's state. */
   #isHeld = false;
@@ -65,7 +69,8 @@ export class Client {
     this.queue = new CommandQueue(services, this.id, {
       onReply: (text) => {
         if (text[0] === "-") services.traffic.onError(text);
-        output.write(text);
+        if (this.repliesToDrop > 0) this.repliesToDrop -= 1;
+        else output.write(text);
       },
       onProgress: () => this.#onProgress(),
       isCongested: () => output.isCongested,
@@ -147,6 +152,7 @@ export class Client {
   /** Returns to the state of a new connection. */
   async reset(): Promise<void> {
     this.watches = "";
+    this.repliesToDrop = 0;
     this.transaction = undefined;
     this.services.monitors.remove(this.output);
     await this.#subscriptions?.close();
@@ -199,7 +205,7 @@ export class Client {
   }
 
   #commandOf(words: Words): CommandOf<Client> | PrimaryCommand {
-    const { commands, containers, figures, traffic, monitors } = this.services;
+    const { commands, containers, traffic, monitors } = this.services;
     const name = nameOf(words, containers);
     const command = commands.get(name) ?? failUnknown(words, name, containers);
     this.lastCommand = command.name;
@@ -210,7 +216,6 @@ export class Client {
       fail(
         `Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
       );
-    figures.onCommand(command.name);
     traffic.onCommand(command.name, this.activeAtMs);
     monitors.onCommand(command.name, this.database, this.output.address, words);
     return command;
@@ -219,13 +224,8 @@ export class Client {
   #dispatch(words: Words, command: CommandOf<Client> | PrimaryCommand): void {
     const { transaction } = this;
     if (transaction !== undefined && !NEVER_QUEUED.has(command.name)) {
-      // They would change the format of the replies within EXEC's reply.
-      if (
-        command.name === "hello" ||
-        command.name === "monitor" ||
-        (!("access" in command) && SUBSCRIBING.test(command.name))
-      )
-        throw new Refusal(`${command.name.toUpperCase()} in a transaction`, "send it before MULTI");
+      if (CHANGING_REPLIES.has(command.name) || SUBSCRIBING.test(command.name))
+        throw new Refusal(`${shownName(command.name)} in a transaction`, "send it before MULTI");
       transaction.add(command, words);
       return this.queue.addReply("+QUEUED\r\n");
     }

@@ -36,8 +36,9 @@ export class ClusterFigures {
   readonly #link: PrimaryLink;
   readonly #roster: AgentRoster;
   readonly #environment: Environment;
-  readonly #totals: Record<string, number> = {};
+  #totals: Record<string, number> = {};
   readonly #totalsOf = new Map<string, Record<string, number>>();
+  #resetCount = 0;
   #known: KeyspaceFigures = {
     databases: [],
     usedBytes: 0,
@@ -71,8 +72,11 @@ export class ClusterFigures {
         )
         .finally(cancel);
     });
+    const resetCount = this.#resetCount;
     const agents = await this.#roster.ask(FIGURES, null, QUICK_TIMEOUT_MS);
     await refreshed;
+    // The answers may be from before the reset.
+    if (resetCount !== this.#resetCount) return this.ofAll();
     for (const agent of agents) this.#addGrowthOf(agent);
     const counts = { ...this.#totals };
     for (const { shares, peaks } of agents) {
@@ -82,6 +86,12 @@ export class ClusterFigures {
         counts[name] = Math.max(counts[name] ?? 0, count);
     }
     return { keyspace: this.#known, counts };
+  }
+
+  reset(): void {
+    this.#resetCount += 1;
+    this.#totals = {};
+    this.#totalsOf.clear();
   }
 
   /** A total must not fall when an agent ends or is late, because Prometheus would take that for a restart from 0. */

@@ -4,14 +4,13 @@ import { type Logger, warnOnce } from "../../base/logger.js";
 import type { Clock } from "../../base/time/clock.js";
 import type { RedisFigures } from "../../peer/redis-figures.js";
 import type { Refusal } from "../core/replies.js";
+import { Traffic } from "./traffic.js";
 
-/** Clients choose the names of unknown commands, so the kinds of refusal need a bound. */
-const MAX_KINDS = 100;
 /** `gossip check` fails for this long after a refusal. */
 const RECENT_MS = 300_000;
 
 export class Figures implements RedisFigures {
-  readonly commands = new Map<string, number>();
+  readonly traffic = new Traffic();
   readonly refusals = new Map<string, number>();
   readonly startedAtMs: number;
   openConnections = 0;
@@ -26,24 +25,22 @@ export class Figures implements RedisFigures {
     this.startedAtMs = clock.now();
   }
 
+  get commands(): RedisFigures["commands"] {
+    return this.traffic.byCommand;
+  }
+
   recentRefusals(): string[] {
     const sinceMs = this.#clock.now() - RECENT_MS;
     return [...this.#refusedAtMs].filter(([, atMs]) => atMs > sinceMs).map(([kind]) => kind);
   }
 
-  onCommand(name: string): void {
-    this.commands.set(name, (this.commands.get(name) ?? 0) + 1);
-  }
-
   /** Logs the first refusal of each kind, because many programs swallow errors. */
-  onRefusal(refusal: Refusal): void {
-    const hasRoom = this.refusals.has(refusal.kind) || this.refusals.size < MAX_KINDS;
-    const kind = hasRoom ? refusal.kind : "other commands";
+  onRefusal({ kind, advice }: Refusal): void {
     const count = this.refusals.get(kind) ?? 0;
     this.refusals.set(kind, count + 1);
     this.#refusedAtMs.set(kind, this.#clock.now());
     if (count > 0) return;
-    this.#logger.warn({ refused: kind }, `redis: refused ${refusal.kind}: ${refusal.advice}`);
+    this.#logger.warn({ refused: kind }, `redis: refused ${kind}: ${advice}`);
   }
 
   warnOnce(message: string, kind = message): void {

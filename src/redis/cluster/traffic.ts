@@ -1,4 +1,5 @@
-// Counts an agent's commands, errors and bytes for INFO. At the primary it also counts what the commands take.
+// Counts an agent's commands, errors and bytes, for INFO and the metrics. At the primary it also counts what the
+// commands take.
 
 import type { PrimaryCounts } from "../core/primary/primary-host.js";
 
@@ -45,14 +46,14 @@ export class Traffic implements PrimaryCounts {
   readonly commands = new Meter();
   readonly input = new Meter();
   readonly output = new Meter();
-  readonly #byCommand = new Map<string, CommandCounts>();
+  readonly byCommand = new Map<string, CommandCounts>();
   readonly #errors = new Map<string, number>();
 
   of(command: string): CommandCounts {
-    let counts = this.#byCommand.get(command);
+    let counts = this.byCommand.get(command);
     if (counts === undefined) {
       counts = { calls: 0, usec: 0, rejected_calls: 0, failed_calls: 0 };
-      this.#byCommand.set(command, counts);
+      this.byCommand.set(command, counts);
     }
     return counts;
   }
@@ -71,8 +72,8 @@ export class Traffic implements PrimaryCounts {
 
   /** The counts that only grow. Those of a command or an error are named as in `calls get` and `errors ERR`. */
   totals(): Counts {
-    const { commands, input, output, ...counts } = this;
-    const ofCommands = [...this.#byCommand].flatMap(([command, each]) =>
+    const { commands, input, output, byCommand, ...counts } = this;
+    const ofCommands = [...byCommand].flatMap(([command, each]) =>
       Object.entries(each).map(([name, count]) => [`${name} ${command}`, count]),
     );
     const ofErrors = [...this.#errors].map(([code, count]) => [`errors ${code}`, count]);

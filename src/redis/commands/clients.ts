@@ -144,6 +144,15 @@ async function unblock(
   );
 }
 
+/** OFF and SKIP drop their own reply too. */
+function setReplies(client: Client, [mode = ""]: Words): Reply {
+  if (/^on$/i.test(mode)) client.repliesToDrop = 0;
+  else if (/^off$/i.test(mode)) client.repliesToDrop = Infinity;
+  else if (/^skip$/i.test(mode)) client.repliesToDrop = Math.max(client.repliesToDrop, 2);
+  else failSyntax();
+  return OK;
+}
+
 function sumOf(counts: readonly number[]): number {
   return counts.reduce((sum, count) => sum + count, 0);
 }
@@ -156,6 +165,7 @@ export const CLIENT_COMMANDS: AgentCommands = {
     client.name = checkedName(name);
     return OK;
   }),
+  "client|reply": inTurn(3, setReplies),
   "client|list": inTurn(-2, list),
   "client|kill": inTurn(-3, kill),
   "client|unblock": inTurn(-3, unblock),

@@ -10,22 +10,26 @@ import {
   type PrimaryCommand,
 } from "../core/commands/command-table.js";
 import { helpReply } from "../core/commands/stream-shared.js";
-import { fail, failSyntax, Refusal, type Reply } from "../core/replies.js";
+import { fail, failSyntax, type Reply } from "../core/replies.js";
 import { type AgentCommand, type AgentCommands, atOnce } from "./agent-command.js";
 import { CLIENT_COMMANDS } from "./clients.js";
 import { CONNECTION_COMMANDS } from "./connection.js";
-import { descriptionOf, keysIn } from "./descriptions.js";
+import { categoriesOf, descriptionOf, keysIn } from "./descriptions.js";
 import { MESSAGE_COMMANDS } from "./messages.js";
 import { SERVER_COMMANDS } from "./server.js";
 import { TRANSACTION_COMMANDS } from "./transactions.js";
 
+function commandOrContainer(name: string): { name: string; arity: number } {
+  return COMMANDS.get(name) ?? { name, arity: -2 };
+}
+
 function describe(names: Words): Reply {
   return (names.length > 0 ? names : NAMES).map((given) => {
     const name = given.toLowerCase();
-    const command = COMMANDS.get(name) ?? (CONTAINERS.has(name) ? { name, arity: -2 } : undefined);
+    if (!COMMANDS.has(name) && !CONTAINERS.has(name)) return null;
     const subcommands = [...COMMANDS.values()].filter((each) => each.name.startsWith(`${name}|`));
     const described = subcommands.map((each) => descriptionOf(each));
-    return command === undefined ? null : descriptionOf(command, described);
+    return descriptionOf(commandOrContainer(name), described);
   });
 }
 
@@ -34,7 +38,8 @@ function list(words: Words): Reply {
   const [option, filter, pattern = ""] = words.map((word) => word.toLowerCase());
   if (option === undefined) return names;
   if (option !== "filterby" || words.length !== 3) failSyntax();
-  if (filter === "aclcat") throw new Refusal("categories of commands", "filter by a pattern");
+  if (filter === "aclcat")
+    return names.filter((name) => categoriesOf(commandOrContainer(name)).includes(pattern));
   if (filter === "module") return [];
   return filter === "pattern" ? names.filter(patternTest(pattern)) : failSyntax();
 }

@@ -4,9 +4,10 @@ import { machine, release, totalmem, type } from "node:os";
 import { VERSION } from "../../gen/version.js";
 import type { Client } from "../clients/client.js";
 import type { Words } from "../clients/services.js";
-import { QUICK_TIMEOUT_MS } from "../cluster/agent-roster.js";
+import { QUICK_TIMEOUT_MS, type Question } from "../cluster/agent-roster.js";
 import { KINDS } from "../cluster/channels.js";
 import { type AllFigures, FIGURES } from "../cluster/cluster-figures.js";
+import type { Counts } from "../cluster/traffic.js";
 import { LIMITS } from "../core/limits.js";
 import type { Reply } from "../core/replies.js";
 import type { Services } from "./agent-command.js";
@@ -19,6 +20,7 @@ export const POLICIES: Readonly<Record<string, string>> = {
   evict: "allkeys-lru",
   "evict-expiring": "volatile-lru",
 };
+export const RESET: Question<null, void> = { name: "reset" };
 const NOT_BY_DEFAULT = ["Commandstats", "Latencystats"];
 
 type Fields = Readonly<Record<string, string | number | undefined>>;
@@ -26,7 +28,15 @@ type Section = (figures: AllFigures, client: Client) => Fields | Promise<Fields>
 
 export function answerInfoQuestions(services: Services): void {
   const { roster, figures, traffic, clients, blocked, environment } = services;
+  const totals = (): Counts => ({ ...traffic.totals(), connections: figures.acceptedConnections });
+  // CONFIG RESETSTAT leaves the counts themselves, because the metrics show them too.
+  let atReset: Counts = {};
+  roster.handle(RESET, () => {
+    atReset = totals();
+    services.clusterFigures.reset();
+  });
   roster.handle(FIGURES, () => {
+    const growth = Object.entries(totals()).map(([name, n]) => [name, n - (atReset[name] ?? 0)]);
     const nowMs = environment.now();
     const { user, system } = process.cpuUsage();
     const inputs = Array.from(clients.values(), ({ bytes }) => bytes);
@@ -34,8 +44,7 @@ export function answerInfoQuestions(services: Services): void {
     return {
       runId: roster.runId,
       totals: {
-        ...traffic.totals(),
-        connections: figures.acceptedConnections,
+        ...Object.fromEntries(growth),
         userMicros: user,
         systemMicros: system,
       },
@@ -182,10 +191,11 @@ export async function info(client: Client, names: Words): Promise<Reply> {
   return { type: "verbatim", text: (await Promise.all(texts)).join("\r\n") };
 }
 
-/** Returns the counts that are named as in `calls get`, by the second word. */
+/** Returns the counts that are named as in `calls get`, by the second word. It omits what has not occurred. */
 function countsOf(kind: string, counts: AllFigures["counts"]): [string, number][] {
   return Object.entries(counts)
     .filter(([name]) => name.startsWith(`${kind} `))
+    .filter(([name, count]) => count > 0 || counts[`rejected_${name}`])
     .map(([name, count]) => [name.slice(kind.length + 1), count]);
 }
 

@@ -11,7 +11,7 @@ import { expandedFlags, shownFlags } from "../core/notification-flags.js";
 import { indexOf } from "../core/numbers.js";
 import { fail, failArity, flatten, OK, pairsOf, Refusal, type Reply } from "../core/replies.js";
 import { type AgentCommands, atOnce, inTurn } from "./agent-command.js";
-import { info, POLICIES } from "./info.js";
+import { info, POLICIES, RESET } from "./info.js";
 
 const NOTIFICATIONS = "notify-keyspace-events";
 
@@ -77,6 +77,7 @@ export const SERVER_COMMANDS: AgentCommands = {
   info: inTurn(-1, info),
   "config|get": inTurn(-3, configGet),
   "config|set": inTurn(-4, configSet),
+  "config|resetstat": inTurn(2, ({ services }) => services.roster.ask(RESET, null).then(() => OK)),
   role: atOnce(1, () => ["master", 0, []]),
   "slowlog|get": inTurn(-2, slowCommands),
   "slowlog|len": inTurn(2, async ({ services }) => (await services.slowLog.entries()).length),

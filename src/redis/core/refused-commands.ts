@@ -4,26 +4,36 @@ import { Refusal } from "./replies.js";
 
 const SEE_GUIDE = "docs/guides/redis-protocol.md lists the commands";
 
-/** The commands of Redis 7.0 that the server lacks, and what to do instead. */
+/**
+ * The commands of Redis 7.0 that the server lacks, and what to do instead. Each pattern matches only whole names, because
+ * the log shows them, and any other word may be a password.
+ */
 const ADVICE: readonly [RegExp, string][] = [
   [/^pf(add|count|merge|debug|selftest)$/, "there are no HyperLogLogs, so use a set"],
-  [/^geo(add|dist|hash|pos|radius|search)/, "keep positions in a database"],
-  [/^(fcall(_ro)?|function(\|.*)?)$/, "use EVAL"],
+  [
+    /^geo(add|dist|hash|pos|radius(bymember)?(_ro)?|search(store)?)$/,
+    "keep positions in a database",
+  ],
+  [/^(fcall(_ro)?|function(\|(load|delete|dump|restore|kill|stats))?)$/, "use EVAL"],
   [/^(cluster|sentinel|readonly|readwrite|asking)$/, "connect as to a single Redis server"],
   [/^(dump|restore|migrate|p?sync|(bg)?save|bgrewriteaof)$/, "use gossip store export and import"],
   [/^(replicaof|slaveof|replconf|failover)$/, "the agents replicate the keys themselves"],
   [/^acl$/, "there is one password"],
-  [/^client\|(tracking|caching|getredir)/, "there is no client-side caching"],
-  [/^(debug|shutdown|module|latency\|.*|lolwut|lastsave|memory\|.*|object\|idletime)$/, SEE_GUIDE],
+  [/^client\|(tracking(info)?|caching|getredir)$/, "there is no client-side caching"],
+  [/^client\|no-evict$/, "the memory of all connections is limited, so read replies promptly"],
+  [/^object\|idletime$/, "the agents keep the order of the keys' use, but no times"],
+  [/^(debug|shutdown|module|lolwut|lastsave|config\|rewrite|script\|debug)$/, SEE_GUIDE],
+  [/^(client\|(un)?pause|command\|getkeysandflags)$/, SEE_GUIDE],
+  [/^(latency|memory)\|(doctor|graph|history|reset|(malloc-)?stats|purge)$/, SEE_GUIDE],
 ];
+/** The log names these unknown commands: those of later versions of Redis, and the prefixes of well-known modules. */
+const NEWER =
+  /^(hp?(expire(at|time)?|ttl)|hpersist|hget(ex|del)|hsetex|waitaof|client\|no-touch)$|^(json|ft|ts|bf|cf|cms|topk|tdigest|cl)\./;
 /** These commands are answered by a client's own agent, so the primary cannot run them. */
 const OF_AGENTS = /^(info|pubsub|command|slowlog)$/;
 
-/** Only a word that looks like a command is quoted, because stray input may hold secrets or control characters. */
-function shownName(word: string): string {
-  return /^[a-z][a-z._|-]{0,29}$/i.test(word)
-    ? word.toUpperCase().replace("|", " ")
-    : "(unreadable)";
+export function shownName(name: string): string {
+  return name.toUpperCase().replace("|", " ");
 }
 
 /** Returns the refusal of a command that Redis would run, or undefined if Redis does not know it either. */
@@ -38,7 +48,9 @@ export function refusalOf(name: string, isInScript: boolean): Refusal | undefine
 
 /** Returns Redis's error for an unknown command. It counts as a refusal, because a module may have the command. */
 export function unknownCommand([name = "", ...args]: readonly string[]): Refusal {
-  const refusal = new Refusal(shownName(name), SEE_GUIDE);
+  const known = NEWER.exec(name.toLowerCase())?.[0].replace(/\.$/, ".*");
+  const kind = known === undefined ? "an unknown command" : shownName(known);
+  const refusal = new Refusal(kind, SEE_GUIDE);
   const upToNull = (word: string, length: number): string =>
     word.slice(0, length).split("\0", 1)[0] ?? "";
   let shown = "";

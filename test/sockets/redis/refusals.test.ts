@@ -24,6 +24,19 @@ test("an unsupported command gets an error that suggests an alternative, and is 
   ]);
 });
 
+test("the log names a refused command only if it is a known one, because any other word may be a password", async () => {
+  const { client, logger } = await startRedisServers(1);
+  const strays = ["hunter", "MEMORY hunter", "CLIENT hunter", "geoaddhunter", "json.hunter"];
+  const replies = await client.pipeline([...strays, "CLIENT NO-EVICT on", "OBJECT IDLETIME a"]);
+  expect(replies).toEqual(replies.map(() => expect.stringMatching(/^-ERR unknown/)));
+  expect(logger.messages.flatMap((text) => /refused (.*?):/.exec(text)?.[1] ?? [])).toEqual([
+    "an unknown command",
+    "JSON.*",
+    "CLIENT NO-EVICT",
+    "OBJECT IDLETIME",
+  ]);
+});
+
 test.each([
   ["catches the refusal of a command", "pcall(redis.call, 'PFADD', 'b', 'c') return 1"],
   ["prints a negative number in hexadecimal", "return string.format('%x', -1)"],

@@ -22,6 +22,25 @@ test("INFO counts the commands and errors of all agents, and no count falls when
   expect(await client.call("INFO", "commandstats")).toMatch(counts);
 });
 
+test("CONFIG RESETSTAT resets INFO's counts at every agent, and leaves the metrics", async () => {
+  const { client, connect, peers } = await startRedisServers(2);
+  const other = await connect(1);
+  await eventually(async () => expect(await other.call("INFO")).toContain("connected_clients:2"));
+  await other.pipeline(["SET a b", "INCR a", "GET a", "INFO"]);
+  await client.pipeline(["CONFIG RESETSTAT", "GET a"]);
+  const info = await other.call("INFO", "all");
+  expect(info).toMatch(/keyspace_hits:1\r.*cmdstat_get:calls=1,/s);
+  expect(info).not.toMatch(/cmdstat_set|errorstat_/);
+  expect(peers[1].runtime.redis.commands.get("set").calls).toBe(1);
+});
+
+test("CLIENT REPLY drops the replies of later commands, which still run", async () => {
+  const { client } = await startRedisServers(1);
+  const skipped = "INCR a\nCLIENT REPLY SKIP\nINCR a\nINCR a\n";
+  client.write(`${skipped}CLIENT REPLY OFF\nINCR a\nPING\nCLIENT REPLY ON\nINCR a\n`);
+  for (const reply of [":1", ":3", "+OK", ":5"]) expect(await client.next()).toBe(reply);
+});
+
 test("MONITOR shows the commands of every agent and of scripts, and no password", async () => {
   const { client, connect } = await startRedisServers(2);
   const other = await connect(1);
