@@ -22,7 +22,7 @@ const SHOWN_ENTRIES = 200;
  * of the first.
  */
 export function StateView({ chosen }: { readonly chosen: StateChoice | undefined }) {
-  const { answer, placeholder } = usePolled(readState);
+  const { answer, placeholder, needsToken } = usePolled(readState);
   const { maps = [], presence = [] } = answer ?? {};
   const shown = chosen ?? [...maps.map(mapChoice), ...presence.map(presenceChoice)][0];
   const link = (to: StateChoice) => {
@@ -35,6 +35,7 @@ export function StateView({ chosen }: { readonly chosen: StateChoice | undefined
   };
   return (
     <View title="State" about="The maps and presence sets, as this agent holds them.">
+      {needsToken && <TokenForm />}
       <div class="card-pair">
         <TableCard
           title="Maps"
@@ -56,7 +57,7 @@ export function StateView({ chosen }: { readonly chosen: StateChoice | undefined
           columns={{ Set: (set) => link(presenceChoice(set)), Keys: ({ size }) => count(size) }}
         />
       </div>
-      {shown !== undefined && <Entries {...shown} />}
+      {shown !== undefined && !needsToken && <Entries {...shown} />}
     </View>
   );
 }
@@ -69,10 +70,7 @@ function Entries({ kind, name, lifetimeMs }: StateChoice) {
       ? admin.listMapEntries({ map: name, expireAfter, limit }, options)
       : admin.listPresence({ name, limit }, options);
   };
-  const { answer, placeholder, needsToken } = usePolled(
-    useCallback(read, [kind, name, lifetimeMs]),
-  );
-  if (needsToken) return <TokenForm />;
+  const { answer, placeholder } = usePolled(useCallback(read, [kind, name, lifetimeMs]));
   const command = kind === "map" ? "gossip map list" : "gossip presence";
   return (
     <TableCard

@@ -24,7 +24,7 @@ import { MemberLink } from "../parts/members/member-link.js";
  * Lists all topics, and shows the publishers and latest messages of `topic`, or of the first topic if none is selected.
  */
 export function TopicsView({ topic }: { readonly topic: string | undefined }) {
-  const { answer, placeholder } = usePolled(readTopics);
+  const { answer, placeholder, needsToken } = usePolled(readTopics);
   const topics = answer?.topics ?? [];
   const chosen = topic ?? topics.find(({ name }) => name !== "")?.name;
   const tools = (
@@ -43,6 +43,7 @@ export function TopicsView({ topic }: { readonly topic: string | undefined }) {
       about="Messages without retention go straight to their subscribers, so this agent has no rate for them, and lists such a topic only if it publishes or subscribes there. The applications' metrics count them."
       tools={tools}
     >
+      {needsToken && <TokenForm />}
       <Replies />
       <TableCard
         title="All topics"
@@ -62,7 +63,7 @@ export function TopicsView({ topic }: { readonly topic: string | undefined }) {
           Memory: ({ retainedBytes }) => bytes(retainedBytes),
         }}
       />
-      {chosen !== undefined && <TopicDetail topic={chosen} />}
+      {chosen !== undefined && !needsToken && <TopicDetail topic={chosen} />}
     </View>
   );
 }
@@ -83,10 +84,9 @@ function TopicLink({ name, isChosen }: { readonly name: string; readonly isChose
 }
 
 function TopicDetail({ topic }: { readonly topic: string }) {
-  const { answer, placeholder, needsToken } = usePolled(
+  const { answer, placeholder } = usePolled(
     useCallback((options: CallOptions) => admin.getTopic({ topic }, options), [topic]),
   );
-  if (needsToken) return <TokenForm />;
   return (
     <div class="card-pair">
       <TableCard

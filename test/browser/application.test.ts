@@ -117,9 +117,9 @@ test("the dashboard's State view asks for the token, and shows map and presence 
   peer.map("flags", { schema, expireAfterMs: 604_800_500 }).set("<b>key</b>", "<i>on</i>");
   peer.presence("online", { schema }).set("ann", "lobby");
   const page = await openPage(`${admin.url}/#/state`, PHONE);
-  await rowIn(page, "Maps", "7d").waitFor();
   await page.getByLabel("Token of the agent").fill(token);
   await page.getByRole("button", { name: "Show" }).click();
+  await rowIn(page, "Maps", "7d").waitFor();
   await rowIn(page, "Entries of flags", "<i>on</i>").waitFor();
   await page.getByRole("link", { name: "online" }).click();
   await rowIn(page, "Entries of online", "lobby").waitFor();

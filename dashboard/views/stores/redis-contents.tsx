@@ -11,6 +11,7 @@ import { prefixPattern, typedBytes } from "../../model/common/redis-text.js";
 import { admin } from "../../model/connection/admin-client.js";
 import { useCall } from "../../parts/hooks/use-call.js";
 import { KeyButton } from "../../parts/key-button.js";
+import { Table } from "../../parts/layout/table.js";
 import { RedisValueDialog, TYPE_NAMES, titleOf } from "./redis-value.js";
 import { type Search, SearchCard } from "./search-card.js";
 import { KeyList } from "./store-keys.js";
@@ -132,29 +133,15 @@ interface KeyTableProps {
 
 function KeyTable({ keys, onChoose }: KeyTableProps) {
   return (
-    <table class="plain-table redis-keys">
-      <thead>
-        <tr>
-          <th scope="col">Key</th>
-          <th scope="col">Database</th>
-          <th scope="col">Type</th>
-        </tr>
-      </thead>
-      <tbody>
-        {keys.map(
-          ({ key, type }, index) =>
-            key && (
-              <tr key={index}>
-                <th scope="row">
-                  <KeyButton text={titleOf(key)} onChoose={() => onChoose(key)} />
-                </th>
-                <td>{key.database}</td>
-                <td>{TYPE_NAMES.get(type)}</td>
-              </tr>
-            ),
-        )}
-      </tbody>
-    </table>
+    <Table
+      class="redis-keys"
+      rows={keys}
+      columns={{
+        Key: ({ key }) => key && <KeyButton text={titleOf(key)} onChoose={() => onChoose(key)} />,
+        Database: ({ key }) => key?.database,
+        Type: ({ type }) => TYPE_NAMES.get(type),
+      }}
+    />
   );
 }
 

@@ -12,11 +12,12 @@ import { bytes, count, counted } from "../../model/common/format.js";
 import { shownBytes } from "../../model/common/redis-text.js";
 import { admin } from "../../model/connection/admin-client.js";
 import { useCall } from "../../parts/hooks/use-call.js";
+import { Table } from "../../parts/layout/table.js";
 import { Empty } from "../../parts/layout/view.js";
 import { Pager } from "../../parts/pager.js";
 import { Expiry, placeholderFor, ValueDialog } from "./store-entry.js";
 
-type Cell = (item: RedisItem, index: number) => ComponentChildren;
+type Cell = (item: RedisItem & { readonly position: number }) => ComponentChildren;
 
 interface Layout {
   readonly name: string;
@@ -28,7 +29,7 @@ interface Layout {
 
 const first: Cell = ({ texts }) => textOf(texts[0]);
 const second: Cell = ({ texts }) => textOf(texts[1]);
-const position: Cell = (_, index) => count(index);
+const position: Cell = (item) => count(item.position);
 
 /** The keys are what Redis's TYPE says. */
 const LAYOUTS: Readonly<Record<string, Layout>> = {
@@ -114,34 +115,13 @@ function Items({
   readonly page: Page;
   readonly layout: Layout;
 }) {
-  const columns = Object.entries(layout.columns ?? {});
+  const rows = items.map((item, index) => ({ ...item, position: offset + index }));
   // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
-  if (columns.length === 0) return <pre tabIndex={0}>{textOf(items[0]?.texts[0])}</pre>;
+  if (layout.columns === undefined) return <pre tabIndex={0}>{textOf(items[0]?.texts[0])}</pre>;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
     <section class="redis-items" aria-label="Items" tabIndex={0}>
-      <table class="plain-table">
-        <thead>
-          <tr>
-            {columns.map(([name]) => (
-              <th key={name} scope="col">
-                {name}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {items.map((item, index) => (
-            <tr key={index}>
-              {columns.map(([name, cell]) => (
-                <td key={name} data-label={name}>
-                  {cell(item, offset + index)}
-                </td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <Table rows={rows} columns={layout.columns} />
     </section>
   );
 }

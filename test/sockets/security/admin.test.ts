@@ -118,12 +118,14 @@ describe("the admin token", () => {
         headers: { "content-type": "application/unknown" },
       });
       const isRead = idempotency === MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
-      const showsData = /Subscribe|Messages|GetTopic|Map|Presence/.test(name);
+      const showsData = /Subscribe|Messages|Topic|State|Map|Presence/.test(name);
       expect(response.status, name).toBe(isRead && !showsData ? 415 : 401);
     }
   });
 
   test.each([
+    "topics",
+    "state",
     "topic?topic=a",
     "messages?topic=a&wait=0.001s",
     "map?map=a",
