@@ -3,6 +3,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../bench/messages/brokers.js";
 import { gossip } from "../support/command.js";
+import { eventually } from "../support/eventually.js";
 import { connectTo, startRedisServers } from "../support/redis/servers.js";
 
 const MEMBERS = Array.from({ length: 500 }, (_, index) => index);
@@ -65,6 +66,51 @@ test("an existing key is named and kept, unless --overwrite is given", async () 
   expect(await to.client.call("MGET", "a", "b")).toEqual(["*", "$old", "$old"]);
   expect(await copy(from.address, to.address, "--overwrite")).toMatchObject({ code: 0 });
   expect(await to.client.pipeline(["GET a", "LPOP b"])).toEqual(["$new", "$new"]);
+});
+
+test("collections whose items have megabytes are copied to an agent and back", async () => {
+  const [first, last, ours] = await Promise.all([startRedis(), startRedis(), startRedisServers(1)]);
+  const fill = `local item = string.rep('x', 1e6)
+    for field = 1, 70 do redis.call('RPUSH', 'list', item .. field) redis.call('HSET', 'hash', field, item) end`;
+  await first.client.call("EVAL", fill, 0);
+  expect(await copy(first.address, ours.addresses[0])).toMatchObject({ code: 0 });
+  expect(await copy(ours.addresses[0], last.address)).toMatchObject({ code: 0 });
+  const reads = ["LLEN list", "LINDEX list 40", "HLEN hash", "HSTRLEN hash 70"];
+  expect(await last.client.pipeline(reads)).toEqual(await first.client.pipeline(reads));
+});
+
+test("a copy fails if the target has evicted keys to make room", async () => {
+  const store = { maxBytes: 100_000, whenFull: "evict" };
+  const [from, ours] = await Promise.all([startRedis(), startRedisServers(1, { store })]);
+  await from.client.pipeline(MEMBERS.map((key) => ["SET", key, "x".repeat(5_000)]));
+  const { code, stderr } = await copy(from.address, ours.addresses[0]);
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/has evicted \d+ keys/)]);
+});
+
+test("a key that is left behind is named in ASCII, on a short line", async () => {
+  const [from, ours] = await Promise.all([startRedis(), startRedisServers(1)]);
+  await from.client.call("SET", `\xff\n${"k".repeat(600_000)}`, 1);
+  const { stdout } = await copy(from.address, ours.addresses[0]);
+  expect(stdout).toMatch(/^left behind in database 0: \\xff\\x0ak{198}\.\.\.: .*512 KiB.*\n$/);
+});
+
+test("a copy warns if the source was written meanwhile", async () => {
+  const [ours, to] = await Promise.all([startRedisServers(1), startRedis()]);
+  await ours.client.call("SET", "a", 1);
+  expect(await copy(ours.addresses[0], to.address)).toMatchObject({ code: 0, stderr: "" });
+  // Redis delays the copy's writes, so a write to the source follows the copy's start.
+  await to.client.call("CLIENT", "PAUSE", 60_000, "WRITE");
+  const copied = copy(ours.addresses[0], to.address, "--overwrite");
+  await eventually(async () => expect(await to.client.call("INFO")).toContain("blocked_clients:1"));
+  await ours.client.call("INCR", "a");
+  await to.client.call("CLIENT", "UNPAUSE");
+  expect((await copied).stderr).toContain("the source was written during the copy");
+});
+
+test("a password that is not percent-encoded is refused, and is not printed", async () => {
+  const { code, stderr } = await copy(":50%off@127.0.0.1", "127.0.0.1");
+  expect([code, stderr]).toEqual([2, expect.stringContaining("percent-encode")]);
+  expect(stderr).not.toContain("50%off");
 });
 
 test("a copy between two agents of one cluster is refused", async () => {

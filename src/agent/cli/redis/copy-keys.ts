@@ -2,11 +2,11 @@
 
 import { thrownText } from "gossip/internal/peer.js";
 import type { Redis } from "ioredis";
+import { addItems, pagesOf } from "./copy-pages.js";
 import { copyStream } from "./copy-stream.js";
 import { copyStrings, EXISTS, type Route, sortOut } from "./copy-strings.js";
 
 const LARGE_KEYS_AT_ONCE = 16;
-const ITEMS_AT_ONCE = 200;
 
 export interface Outcome {
   copiedCount: number;
@@ -20,15 +20,16 @@ const COPIES: Readonly<Record<string, Copy>> = {
     const value = await from.getBuffer(key);
     if (value !== null) await to.set(key, value);
   },
-  hash: scanning("HSCAN", "HSET"),
-  set: scanning("SSCAN", "SADD"),
-  zset: scanning("ZSCAN", "ZADD", (items) => items.reverse()),
+  hash: scanning("HSCAN", "HSET", 2),
+  set: scanning("SSCAN", "SADD", 1),
+  zset: scanning("ZSCAN", "ZADD", 2, (words) => words.reverse()),
   list: async (from, to, key) => {
-    for (let start = 0; ; start += ITEMS_AT_ONCE) {
-      const items = await from.lrangeBuffer(key, start, start + ITEMS_AT_ONCE - 1);
-      if (items.length === 0) return;
-      await to.rpush(key, ...items);
-    }
+    const pages = pagesOf("0", async (start, count) => {
+      const end = Number(start) + count;
+      const items = await from.lrangeBuffer(key, start, end - 1);
+      return { items, next: items.length < count ? undefined : String(end) };
+    });
+    for await (const items of pages) await addItems(to, ["RPUSH", key], items, 1);
   },
   stream: copyStream,
 };
@@ -79,14 +80,18 @@ async function copyKey({ from, to, overwrites }: Route, key: Buffer): Promise<bo
   }
 }
 
-function scanning(scan: string, add: string, ordered = (items: Buffer[]): Buffer[] => items): Copy {
+function scanning(
+  scan: string,
+  add: string,
+  width: number,
+  ordered = (words: Buffer[]): Buffer[] => words,
+): Copy {
   return async (from, to, key) => {
-    let cursor = "0";
-    do {
-      const reply = await from.callBuffer(scan, key, cursor, "COUNT", ITEMS_AT_ONCE);
+    const pages = pagesOf("0", async (cursor, count) => {
+      const reply = await from.callBuffer(scan, key, cursor, "COUNT", count);
       const [next, items] = reply as [Buffer, Buffer[]];
-      if (items.length > 0) await to.call(add, [key, ...ordered(items)]);
-      cursor = String(next);
-    } while (cursor !== "0");
+      return { items, next: String(next) === "0" ? undefined : String(next) };
+    });
+    for await (const words of pages) await addItems(to, [add, key], ordered(words), width);
   };
 }

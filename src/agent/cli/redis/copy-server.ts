@@ -12,6 +12,8 @@ const KEYS_AT_ONCE = 1_000;
 /** While one page is written, the next ones are read. */
 const PAGES_AT_ONCE = 3;
 const COMMAND_TIMEOUT_MS = 60_000;
+const SHOWN_KEY_BYTES = 200;
+const REPEAT = "repeat the copy with --overwrite";
 
 export async function copyServer(
   fromUrl: string,
@@ -22,11 +24,19 @@ export async function copyServer(
   try {
     await connect(route.from, "source");
     await connect(route.to, "target");
+    const before = await countsOf(route);
     await refuseOneServer(route);
-    await copyDatabases(route);
+    const { copied, left } = await copyDatabases(route);
+    const after = await countsOf(route);
+    if (after.writes > before.writes)
+      console.error(
+        `gossip: the source was written during the copy: stop its writers, and ${REPEAT}`,
+      );
+    conclude(copied, left, after.evictions - before.evictions);
   } catch (cause) {
     if (cause instanceof CommandFailed || cause instanceof GossipError) throw cause;
-    throw new CommandFailed(`the copy stopped: ${printable(thrownText(cause))}`, { cause });
+    const message = `the copy stopped (${printable(thrownText(cause))}), and a key may be incomplete: ${REPEAT}`;
+    throw new CommandFailed(message, { cause });
   } finally {
     route.from.disconnect();
     route.to.disconnect();
@@ -35,16 +45,30 @@ export async function copyServer(
 
 /** No message repeats the URL, because it may contain a password. */
 function clientOf(url: string, role: string): Redis {
-  if (!/^rediss?:\/\//.test(url) || !URL.canParse(url))
-    throw usage(`the ${role} must be a URL, like redis://:password@host:6379`);
-  if (!/^\/?0?$/.test(new URL(url).pathname))
+  if (!/^rediss?:\/\//.test(url) || !URL.canParse(url) || !isEncoded(url))
+    throw usage(
+      `the ${role} must be a URL, like redis://:password@host:6379: percent-encode the password, as in %25 for % and %23 for #`,
+    );
+  const { protocol, hostname, pathname } = new URL(url);
+  if (!/^\/?0?$/.test(pathname))
     throw usage(`remove the database from the ${role}'s URL: all databases are copied`);
   return new Redis(url, {
     lazyConnect: true,
     retryStrategy: () => null,
     commandTimeout: COMMAND_TIMEOUT_MS,
     stringNumbers: true,
+    // Hosted servers share an address, and choose the database by this name.
+    ...(protocol === "rediss:" &&
+      !/^[\d.]+$|:/.test(hostname) && { tls: { servername: hostname } }),
   });
+}
+
+function isEncoded(url: string): boolean {
+  try {
+    return decodeURIComponent(url) !== "";
+  } catch {
+    return false;
+  }
 }
 
 async function connect(client: Redis, role: string): Promise<void> {
@@ -71,20 +95,33 @@ async function refuseOneServer({ from, to }: Route): Promise<void> {
   if (isShared) throw usage("the source and the target share their keys: name two servers");
 }
 
-async function copyDatabases(route: Route): Promise<void> {
+/** Returns the writes that the source has run, and the keys that the target has evicted. Hosts may hide these figures. */
+async function countsOf({ from, to }: Route): Promise<{ writes: number; evictions: number }> {
+  const [calls, stats] = await Promise.all([from.info("commandstats"), to.info("stats")]);
+  const names = await from.call("COMMAND", "LIST", "FILTERBY", "ACLCAT", "write").catch(() => []);
+  const writes = [...calls.matchAll(/^cmdstat_(.+?):calls=(\d+)/gm)]
+    .filter(([, name = ""]) => (names as string[]).includes(name))
+    .reduce((sum, [, , count]) => sum + Number(count), 0);
+  return { writes, evictions: Number(/^evicted_keys:(\d+)/m.exec(stats)?.[1] ?? 0) };
+}
+
+async function copyDatabases(route: Route): Promise<{ copied: number; left: number }> {
   const databases = [...(await route.from.info("keyspace")).matchAll(/^db(\d+):keys=(\d+)/gm)];
   const total = databases.reduce((sum, [, , keys]) => sum + Number(keys), 0);
   const progress = startProgress("keys:");
   let [copied, left] = [0, 0];
   try {
     for (const [, database = ""] of databases) {
-      await Promise.all([route.from.select(database), route.to.select(database)]);
+      await route.from.select(database);
+      const copy = await route.to.select(database).then(() => copyKeys, leavingAll);
       const outcomes: AsyncIterable<Outcome> = route.from
         .scanBufferStream({ count: KEYS_AT_ONCE })
-        .map((keys: Buffer[]) => copyKeys(route, keys), { concurrency: PAGES_AT_ONCE });
+        .map((keys: Buffer[]) => copy(route, keys), { concurrency: PAGES_AT_ONCE });
       for await (const { copiedCount, failures } of outcomes) {
         for (const { key, reason } of failures)
-          progress.print(printable(`left behind in database ${database}: ${key}: ${reason}`));
+          progress.print(
+            `left behind in database ${database}: ${nameOf(key)}: ${printable(reason)}`,
+          );
         copied += copiedCount;
         left += failures.length;
         progress.update(copied + left, Math.max(total, copied + left));
@@ -93,7 +130,28 @@ async function copyDatabases(route: Route): Promise<void> {
   } finally {
     progress.stop();
   }
-  const summary = `copied ${copied} ${copied === 1 ? "key" : "keys"}`;
-  if (left > 0) throw new CommandFailed(`${summary}, and left ${left} behind`);
-  console.log(summary);
+  return { copied, left };
+}
+
+/** Stands in for `copyKeys` if the target lacks a database. */
+function leavingAll(error: unknown): typeof copyKeys {
+  const reason = thrownText(error);
+  return async (_, keys) => ({ copiedCount: 0, failures: keys.map((key) => ({ key, reason })) });
+}
+
+/** Shows the start of a key, with the bytes that are not ASCII as redis-cli does. */
+function nameOf(key: Buffer): string {
+  const escaped = (byte: string): string =>
+    `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
+  const start = key.toString("latin1", 0, SHOWN_KEY_BYTES).replace(/[^ -~]/g, escaped);
+  return key.length > SHOWN_KEY_BYTES ? `${start}...` : start;
+}
+
+function conclude(copied: number, left: number, evicted: number): void {
+  const summary = [`copied ${copied} ${copied === 1 ? "key" : "keys"}`];
+  if (left > 0) summary.push(`and left ${left} behind`);
+  if (evicted > 0)
+    summary.push(`but the target has evicted ${evicted} keys: give it more memory, and ${REPEAT}`);
+  if (summary.length > 1) throw new CommandFailed(summary.join(", "));
+  console.log(summary[0]);
 }

@@ -1,8 +1,7 @@
 // Copies a Redis stream with its counters, groups, consumers and pending entries.
 
 import type { Redis } from "ioredis";
-
-const AT_ONCE = 200;
+import { pagesOf } from "./copy-pages.js";
 
 type Word = Buffer | string;
 type Fields = ReadonlyMap<string, Word | null>;
@@ -11,9 +10,9 @@ export async function copyStream(from: Redis, to: Redis, key: Buffer): Promise<v
   // Create the stream through a temporary group, because the source stream may have no entries to add.
   await to.call("XGROUP", "CREATE", key, "copy", "0", "MKSTREAM");
   await to.call("XGROUP", "DESTROY", key, "copy");
-  const read = (start: string): Promise<unknown> =>
-    from.callBuffer("XRANGE", key, start, "+", "COUNT", AT_ONCE);
-  for await (const entries of pagesOf<[Buffer, Buffer[]]>(read))
+  const read = (start: string, count: number): Promise<unknown> =>
+    from.callBuffer("XRANGE", key, start, "+", "COUNT", count);
+  for await (const entries of rangeOf<[Buffer, Buffer[]]>(read))
     await Promise.all(entries.map(([id, fields]) => to.call("XADD", [key, id, ...fields])));
   const stream = fieldsOf(await from.callBuffer("XINFO", "STREAM", key));
   await to.call("XSETID", [
@@ -30,13 +29,13 @@ export async function copyStream(from: Redis, to: Redis, key: Buffer): Promise<v
 async function copyGroup(from: Redis, to: Redis, key: Buffer, group: Fields): Promise<void> {
   const name = group.get("name") ?? "";
   const position = group.get("last-delivered-id") ?? "0";
-  const count = optionOf("ENTRIESREAD", group.get("entries-read"));
-  await to.call("XGROUP", ["CREATE", key, name, position, ...count]);
+  const entriesRead = optionOf("ENTRIESREAD", group.get("entries-read"));
+  await to.call("XGROUP", ["CREATE", key, name, position, ...entriesRead]);
   for (const consumer of (await from.callBuffer("XINFO", "CONSUMERS", key, name)) as unknown[])
     await to.call("XGROUP", "CREATECONSUMER", key, name, fieldsOf(consumer).get("name") ?? "");
-  const read = (start: string): Promise<unknown> =>
-    from.callBuffer("XPENDING", key, name, start, "+", AT_ONCE);
-  for await (const pending of pagesOf<[Buffer, Buffer, Word, Word]>(read)) {
+  const read = (start: string, count: number): Promise<unknown> =>
+    from.callBuffer("XPENDING", key, name, start, "+", count);
+  for await (const pending of rangeOf<[Buffer, Buffer, Word, Word]>(read)) {
     const claims = pending.map(([id, consumer, idleMs, deliveries]) => {
       const options = ["IDLE", idleMs, "RETRYCOUNT", deliveries, "FORCE", "JUSTID"];
       return to.call("XCLAIM", [key, name, consumer, "0", id, ...options]);
@@ -46,15 +45,13 @@ async function copyGroup(from: Redis, to: Redis, key: Buffer, group: Fields): Pr
 }
 
 /** Yields the pages of a range whose rows begin with an entry's id. */
-async function* pagesOf<Row extends readonly [Buffer, ...unknown[]]>(
-  read: (start: string) => Promise<unknown>,
+function rangeOf<Row extends readonly [Buffer, ...unknown[]]>(
+  read: (start: string, count: number) => Promise<unknown>,
 ): AsyncGenerator<Row[]> {
-  for (let start = "-"; ; ) {
-    const rows = (await read(start)) as Row[];
-    yield rows;
-    if (rows.length < AT_ONCE) return;
-    start = `(${rows.at(-1)?.[0]}`;
-  }
+  return pagesOf("-", async (start, count) => {
+    const items = (await read(start, count)) as Row[];
+    return { items, next: items.length < count ? undefined : `(${items.at(-1)?.[0]}` };
+  });
 }
 
 function fieldsOf(reply: unknown): Fields {
