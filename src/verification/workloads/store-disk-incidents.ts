@@ -31,6 +31,8 @@ export const loseDisk: Incident = async (cluster, load) => {
   await bringBack(cluster, load, peers, cluster.pick(peers));
   // The members cannot know that the lost journal had no later writes, so the operator tells them.
   await cluster.acceptIfClosed();
+  // A power cut must not undo that decision.
+  await cluster.run(2 * UNSYNCED_MS);
 };
 
 export const cutPower: Incident = async (cluster, load) => {

@@ -205,7 +205,8 @@ export const pauseThroughDeploy: Incident = async (cluster, load) => {
   sim.pause(sleeper.peer);
   // Exclude the paused holder, so that the deployment waits only for the running holders.
   processes.delete(sleeper.peer);
-  await cluster.runWhile(() => cluster.whyUnderReplicated());
+  // The older of two holders cannot tell a pause from a split, and waits for the newcomer.
+  if (leavers.length > 1) await cluster.runWhile(() => cluster.whyUnderReplicated());
   for (const _ of leavers) cluster.start(cluster.takeSpare(), [client.peer]);
   await cluster.runWhile(() => cluster.whyUnderReplicated());
   for (const { peer } of leavers) await dismiss(cluster, peer);

@@ -9,13 +9,20 @@ import { playStoreRun } from "../../../src/verification/workloads/store-run.js";
 
 afterEach(() => void vi.restoreAllMocks());
 
-test.each([1, 2, 3, 4, 20, 34, 36])(
+test.each([1, 2, 3, 4, 20, 34, 36, 72])(
   "the randomized store run with seed %i violates no guarantee",
   async (seed) => {
     const { violation, story } = await playStoreRun(seed);
     expect(violation, story.join("\n")).toBeUndefined();
   },
 );
+
+test.each([
+  [376, "the smaller side replaces no backup while a split heals"],
+  [701, "no shard opens twice if a split begins before the store has opened"],
+])("in the randomized simulation with seed %i, %s", async (seed) => {
+  expect((await tryRandom({ seed })).violations).toEqual([]);
+});
 
 test("the trace hash of a randomized simulation is repeatable, and changes if the store behaves differently", async () => {
   const hashOfRun = async () =>
