@@ -145,9 +145,8 @@ export class Splits implements Service {
     this.#watches.set(group, watch);
     const onVoter = (changed: string, owner: string, value: unknown, now: number): void => {
       if (changed !== key) return;
-      if (value !== undefined) side.onVoter(owner);
-      else if (membership.statusOf(owner) !== "failed" || this.crashes.check(owner, now))
-        side.onDeparted(owner);
+      if (value !== undefined) side.onVoter(owner, now);
+      else if (!this.#mayRunUnseen(owner, now)) side.onDeparted(owner);
       else side.onFailed(owner, now);
       this.#review(watch, now);
     };
@@ -162,11 +161,18 @@ export class Splits implements Service {
       registry.observe(table, onVoter, key),
       registry.observe(OUTNUMBERED_TABLE, onList, group),
     );
-    for (const address of registry.ownersOf(table, key).keys()) side.onVoter(address);
+    for (const address of registry.ownersOf(table, key).keys())
+      side.onVoter(address, environment.now());
     for (const owner of [...registry.ownersOf(OUTNUMBERED_TABLE, group).keys()])
       onList(group, owner, undefined, environment.now());
     this.#review(watch, environment.now());
     return watch;
+  }
+
+  /** A peer that has had no contact for a day discards its member list, and its former members become unknown. */
+  #mayRunUnseen(address: string, now: number): boolean {
+    const status = this.#context.mesh.context.membership.statusOf(address);
+    return (status === "failed" || status === "unknown") && !this.crashes.check(address, now);
   }
 
   #probe(side: SplitSide, voters: readonly Voter[], now: number): void {

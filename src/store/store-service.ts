@@ -11,6 +11,7 @@ import {
   COPIES_TABLE,
   HOLDERS_TABLE,
   JOURNALS_TABLE,
+  LATEST_COPIES_TABLE,
   NOTICES_TABLE,
   OLD_COPIES_TABLE,
   SHORTAGES_TABLE,
@@ -123,6 +124,7 @@ export class StoreService implements Service<StoreFrame> {
       this.#members.get(storeNameIn(group));
     registry.linger(COPIES_TABLE);
     registry.linger(NOTICES_TABLE);
+    registry.linger(LATEST_COPIES_TABLE);
     registry.observe(HOLDERS_TABLE, (name, owner, value, now) => {
       this.#context.shards.cutShutdowns.onHolderChanged(owner, value !== undefined, now);
       if (value === undefined) this.#members.get(name)?.onUnlisted(owner, now);
@@ -132,8 +134,13 @@ export class StoreService implements Service<StoreFrame> {
     registry.observe(NOTICES_TABLE, (name, owner) =>
       this.#members.get(name)?.onNoticeChanged(owner),
     );
-    registry.observe(ACCEPTING_TABLE, (name) =>
-      this.#members.get(name)?.core.holder?.onMemberChanged(),
+    registry.observe(ACCEPTING_TABLE, (name) => {
+      const core = this.#members.get(name)?.core;
+      core?.gate.onAcceptingChanged();
+      core?.holder?.onMemberChanged();
+    });
+    registry.observe(LATEST_COPIES_TABLE, (name) =>
+      this.#members.get(name)?.core.holder?.onSideChanged(),
     );
     registry.observe(OLD_COPIES_TABLE, (name) => this.#members.get(name)?.waits.checkSoon());
     registry.observe(SILENT_TABLE, (address, _owner, value, now) => {

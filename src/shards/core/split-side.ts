@@ -69,6 +69,8 @@ export class SplitSide {
   #outnumberedAtMs = Number.NEGATIVE_INFINITY;
   /** Whether the last silent voter has returned, so that no member of the other side is missing any more. */
   #isReunited = false;
+  /** When a silent voter last returned to this side while it had stopped. The waits for the others then begin anew. */
+  #regainedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: SideContext) {
     this.#context = context;
@@ -94,7 +96,7 @@ export class SplitSide {
 
   /** The time at which the latest voter fell silent, or -Infinity if none is silent. */
   get silentSinceMs(): number {
-    return Math.max(...Array.from(this.#silent.values(), ({ sinceMs }) => sinceMs));
+    return Math.max(...Array.from(this.#silent.values(), (voter) => this.#awaitedSinceMs(voter)));
   }
 
   /** Whether {@link review} must be called periodically. */
@@ -142,10 +144,12 @@ export class SplitSide {
     );
   }
 
-  onVoter(address: string): void {
+  onVoter(address: string, now: number): void {
     const { membership } = this.#context;
     const isOwn = address === membership.address;
     this.#live.set(address, isOwn ? membership.generation() : membership.generationOf(address));
+    const hasReturned = this.#silent.get(address)?.generation === this.#live.get(address);
+    if (hasReturned && !this.goesOn) this.#regainedAtMs = now;
     if (this.#silent.delete(address)) this.#isReunited = this.#silent.size === 0;
   }
 
@@ -180,7 +184,7 @@ export class SplitSide {
   review(now: number): void {
     if (this.verdict === "outnumbered") this.#outnumberedAtMs = now;
     for (const voter of this.#silent.values()) {
-      const isOver = this.goesOn && now - voter.sinceMs >= this.rememberMs;
+      const isOver = this.goesOn && now - this.#awaitedSinceMs(voter) >= this.rememberMs;
       if (isOver || !this.#maySplit(voter)) this.#silent.delete(voter.address);
     }
     if (!this.ignoresSplits) this.verdict = this.#verdictAt(now);
@@ -192,6 +196,10 @@ export class SplitSide {
 
   get #counted(): SilentVoter[] {
     return [...this.#silent.values()].filter(({ isCounted }) => isCounted);
+  }
+
+  #awaitedSinceMs({ sinceMs }: SilentVoter): number {
+    return Math.max(sinceMs, this.#regainedAtMs);
   }
 
   #verdictAt(now: number): SideVerdict {

@@ -118,3 +118,25 @@ test("the member that stopped last hands over the keys in its journal, even if i
   await start([2], { hold: false });
   expect(await each(0, "get")).toEqual([2]);
 });
+
+test("after an operator has accepted the loss of a disk, a restart does not wait for that disk again", async () => {
+  const { start, end, each, accept } = await world();
+  await end("crash", [0, 1, 2]);
+  await start([0, 1]);
+  await accept(0);
+  await end("crash", [0, 1]);
+  await start([0, 1]);
+  expect(await each(0, "get")).toEqual([1]);
+});
+
+test("a current copy brings back the keys that were dropped from an old copy", async () => {
+  const { sim, start, end, each } = await world();
+  await end("leave", [2]);
+  await end("crash", [0, 1]);
+  await start([0], { disk: "lost" });
+  await sim.runForAsync(130_000);
+  await start([2]);
+  await sim.runForAsync(130_000);
+  await start([1]);
+  expect(await each(0, "get")).toEqual([1]);
+});

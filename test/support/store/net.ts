@@ -92,7 +92,13 @@ class Member {
       rules: net.rules,
       patience: { factorAt: () => 1, onTick: () => {}, watch: () => {} },
       // The test decides which side holds the shard, so both sides of a split go on.
-      side: { goesOn: true, ignoresSplits: true, prevails: () => true, isSilent: () => false },
+      side: {
+        goesOn: true,
+        ignoresSplits: true,
+        silent: [],
+        prevails: () => true,
+        isSilent: () => false,
+      },
       isCache: () => false,
       silenceMs: 500,
       guard: new MemoryGuard(UNLIMITED_MEMORY),

@@ -163,6 +163,11 @@ export class Channel {
     this.#onDue();
   }
 
+  /** Calls back when the member has handled all frames so far. Any member acknowledges an empty `writes` frame. */
+  ping(onAck: (now: number) => void): void {
+    this.send({ kind: "writes", records: [], receipts: [] }, ITEM_BYTES, { onAck });
+  }
+
   /**
    * Tells the holder which keys have been read. These reports only improve the holder's eviction order, so they are
    * dropped when the link is congested.
@@ -278,13 +283,11 @@ export class Channel {
     }
   }
 
-  /** Any member acknowledges an empty `writes` frame, so it serves as a ping. */
   #askCaller(onAnswer: (now: number) => void): void {
-    const onAck = (now: number): void => {
+    this.ping((now) => {
       onAnswer(now);
       this.#context.onCallerConfirmed();
-    };
-    this.send({ kind: "writes", records: [], receipts: [] }, ITEM_BYTES, { onAck });
+    });
   }
 
   #onDue(): void {

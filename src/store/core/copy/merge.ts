@@ -12,7 +12,7 @@ import type { StoreRecord } from "../model/store-record.js";
 import { asOf, compareVersions, prefixIn, sizeOf } from "../model/store-record.js";
 import type { Copy } from "./copy.js";
 import type { Side } from "./precedence.js";
-import { fateOf, sidesOf, winnerOf } from "./precedence.js";
+import { fateOf, isOutdated, sidesOf, winnerOf } from "./precedence.js";
 import { sizeOfReceipt } from "./receipts.js";
 import { VersionVector } from "./version-vector.js";
 import { areUnrelated, type Winner, winningCopy } from "./winning-copy.js";
@@ -176,7 +176,11 @@ export class Merge {
       else copy.onExpiriesChecked();
     }
     copy.hasForeignRecords ||= areUnrelated(copy.summary, this.#summary);
-    if (this.#winner === "source") copy.takeOver(this.#summary);
+    // An outdated copy's keys were dropped on suspicion. With its version vector they would count as deleted, and a
+    // current copy that returns later could not bring them back.
+    const [own, source] = sides;
+    if (this.#winner === "source" || isOutdated(own, source)) copy.takeOver(this.#summary);
+    else if (isOutdated(source, own)) copy.raiseStamp(this.#summary.highestStamp);
     else copy.absorb(this.#summary);
   }
 }

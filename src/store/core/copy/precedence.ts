@@ -58,9 +58,12 @@ export function fateOf(version: Version, lacking: Side): Fate {
     return record.kind === "value" && !side.isRecent ? "tooOld" : "dropped";
   if (record.kind !== "value") return "kept";
   if (record.stamp <= side.missedDelete) return "doubted";
-  const hasOpenedEmpty =
-    lacking.versions.isComplete && lacking.versions.since > side.versions.since;
-  return side.versions.isOld && hasOpenedEmpty && !lacking.versions.isOld ? "outdated" : "kept";
+  return isOutdated(side, lacking) ? "outdated" : "kept";
+}
+
+/** Whether a copy is old, and the other copy has opened empty since. */
+export function isOutdated({ versions }: Side, { versions: other }: Side): boolean {
+  return versions.isOld && !other.isOld && other.isComplete && other.since > versions.since;
 }
 
 /** Decides which of two versions of a key wins. */

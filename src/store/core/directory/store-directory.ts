@@ -42,6 +42,8 @@ export const NOTICES_TABLE = "store-moves";
 export const OLD_COPIES_TABLE = "store-old-copies";
 /** The registry table with one entry for each member that is accepting a store's old copies for an operator. */
 export const ACCEPTING_TABLE = "store-accepting";
+/** The registry table in which a holder names the members that have the latest copies of shards, during a split. */
+export const LATEST_COPIES_TABLE = "store-latest-copies";
 /** The registry table in which each holder names its machine, as far as it knows it. The key is the store's name. */
 export const MACHINES_TABLE = "store-machines";
 
@@ -179,6 +181,10 @@ export class StoreDirectory {
 
   get journals(): Owners {
     return this.#sources.registry.ownersOf(JOURNALS_TABLE, this.name);
+  }
+
+  get latestCopies(): Owners {
+    return this.#sources.registry.ownersOf(LATEST_COPIES_TABLE, this.name);
   }
 
   /** All members that hold this store, including those that are leaving. */

@@ -22,6 +22,7 @@ import type { Answer, CallsFrame } from "../model/store-frames.js";
 import { isWithdrawal } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
 import { ShardTargets } from "../placement/shard-targets.js";
+import { LatestCopies } from "../recovery/latest-copies.js";
 import { OldCopies } from "../recovery/old-copies.js";
 import { CallBudget } from "./call-budget.js";
 import type { Job } from "./job-queue.js";
@@ -58,6 +59,7 @@ export class Holder implements Waiter {
   readonly mover: Mover;
   readonly succession: Succession;
   readonly heir: StandbyHeir;
+  readonly #latestCopies: LatestCopies;
   readonly #jobsParts: JobsParts;
   readonly #context: StoreContext;
   readonly #copies: LocalCopies;
@@ -117,6 +119,7 @@ export class Holder implements Waiter {
     };
     this.losses = new Losses(context);
     this.oldCopies = new OldCopies(context);
+    this.#latestCopies = new LatestCopies(context);
     context.silence.add(this);
   }
 
@@ -142,6 +145,7 @@ export class Holder implements Waiter {
     const claim = directory.claimOf(shard, mesh.membership.address);
     const held = this.#held.get(shard);
     this.targets.onShardChanged(shard);
+    this.#latestCopies.onShardChanged(shard);
     if (held !== undefined) this.mover.onOwnShardChanged();
     else this.mover.planning.onNews();
     this.budget.share.onClaimChanged();
@@ -164,6 +168,7 @@ export class Holder implements Waiter {
     if (this.#open.has(shard)) this.#dirty.add(shard);
     else this.mover.planning.onNews();
     this.losses.onCopiesChanged(shard);
+    this.#latestCopies.onShardChanged(shard);
   }
 
   /**
@@ -180,8 +185,11 @@ export class Holder implements Waiter {
   /** Called when this member's side of a split has stopped or resumed, and periodically while a holder is silent. */
   onSideChanged(): void {
     const { side, wake } = this.#context;
-    for (const [shard, { replicas }] of this.#open)
-      if (side.goesOn !== this.#goesOn || replicas?.isServing === false) this.#dirty.add(shard);
+    this.#latestCopies.onSideChanged();
+    for (const [shard, { replicas }] of this.#open) {
+      const isInDoubt = !replicas?.isServing || this.#latestCopies.silentKeepersOf(shard);
+      if (side.goesOn !== this.#goesOn || isInDoubt) this.#dirty.add(shard);
+    }
     this.#goesOn = side.goesOn;
     if (this.#dirty.size > 0) wake();
   }
@@ -254,6 +262,7 @@ export class Holder implements Waiter {
   update(now: number): void {
     if (this.#isReviewDue) this.budget.countHolders(now);
     this.#isReviewDue = false;
+    this.#latestCopies.update(now);
     if (this.#dirty.size > 0) this.mover.onOwnShardChanged();
     this.mover.update(now);
     if (this.#dirty.size > 0) this.#updateDirty(now);
@@ -360,6 +369,7 @@ export class Holder implements Waiter {
       losses: this.losses,
       heir: this.heir,
       oldCopies: this.oldCopies,
+      latestCopies: this.#latestCopies,
     };
     held.replicas = new ShardReplicas(parts, now);
     copy.setHeld(true);

@@ -39,13 +39,15 @@ export class Keepers {
     now: number,
   ): boolean {
     const { side, mesh } = this.#parts.context;
+    // A keeper that has just returned from the larger side may have passed its copy on to a member that is still silent.
+    if (!side.goesOn) return chosen.length > 0 && this.addresses.every((at) => chosen.includes(at));
     const isLost = (address: string): boolean => !isBackup(address) && this.#isUnreachable(address);
     const lost = this.addresses.find(isLost);
     const reachable = chosen.filter((address) => !isLost(address));
     if (lost === undefined || side.prevails([mesh.membership.address, ...reachable])) {
       this.stop();
       this.addresses = reachable;
-      return side.goesOn || chosen.length > 0;
+      return true;
     }
     if (!this.isChanging) this.#confirmWithout(lost, now);
     return false;

@@ -2,7 +2,7 @@
 // control of the copy (adopts it). If the copy differs from its own, the holder fetches (pulls) and merges it. It
 // releases the copy when that is no longer needed.
 //
-// unadopted → adopting → differing → pulling → merged → released
+// unadopted → adopting → differing → pulling → merged → releasing → released
 //
 // An equal or empty copy skips to `merged`. The state is reset by a new link, by a refusal, or when another holder
 // adopts the copy.
@@ -20,7 +20,7 @@ type Stage =
    * The stages that carry no data. In `refused`, the member with the copy has refused this holder. The next timer tick
    * resets that stage to `unadopted`, so that the holder tries again to take control of the copy.
    */
-  | { readonly name: "refused" | "unadopted" | "adopting" | "released" }
+  | { readonly name: "refused" | "unadopted" | "adopting" | "releasing" | "released" }
   | { readonly name: "differing"; readonly answer: SummaryFrame }
   | { readonly name: "pulling"; readonly merge: Merge }
   /**
@@ -53,7 +53,11 @@ export class Replica {
   }
 
   get owesAnswer(): boolean {
-    return this.stage.name !== "merged" && this.stage.name !== "released";
+    return this.stage.name !== "merged" && !this.isReleased;
+  }
+
+  get isReleased(): boolean {
+    return this.stage.name === "releasing" || this.stage.name === "released";
   }
 
   /**
@@ -115,14 +119,22 @@ export class Replica {
     this.channel?.send({ kind: "pull", shard, round: this.round });
   }
 
-  release(shard: number): void {
+  /** Tells the member to drop its copy. With `onDropped`, the release lasts until the member has acknowledged it. */
+  release(shard: number, onDropped?: () => void): void {
     assert(
       this.stage.name === "merged" && !this.mayHaveNewerWrites,
       "only a merged copy is released",
     );
-    this.stage = { name: "released" };
+    const stage: Stage = { name: onDropped ? "releasing" : "released" };
+    this.stage = stage;
     this.mergedRound = undefined;
     this.channel?.send({ kind: "release", shard, round: this.round });
+    if (onDropped === undefined) return;
+    this.channel?.ping(() => {
+      if (this.stage !== stage) return;
+      this.stage = { name: "released" };
+      onDropped();
+    });
   }
 
   onMerged(summary: Summary): void {

@@ -51,7 +51,7 @@ export class ShardBackups {
   }
 
   isInSync(replica: Replica): boolean {
-    return this.#all.get(replica)?.resync === "done";
+    return this.#all.get(replica)?.resync === "done" && !replica.isReleased;
   }
 
   owesAnswer(replica: Replica): boolean {
@@ -72,9 +72,9 @@ export class ShardBackups {
 
   /**
    * Makes backups of the given `replicas`, so that they receive the shard's writes. A replica is skipped unless the
-   * holder has already merged that replica's copy into its own. If `isAlone` is true, writes need no backup.
+   * holder has already merged that replica's copy into its own. If `mayBeAlone` is true, writes need no backup.
    */
-  add(replicas: readonly Replica[], isAlone: boolean): void {
+  add(replicas: readonly Replica[], mayBeAlone: boolean): void {
     const { size } = this.#all;
     for (const replica of replicas.toSorted((a, b) => a.round - b.round)) {
       const { channel, round, stage } = replica;
@@ -83,6 +83,7 @@ export class ShardBackups {
       this.#latestRound = round;
       this.#all.set(replica, { channel, round, resync: "first" });
     }
+    const isAlone = mayBeAlone && this.#all.size === 0;
     if (size !== this.#all.size || isAlone !== this.#jobs.isAlone) this.#redirectWrites(isAlone);
   }
 

@@ -6,6 +6,7 @@
 import type { LocalCopy } from "../backup/local-copies.js";
 import type { StoreContext, Verdict } from "../context/store-context.js";
 import type { Summary } from "../model/store-frames.js";
+import type { LatestCopies } from "../recovery/latest-copies.js";
 import type { OldCopies } from "../recovery/old-copies.js";
 import { recoveryMsOf } from "../recovery/recovery-gate.js";
 import type { Losses } from "./losses.js";
@@ -18,6 +19,7 @@ export interface OpeningParts {
   readonly local: LocalCopy;
   readonly losses: Losses;
   readonly oldCopies: OldCopies;
+  readonly latestCopies: LatestCopies;
 }
 
 /** The conditions for serving one shard that concern the age of its data. */
@@ -25,14 +27,15 @@ export class ShardOpening {
   /**
    * Why the shard stays closed although all reachable copies are merged:
    * - `journals`: absent members may return with later copies on their disks;
-   * - `transfer`: no copy is listed, but one may be beyond a split, or may have moved while this holder was stalled;
+   * - `transfer`: the latest copies may be beyond a split, or may have moved while this holder was stalled;
    * - `old-copy`: the copies may lack acknowledged writes.
    */
   waitReason: "journals" | "transfer" | "old-copy" | undefined;
   readonly #parts: OpeningParts;
   #verdict: Verdict = "open";
-  /** Whether an operator has ended this shard's wait for absent journals. */
-  #isWaived = false;
+  /** The silent members whose later copies the shard waits for. */
+  #awaited: readonly string[] = [];
+  #hasGivenUp = false;
 
   constructor(parts: OpeningParts) {
     this.#parts = parts;
@@ -41,9 +44,7 @@ export class ShardOpening {
   /** Whether the wait for absent journals is over. `wasCurrent` is true if a running member had a current copy. */
   passesGate(wasCurrent: boolean, now: number): boolean {
     const { context, local } = this.#parts;
-    const verdict = context.gate.verdictOn(local.copy, wasCurrent, now);
-    this.#isWaived ||= verdict === "wait" && context.directory.acceptsOldCopies;
-    this.#verdict = verdict === "wait" && this.#isWaived ? "unsure" : verdict;
+    this.#verdict = context.gate.verdictOn(local.copy, wasCurrent, now);
     return this.#verdict !== "wait";
   }
 
@@ -80,16 +81,40 @@ export class ShardOpening {
   #obstacle(now: number): "transfer" | "old-copy" | undefined {
     const { context, local, losses } = this.#parts;
     const { copy } = local;
+    if (copy.versions.isComplete && this.#awaitsLaterCopy(now)) return "transfer";
     const isUnsure = this.#verdict === "unsure" && !local.isCurrent;
     if (copy.versions.isOld || (isUnsure && copy.versions.isComplete)) {
       if (context.isCache()) copy.empty();
       else if (context.directory.acceptsOldCopies || context.isDev) losses.onOldAccepted(copy, now);
       else return "old-copy";
     }
-    if (losses.wouldLose(copy) && (context.isStalled(now) || this.#awaitsSilent(now)))
-      return "transfer";
+    if (losses.wouldLose(copy) && context.isStalled(now)) return "transfer";
+    // Two silent holders may have created the shard out of this member's sight.
+    const mayExist = !copy.versions.isComplete && context.side.silent.length > 1;
+    if ((losses.wouldLose(copy) || mayExist) && this.#awaitsSilent(now)) return "transfer";
     if (!copy.versions.isComplete) losses.onOpenedEmpty(copy, isUnsure, now);
     return undefined;
+  }
+
+  /** Whether silent members have later writes than this copy. If they do not return, the copy counts as old. */
+  #awaitsLaterCopy(now: number): boolean {
+    const { context, local, latestCopies } = this.#parts;
+    const { directory, side } = context;
+    const keepers = latestCopies.silentKeepersOf(local.copy.shard);
+    this.#hasGivenUp &&= keepers !== undefined;
+    if (keepers !== undefined && !this.#hasGivenUp && this.#awaitsSilent(now)) {
+      this.#awaited = keepers;
+      return true;
+    }
+    const hasReturned = this.#awaited.some((address) => directory.candidates.has(address));
+    // A holder that has just returned may name members that the others have replaced meanwhile.
+    const wasMistaken = !keepers && this.#awaited.every((address) => side.isSilent(address));
+    if (this.#awaited.length > 0 && !hasReturned && !wasMistaken) {
+      local.copy.versions.markOld();
+      this.#hasGivenUp = true;
+    }
+    this.#awaited = [];
+    return false;
   }
 
   /** Whether to wait for silent holders, which may return with the shard's data. */

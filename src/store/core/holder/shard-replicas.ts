@@ -137,7 +137,17 @@ export class ShardReplicas {
   }
 
   hasReleased(address: string): boolean {
-    return this.#replicas.get(address)?.stage.name === "released";
+    return this.#replicas.get(address)?.isReleased === true;
+  }
+
+  /** Whether a member that is no longer chosen still gets the writes, because it has yet to drop its copy. */
+  get hasFormerBackup(): boolean {
+    return (
+      !this.#prevailsWith(this.chosenBackups) &&
+      [...this.#replicas.values()].some(
+        (replica) => this.#backups.has(replica) && !this.chosenBackups.includes(replica.address),
+      )
+    );
   }
 
   chooseBackups(addresses: readonly string[]): void {
@@ -203,6 +213,7 @@ export class ShardReplicas {
     const { local } = this.#parts;
     const { isOld, isComplete } = local.copy.versions;
     this.isServing = this.#opening.review(isMerged, now);
+    if (!this.isServing && this.#backups.isMissing) this.#rollBackPending();
     if (!this.isServing) return;
     // The backups have yet to learn that an old copy was accepted or emptied.
     if (isOld) for (const replica of this.#replicas.values()) this.#backups.restartResync(replica);
@@ -210,15 +221,10 @@ export class ShardReplicas {
   }
 
   #chooseBackups(chosen: readonly Replica[], now: number): void {
-    const isBackup = (address: string): boolean =>
-      chosen.some((replica) => replica.address === address && this.#backups.has(replica));
-    if (
-      this.keepers.mayBecome(
-        chosen.map(({ address }) => address),
-        isBackup,
-        now,
-      )
-    )
+    const backups = [...this.#replicas.values()].filter((replica) => this.#backups.has(replica));
+    const isBackup = (address: string): boolean => backups.some((each) => each.address === address);
+    const keepers = Array.from(new Set([...chosen, ...backups]), ({ address }) => address);
+    if (this.keepers.mayBecome(keepers, isBackup, now))
       this.#backups.add(chosen, chosen.length === 0 && this.#parts.context.mayWriteAlone());
     else this.#backups.dropAll();
   }
@@ -240,27 +246,50 @@ export class ShardReplicas {
 
   /**
    * Stops replicating to the backups that are not in `chosen`. A removed backup must stop advertising its copy as in
-   * sync. So the holder either tells it to drop the copy, or restarts the replication handshake with it, which clears
-   * the in-sync state.
+   * sync. If a split cut it off before that, it would take the shard over without the later writes. So a backup that
+   * answers keeps getting the writes until it has dropped its copy. With any other, the holder restarts the replication
+   * handshake, which clears the in-sync state.
    */
   #dropOtherBackups(chosen: readonly Replica[]): void {
-    const replaced = [...this.#replicas.values()].filter(
-      (replica) => this.#backups.has(replica) && !chosen.includes(replica),
-    );
-    for (const replica of replaced) this.#backups.drop(replica);
-    for (const replica of replaced) {
-      if (this.#mayRelease(chosen)) this.#release(replica);
-      if (replica.stage.name !== "released") this.#restart(replica);
+    const isReplaced = chosen.every((replica) => this.#backups.isInSync(replica));
+    const prevails = this.#prevailsWith(this.chosenBackups);
+    for (const replica of this.#replicas.values()) {
+      const isFormer = !chosen.includes(replica) || replica.isReleased;
+      if (!this.#backups.has(replica) || !isFormer) continue;
+      const keepsWrites = isReplaced && !prevails && !this.#parts.isSilent(replica.address);
+      if (keepsWrites) this.#releaseBackup(replica, chosen);
+      else this.#dropBackup(replica, chosen);
     }
+  }
+
+  #dropBackup(replica: Replica, chosen: readonly Replica[]): void {
+    this.#backups.drop(replica);
+    if (this.#mayRelease(chosen)) this.#release(replica);
+    if (!replica.isReleased) this.#restart(replica);
+  }
+
+  #releaseBackup(replica: Replica, chosen: readonly Replica[]): void {
+    if (replica.isReleased || !this.#mayRelease(chosen)) return;
+    replica.release(this.#shard, () => {
+      this.#backups.drop(replica);
+      this.#parts.onDue();
+    });
+  }
+
+  /** Whether this holder and these backups would be the larger side of any split, so that no other copy matters. */
+  #prevailsWith(backups: readonly string[]): boolean {
+    const { side, mesh } = this.#parts.context;
+    return side.prevails([mesh.membership.address, ...backups]);
   }
 
   onFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
     const replica = this.#replicas.get(channel.address);
     if (replica?.channel !== channel) return;
     // Ignore frames from before the latest replication handshake (`adopt`) with this member. Most frames carry the
-    // handshake's number, `round`. A write refusal is stale if it arrives while the handshake is still unanswered.
+    // handshake's number, `round`. A write refusal is stale while the handshake is unanswered, and after a release.
     const isOfWrite = frame.kind === "write-refused";
-    if (isOfWrite ? replica.stage.name === "adopting" : frame.round !== replica.round) return;
+    const isStale = replica.stage.name === "adopting" || replica.stage.name === "released";
+    if (isOfWrite ? isStale : frame.round !== replica.round) return;
     if (isOfWrite || frame.kind === "refusal") this.#onRefusal(replica);
     else if (frame.kind === "summary") this.#onSummary(replica, frame, now);
     else this.#onPage(replica, frame, now);
@@ -486,8 +515,8 @@ export class ShardReplicas {
 
   #release(replica: Replica): void {
     if (replica.stage.name !== "merged" || this.#parts.isSilent(replica.address)) return;
+    if (this.#backups.has(replica)) return;
     assert(this.#parts.local.isCurrent, "only a holder that serves releases a copy");
-    assert(!this.#backups.has(replica), "a backup is not released");
     replica.release(this.#shard);
   }
 }

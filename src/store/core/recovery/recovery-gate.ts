@@ -239,6 +239,11 @@ export class RecoveryGate implements Gate {
     this.#isDue = true;
   }
 
+  /** Called when an operator begins or ceases to accept old copies, which ends the wait for absent journals. */
+  onAcceptingChanged(): void {
+    this.#isDue = true;
+  }
+
   /**
    * Called when a shard's claim or one of its copies has changed. Schedules a check of whether all shards are fully
    * replicated again. If they are, this member stops waiting for the journals of absent members, unless `#isStarting`
@@ -261,6 +266,9 @@ export class RecoveryGate implements Gate {
     const others = [...this.#others.values()];
     const present = this.#updatePresent(others);
     for (const { givenUp } of others) for (const id of givenUp) this.#givenUp.add(id);
+    if (this.#context.directory.acceptsOldCopies)
+      for (const id of [...this.#roster, ...others.flatMap(({ awaited }) => awaited)])
+        this.#givenUp.add(id);
     for (const id of present) this.#onPresent(id);
     const own = this.#updateWait(present, now);
     const all = [...own, ...others.flatMap(({ awaited }) => awaited)];

@@ -1,0 +1,120 @@
+// Remembers which members had each shard's latest writes, because the registry drops the entries of failed members.
+// If all of them are silent, any other copy of the shard may be old, even if its member believes that it is current.
+//
+// A member that was cut off has not seen its copies being replaced. So the holders that have seen it publish what they
+// remember, until it has caught up. Any later larger side has one of those holders.
+
+import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
+import type { StoreContext } from "../context/store-context.js";
+import type { Listing } from "../directory/store-directory.js";
+import { isServed, LATEST_COPIES_TABLE } from "../directory/store-directory.js";
+
+/** How many replaced epochs of a shard are remembered, so that a holder that returns with one is not believed. */
+const MAX_FORMER_EPOCHS = 8;
+/** A smaller store has no larger side that lacks two holders. */
+const MIN_HOLDERS = 4;
+
+type Context = Pick<StoreContext, "registry" | "directory" | "shardCount" | "side">;
+
+/** The latest state in which this member has seen one shard served. */
+class Sighting {
+  /** The shard's holder, and then its backups. */
+  keepers: readonly string[] = [];
+  /** The members that have listed a copy, and that may still have it. */
+  readonly owners = new Set<string>();
+  /** Whether one of the owners has been silent, and has not caught up since. */
+  isContested = false;
+  /** The epoch of the keepers, followed by the epochs that it has replaced. */
+  #epochs: readonly number[] = [];
+  #round = 0;
+
+  /** `silent` lists the members that do not answer the holder, and that it therefore replaces as backups. */
+  onServed(holder: string, copies: ReadonlyMap<string, Listing>, silent: readonly string[]): void {
+    const epoch = (copies.get(holder) as Listing).holderEpoch;
+    if (this.#epochs.indexOf(epoch) > 0) return;
+    if (this.#epochs[0] !== epoch) {
+      this.#epochs = [epoch, ...this.#epochs.slice(0, MAX_FORMER_EPOCHS)];
+      this.#round = 0;
+      this.keepers = [holder];
+    }
+    // A copy that is `whole` may have been adopted only to be merged and released.
+    const backups = [...copies].filter(
+      ([address, { holderEpoch, round = 0, state }]) =>
+        holderEpoch === epoch &&
+        address !== holder &&
+        (this.keepers.includes(address) || (round > this.#round && state !== "whole")) &&
+        !silent.includes(address),
+    );
+    if (backups.length === 0) return;
+    this.#round = Math.max(this.#round, ...backups.map(([, { round = 0 }]) => round));
+    this.keepers = [holder, ...backups.map(([address]) => address)];
+  }
+}
+
+/** What one holder knows of the latest copies of a store's shards. */
+export class LatestCopies {
+  readonly #context: Context;
+  readonly #shards: readonly Sighting[];
+  readonly #due = new Set<number>();
+  #mostHolders = 0;
+
+  constructor(context: Context) {
+    this.#context = context;
+    this.#shards = Array.from({ length: context.shardCount }, () => new Sighting());
+    for (const shard of this.#shards.keys()) this.#due.add(shard);
+  }
+
+  onShardChanged(shard: number): void {
+    this.#due.add(shard);
+  }
+
+  onSideChanged(): void {
+    for (const [shard, { isContested }] of this.#shards.entries())
+      if (isContested) this.#due.add(shard);
+  }
+
+  update(now: number): void {
+    if (this.#due.size === 0) return;
+    this.#mostHolders = Math.max(this.#mostHolders, this.#context.directory.holders.size);
+    let hasNews = false;
+    for (const shard of this.#due) hasNews = this.#review(shard) || hasNews;
+    this.#due.clear();
+    if (hasNews && this.#mostHolders >= MIN_HOLDERS) this.#publish(now);
+  }
+
+  /** The members that had the shard's latest writes, if all of them are silent. */
+  silentKeepersOf(shard: number): readonly string[] | undefined {
+    const { directory, side } = this.#context;
+    if (side.silent.length < 2) return undefined;
+    const published = Array.from(directory.latestCopies.values(), (text) => fieldsIn(text)[shard]);
+    return [this.#shards[shard]?.keepers, ...published].find(
+      (keepers): keepers is string[] =>
+        Array.isArray(keepers) && keepers.length > 1 && keepers.every((at) => side.isSilent(at)),
+    );
+  }
+
+  /** Returns true if what this member publishes about the shard may have changed. */
+  #review(shard: number): boolean {
+    const { directory, side } = this.#context;
+    const sighting = this.#shards[shard] as Sighting;
+    const { owners, isContested: wasContested } = sighting;
+    const copies = directory.copiesOf(shard);
+    const holder = directory.holderOf(shard) ?? "";
+    if (isServed(copies.get(holder)))
+      sighting.onServed(holder, copies, directory.noticeOf(holder).silent);
+    for (const address of owners)
+      if (!copies.has(address) && !side.isSilent(address)) owners.delete(address);
+    for (const address of copies.keys()) owners.add(address);
+    const isCatchingUp = wasContested && [...owners].some((at) => !sighting.keepers.includes(at));
+    sighting.isContested = isCatchingUp || owners.size > copies.size;
+    return wasContested || sighting.isContested;
+  }
+
+  #publish(now: number): void {
+    const { registry, directory } = this.#context;
+    const shards = this.#shards.map(({ isContested, keepers }) => (isContested ? keepers : 0));
+    if (shards.some(Boolean))
+      registry.set(LATEST_COPIES_TABLE, directory.name, encodeFields(shards), now);
+    else registry.delete(LATEST_COPIES_TABLE, directory.name, now);
+  }
+}
