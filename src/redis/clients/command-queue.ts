@@ -87,7 +87,10 @@ export class CommandQueue implements Lane {
     const count = this.#entries.push({ unit, reply: "", finish });
     if (isWrite) this.#writeCount = count;
     this.bytes += unit.length;
-    if (count === 1) this.#services.link.schedule(this);
+    const { link } = this.#services;
+    if (this.isFull) link.linger.end();
+    else link.linger.onCommand();
+    if (count === 1) link.schedule(this);
   }
 
   /** Sends a reply after those of the earlier commands. */
@@ -169,6 +172,7 @@ export class CommandQueue implements Lane {
   #complete(replies: readonly string[]): void {
     if (replies.length === 0) return;
     if (this.#wait !== undefined) this.#endWait();
+    this.#services.link.linger.onReplies(replies.length);
     let count = 0;
     let next = 0;
     for (const { unit, reply, finish } of this.#entries) {

@@ -8,6 +8,7 @@ import type { Environment } from "../../transport/host/environment.js";
 import { encodeUnit, type UnitKind } from "../core/batch-format.js";
 import { packOne, unpack } from "../core/packing.js";
 import { ErrorReply, Failure } from "../core/replies.js";
+import { Linger } from "./linger.js";
 import { bytesOf } from "./text-bytes.js";
 
 /** The answers of the calls in flight are all that an agent can have to buffer without warning. */
@@ -29,6 +30,7 @@ export interface Lane {
 
 export class PrimaryLink {
   readonly store: AtomicStore;
+  readonly linger: Linger;
   readonly #environment: Environment;
   readonly #onNewToken: () => void;
   #due = new Set<Lane>();
@@ -39,6 +41,7 @@ export class PrimaryLink {
   /** `onNewToken` is called when the primary may have forgotten this agent's waiters, and that it follows the log. */
   constructor(store: AtomicStore, environment: Environment, onNewToken: () => void) {
     this.store = store;
+    this.linger = new Linger(environment, () => this.#flushSoon());
     this.#environment = environment;
     this.#onNewToken = onNewToken;
   }
@@ -67,6 +70,7 @@ export class PrimaryLink {
 
   #flushSoon(): void {
     if (this.#isScheduled || this.#due.size === 0 || this.#callCount >= MAX_CALLS) return;
+    if (this.linger.delays()) return;
     this.#isScheduled = true;
     void afterLoopIteration(this.#environment, () => {
       this.#isScheduled = false;
