@@ -1,6 +1,7 @@
 // What the primary needs to run Lua scripts.
 
 import type { ErrorReply, Protocol, Reply } from "./replies.js";
+import type { Paused } from "./steps.js";
 
 export interface Script {
   /** The SHA-1 of the source, in hexadecimal. */
@@ -9,14 +10,14 @@ export interface Script {
 }
 
 /** Answers a script's command. `protocol` is the one that the script has chosen with `redis.setresp`. */
-export type OnCall = (words: string[], protocol: Protocol) => Reply;
+export type OnCall<Result = Reply> = (words: string[], protocol: Protocol) => Result;
 
 export interface ScriptCall {
   readonly script: Script;
   readonly keyCount: number;
   /** The keys, and then the arguments. */
   readonly words: readonly string[];
-  readonly onCall: OnCall;
+  readonly onCall: OnCall<Reply | Paused<Reply>>;
   /** Whether the script should pause now. Only a script that has needed pauses gets it, because they are slower. */
   readonly wantsPause: (() => boolean) | undefined;
 }
@@ -30,16 +31,7 @@ export interface ScriptEngine {
    *
    * @throws Refusal, NeedsPauses
    */
-  run(call: ScriptCall): Reply | Paused;
-}
-
-/** The result of a script that has paused, so that the agent can answer its members. */
-export class Paused {
-  readonly resume: () => Reply | Paused;
-
-  constructor(resume: () => Reply | Paused) {
-    this.resume = resume;
-  }
+  run(call: ScriptCall): Reply | Paused<Reply>;
 }
 
 /** A script has run too long for one turn. It calls commands, so it should run again with pauses between them. */

@@ -1,15 +1,23 @@
 // The Lua code that runs once in each engine. It corrects where the engine differs from Redis, and keeps compiled scripts.
 
-/** Runs the prelude, which is the first of ARGV, under a name of its own. The second is a seed. */
+/** Runs the prelude, which is the first of ARGV, under a name of its own. A seed and the host's secret follow. */
 export const LOAD_PRELUDE = "return loadstring(ARGV[1], '=prelude')()";
-/** Compiles a script. ARGV has its digest and its source. */
-export const COMPILE_SCRIPT = "return __compile()";
-/** Runs the compiled script whose digest is the last of ARGV. */
-export const RUN_SCRIPT = "return __run()";
-/** Runs a script in a coroutine, so that it can pause. The last two of ARGV are its digest and its source. */
-export const START_PAUSING_SCRIPT = "return __start()";
-export const RESUME_SCRIPT = "return __resume()";
-export const FORGET_SCRIPTS = "return __forget()";
+
+/**
+ * The prelude's functions for the host:
+ * - `compile` compiles a script. ARGV has its digest and its source.
+ * - `forget` drops the compiled scripts.
+ * - `run` runs the compiled script whose digest is the last of ARGV.
+ * - `start` runs a script in a coroutine, so that it can pause. The last two of ARGV are its digest and its source.
+ * - `resume` continues that script.
+ */
+export type HostFunction = "compile" | "forget" | "run" | "start" | "resume";
+
+/** Returns the code that calls such a function. The secret keeps a script from changing the others' code. */
+export function callOf(name: HostFunction, secret: string): string {
+  return `return __host('${secret}').${name}()`;
+}
+
 /** Stands in an error for the line of a tail call, which Lua does not keep. */
 export const UNKNOWN_LINE = "user_script:?";
 /** The read-only tables that the prelude changes. */
@@ -25,6 +33,8 @@ export const PRELUDE_REFUSALS: Readonly<Record<string, readonly [kind: string, a
 export const SET_PROTOCOL = "|resp";
 /** A script that may pause calls this command with its coroutine, before each of its own. The answer 1 means yes. */
 export const SHOULD_PAUSE = "|pause";
+/** The status with which the host answers a command that has paused. The script then pauses, and repeats the call. */
+export const UNFINISHED = "|unfinished";
 
 // A local has the name of the function that it keeps, because Lua's errors repeat that name.
 export const PRELUDE = `
@@ -293,9 +303,13 @@ local function located(problem)
   return { err = text .. ' script: ' .. sha .. ', on @user_script:' .. (line or '?') .. '.' }
 end
 
-local compiled = {}
-function __forget() compiled = {} end
-function __compile()
+local host, secret, compiled = {}, ARGV[3], {}
+function __host(given)
+  if given ~= secret then error("Script attempted to access nonexistent global variable '__host'", 2) end
+  return host
+end
+function host.forget() compiled = {} end
+function host.compile()
   local script, problem = loadstring(ARGV[2], '@user_script')
   if not script then return { err = 'ERR Error compiling script (new function): ' .. problem } end
   compiled[ARGV[1]] = script
@@ -309,7 +323,7 @@ local function resultOf(isDone, result)
 end
 
 local thread
-function __run()
+function host.run()
   sha, isResp3, hostCall, thread = remove(ARGV), false, plainCall, nil
   return resultOf(xpcall(compiled[sha], located))
 end
@@ -317,21 +331,23 @@ end
 local threadName
 local function pausingCall(...)
   if coroutine.running() == thread and plainCall('${SHOULD_PAUSE}', threadName) then coroutine.yield() end
-  return plainCall(...)
+  local reply = plainCall(...)
+  if type(reply) == 'table' and reply.ok == '${UNFINISHED}' then return pausingCall(...) end
+  return reply
 end
 -- A coroutine that has failed cannot tell its line.
-function __resume()
+function host.resume()
   if isResp3 then redis.setresp(3) end
   local isDone, result = coroutine.resume(thread)
   if isDone then return resultOf(true, result) end
   return located(result)
 end
 -- Each call of the engine replaces the globals KEYS and ARGV, so the script gets them as locals.
-function __start()
+function host.start()
   local source = 'local KEYS, ARGV = KEYS, ARGV ' .. remove(ARGV)
   sha, isResp3, hostCall = remove(ARGV), false, pausingCall
   thread = coroutine.create(loadstring(source, '@user_script'))
   threadName = tostring(thread)
-  return __resume()
+  return host.resume()
 end
 `;

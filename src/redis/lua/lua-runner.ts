@@ -1,32 +1,30 @@
 // Runs scripts in a Lua engine under a time limit, and replaces the engine after a script has broken it.
 
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { thrownText } from "../../base/core/thrown.js";
 import type { Environment } from "../../transport/host/environment.js";
 import { LIMITS } from "../core/limits.js";
 import { detached, pack } from "../core/packing.js";
-import { ErrorReply, Refusal, type Reply } from "../core/replies.js";
+import { ErrorReply, type Protocol, Refusal, type Reply } from "../core/replies.js";
 import {
   NeedsPauses,
   type OnCall,
-  Paused,
   type Script,
   type ScriptCall,
   type ScriptEngine,
 } from "../core/script-engine.js";
+import { Paused } from "../core/steps.js";
 import { compileEngine, LuaEngine } from "./lua-engine.js";
 import {
   CHANGED_TABLES,
-  COMPILE_SCRIPT,
-  FORGET_SCRIPTS,
+  callOf,
+  type HostFunction,
   LOAD_PRELUDE,
   PRELUDE,
-  RESUME_SCRIPT,
-  RUN_SCRIPT,
   SHOULD_PAUSE,
-  START_PAUSING_SCRIPT,
+  UNFINISHED,
   UNKNOWN_LINE,
 } from "./lua-prelude.js";
 import { TimeLimit } from "./time-limit.js";
@@ -49,12 +47,17 @@ interface Turn {
   readonly call: ScriptCall;
   limit: TimeLimit;
   hasCalled: boolean;
+  /** Whether the script should pause before its next command. */
+  isDue: boolean;
+  /** The rest of a command that has paused. */
+  unfinished: Paused<Reply> | undefined;
 }
 
 export class LuaRunner implements ScriptEngine {
   readonly #enginePath: URL | string;
   readonly #environment: Environment;
   readonly #bans = new Map<string, { readonly untilMs: number; readonly refusal: Refusal }>();
+  readonly #secret = randomBytes(8).toString("hex");
   #module: object | undefined;
   #engine: LuaEngine | undefined;
   readonly #compiled = new Set<string>();
@@ -73,53 +76,60 @@ export class LuaRunner implements ScriptEngine {
   compile({ sha, source }: Script): ErrorReply | undefined {
     if (this.#compiled.has(sha)) return undefined;
     if (this.#compiledBytes > COMPILED_BYTES) {
-      this.#use(FORGET_SCRIPTS, 0, [], noCalls);
+      this.#use("forget", 0, [], noCalls);
       this.#forgetCompiled();
     }
-    const problem = this.#use(COMPILE_SCRIPT, 0, [sha, withoutShebang(source)], noCalls);
+    const problem = this.#use("compile", 0, [sha, withoutShebang(source)], noCalls);
     if (problem instanceof ErrorReply) return problem;
     this.#compiled.add(detached(sha));
     this.#compiledBytes += source.length + 100;
     return undefined;
   }
 
-  run(call: ScriptCall): Reply | Paused {
+  run(call: ScriptCall): Reply | Paused<Reply> {
     const { script, wantsPause, words } = call;
     this.#checkBans(call);
     const problem = this.compile(script);
     if (problem !== undefined) return problem;
-    if (wantsPause === undefined) return this.#runTurn(call, RUN_SCRIPT, [...words, script.sha]);
+    if (wantsPause === undefined) return this.#runTurn(call, "run", [...words, script.sha]);
     const all = [...words, script.sha, withoutShebang(script.source)];
-    return this.#runTurn(call, START_PAUSING_SCRIPT, all, new TimeLimit(LIMITS.pausingScriptMs));
+    return this.#runTurn(call, "start", all, new TimeLimit(LIMITS.pausingScriptMs));
   }
 
   #runTurn(
     call: ScriptCall,
-    code: string,
+    name: HostFunction,
     words: readonly string[],
     wholeLimit?: TimeLimit,
-  ): Reply | Paused {
-    const turn: Turn = { call, limit: new TimeLimit(LIMITS.scriptMs), hasCalled: false };
+    unfinished?: Paused<Reply>,
+  ): Reply | Paused<Reply> {
+    const limit = new TimeLimit(LIMITS.scriptMs);
+    const turn: Turn = { call, limit, hasCalled: false, isDue: false, unfinished };
     let isPaused = false;
-    let isDue = false;
     this.#turn = turn;
-    const reply = this.#use(code, call.keyCount, words, (command, protocol) => {
+    const reply = this.#use(name, call.keyCount, words, (command, protocol) => {
       turn.hasCalled = true;
-      if (command[0] === SHOULD_PAUSE) {
-        isPaused = isDue && this.#engine?.canYield(command[1] ?? "") === true;
-        return isPaused ? 1 : null;
-      }
-      const result = call.onCall(command, protocol);
-      if (!isDue && call.wantsPause?.() === true) {
-        // A slow command may have used up the limit, and the script must still reach its next command to pause.
-        isDue = true;
-        turn.limit = new TimeLimit(LIMITS.scriptMs);
-      }
-      return result;
+      if (command[0] !== SHOULD_PAUSE) return this.#answer(turn, command, protocol);
+      isPaused = turn.isDue && this.#engine?.canYield(command[1] ?? "") === true;
+      return isPaused ? 1 : null;
     });
     if (!isPaused) return reply instanceof ErrorReply ? withLine(reply, call.script) : reply;
     if (wholeLimit?.isOver) throw this.#ban(nameWithKeys(call), TOO_MUCH);
-    return new Paused(() => this.#runTurn(call, RESUME_SCRIPT, call.words, wholeLimit));
+    return new Paused(() => this.#runTurn(call, "resume", call.words, wholeLimit, turn.unfinished));
+  }
+
+  /** Runs a script's command, or goes on with the command that has paused. */
+  #answer(turn: Turn, command: string[], protocol: Protocol): Reply {
+    const { call, unfinished } = turn;
+    const result = unfinished === undefined ? call.onCall(command, protocol) : unfinished.resume();
+    if (result instanceof Paused && call.wantsPause === undefined) throw new NeedsPauses();
+    turn.unfinished = result instanceof Paused ? result : undefined;
+    if (!turn.isDue && call.wantsPause?.() === true) {
+      // A slow command may have used up the limit, and the script must still reach its next command to pause.
+      turn.isDue = true;
+      turn.limit = new TimeLimit(LIMITS.scriptMs);
+    }
+    return result instanceof Paused ? { type: "status", text: UNFINISHED } : result;
   }
 
   #checkTime(): void {
@@ -145,10 +155,10 @@ export class LuaRunner implements ScriptEngine {
     if (ban !== undefined) throw ban.refusal;
   }
 
-  #use(code: string, keyCount: number, words: readonly string[], onCall: OnCall): Reply {
+  #use(name: HostFunction, keyCount: number, words: readonly string[], onCall: OnCall): Reply {
     try {
       this.#engine ??= this.#newEngine();
-      return this.#engine.run(code, keyCount, words, onCall);
+      return this.#engine.run(callOf(name, this.#secret), keyCount, words, onCall);
     } catch (error) {
       this.#dropEngine();
       throw error instanceof Refusal || error instanceof NeedsPauses ? error : crashRefusal(error);
@@ -171,7 +181,7 @@ export class LuaRunner implements ScriptEngine {
     this.#module ??= compileEngine(readFileSync(this.#enginePath));
     const engine = new LuaEngine(this.#module, () => this.#checkTime());
     const seed = String(Math.floor(this.#environment.random() * 2 ** 31));
-    engine.patch(CHANGED_TABLES, LOAD_PRELUDE, [PRELUDE, seed]);
+    engine.patch(CHANGED_TABLES, LOAD_PRELUDE, [PRELUDE, seed, this.#secret]);
     return engine;
   }
 }

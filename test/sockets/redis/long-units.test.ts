@@ -1,6 +1,7 @@
-// Scripts and transactions that take too long for one turn of the event loop.
+// Commands, scripts and transactions that take too long for one turn of the event loop.
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { CommandRunner } from "../../../src/redis/core/primary/command-runner.js";
 import { startRedisServers } from "../../support/redis/servers.js";
 
 /** Counts a key up for longer than one turn may take, and then down again. */
@@ -28,4 +29,67 @@ test("a long script yields to the event loop, and other clients see none of its 
   expect(reply).toEqual(["*", "$first", ":12000", "$nil", ":1"]);
   expect([...seen].filter((each) => each !== "$1" && each !== "_$")).toEqual([]);
   expect(peers.flatMap(({ runtime }) => runtime.redis.recentRefusals())).toEqual([]);
+});
+
+const NUMBERS = Array.from({ length: 5_000 }, (_, index) => (index * 7_919) % 5_000);
+const SCORED = NUMBERS.flatMap((number) => [number, number]);
+const RISING = ["*", ...NUMBERS.map((_, index) => `$${index}`)];
+
+/** Starts an agent at which every step of a command ends the turn, and counts its pauses. */
+async function startPausing() {
+  const { client } = await startRedisServers(1);
+  await client.call("ZADD", "z", ...SCORED);
+  await client.call("SADD", "s", ...NUMBERS);
+  const isTurnOver = vi.spyOn(CommandRunner.prototype, "isTurnOver").mockReturnValue(true);
+  onTestFinished(() => isTurnOver.mockRestore());
+  return { client, isTurnOver };
+}
+
+test("commands on many items pause, and give the same results", async () => {
+  const { client, isTurnOver } = await startPausing();
+  const cases = [
+    [["ZUNIONSTORE", "z", 2, "z", "s"], ":5000"],
+    [["ZSCORE", "z", 7], "$8", false],
+    [["ZINTER", 2, "z", "s"], RISING],
+    [["ZRANGESTORE", "copy", "z", 1, -1], ":4999"],
+    [
+      ["ZDIFF", 2, "z", "copy"],
+      ["*", "$0"],
+    ],
+    [["ZREM", "copy", ...NUMBERS], ":4999"],
+    [["ZADD", "copy", ...SCORED], ":5000"],
+    [["SUNIONSTORE", "t", "s", "s"], ":5000"],
+    [["SINTERCARD", 2, "s", "t", "LIMIT", 3_000], ":3000"],
+    [["SDIFFSTORE", "u", "s", "t"], ":0"],
+    [["SORT", "t"], RISING],
+    [["HSET", "h", ...SCORED], ":5000"],
+    [["HDEL", "h", ...NUMBERS], ":5000"],
+  ];
+  for (const [words, reply, pauses = true] of cases) {
+    isTurnOver.mockClear();
+    expect(await client.call(...words)).toEqual(reply);
+    expect(isTurnOver.mock.calls.length > 0, words[0]).toBe(pauses);
+  }
+});
+
+test("a command that pauses takes effect once in a transaction or a script, and can still fail", async () => {
+  const { client } = await startPausing();
+  const union = "'ZUNIONSTORE', 'z', 2, 'z', 's'";
+  const script = `return {redis.call(${union}), select(2, pcall(redis.call, ${union}))}`;
+  const replies = await client.pipeline([
+    "MULTI",
+    "ZUNIONSTORE z 2 z s",
+    "EXEC",
+    ["EVAL", script, 0],
+    "ZSCORE z 7",
+    "ZADD z inf word",
+    "SORT z",
+  ]);
+  expect(replies.slice(2)).toEqual([
+    ["*", ":5000"],
+    ["*", ":5000", ":5000"],
+    "$10",
+    ":1",
+    "-ERR One or more scores can't be converted into double",
+  ]);
 });

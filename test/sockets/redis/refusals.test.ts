@@ -183,3 +183,14 @@ test("a refusal counts as recent for five minutes", () => {
   nowMs = 301_000;
   expect(figures.recentRefusals()).toEqual([]);
 });
+
+test("a script cannot call the functions that keep the other scripts", async () => {
+  const { client } = await startRedisServers(1);
+  const script = `
+    local found = {}
+    for name, value in pairs(_G) do
+      if name:find('^__') then found[#found + 1] = tostring((pcall(value))) end
+    end
+    return found`;
+  expect(await client.call("EVAL", script, 0)).toEqual(["*", "$false"]);
+});

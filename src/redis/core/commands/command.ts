@@ -1,12 +1,12 @@
 // The type of a command that runs at the primary, and of a blocking command's result.
 
 import type { Reply } from "../replies.js";
-import type { Paused } from "../script-engine.js";
+import { Paused, type Steps } from "../steps.js";
 import type { Session } from "./session.js";
 
 /** The words after the command's name. The first five are typed as present, so use only as many as the arity requires. */
 export type Args = readonly [string, string, string, string, string, ...string[]];
-export type Run = (db: Session, args: Args) => Reply | Blocked | Paused;
+export type Run = (db: Session, args: Args) => Reply | Blocked | Paused<Reply>;
 
 export interface Command {
   /** The number of words, including the command's name. As in Redis, -n means at least n. */
@@ -33,6 +33,19 @@ export function write(arity: number, run: Run): Command {
 
 export function grow(arity: number, run: Run): Command {
   return { arity, access: "grow", run };
+}
+
+/** Makes a command of work that can take long. The command pauses whenever the primary's turn is over. */
+export function inSteps(start: (db: Session, args: Args) => Steps<Reply>): Run {
+  return (db, args) => advance(db, start(db, args));
+}
+
+function advance(db: Session, steps: Steps<Reply>): Reply | Paused<Reply> {
+  for (;;) {
+    const { done, value } = steps.next();
+    if (done) return value;
+    if (db.host.isTurnOver()) return new Paused(() => advance(db, steps));
+  }
 }
 
 export interface Wait {

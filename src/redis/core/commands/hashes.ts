@@ -2,9 +2,10 @@
 
 import { NameMap } from "../data/name-map.js";
 import { checkFiniteFloat, exactOf, floatSum, integerSum } from "../numbers.js";
-import { failArity, flatten, OK, type Reply } from "../replies.js";
+import { failArity, flatten, OK, pairsOf, type Reply } from "../replies.js";
+import { each, type Steps } from "../steps.js";
 import { randomEntries, scanCollection } from "./collections.js";
-import { type Args, type Commands, grow, read, write } from "./command.js";
+import { type Args, type Commands, grow, inSteps, read, write } from "./command.js";
 import type { Session } from "./session.js";
 
 export function mapAt(db: Session, key: string, type: "hash" | "set"): NameMap | undefined {
@@ -13,12 +14,12 @@ export function mapAt(db: Session, key: string, type: "hash" | "set"): NameMap |
 }
 
 /** HDEL and SREM. Returns how many of the names existed. */
-export function removeNames(db: Session, type: "hash" | "set", args: Args): number {
+export function* removeNames(db: Session, type: "hash" | "set", args: Args): Steps<number> {
   const value = db.get(args[0], type);
   if (value === undefined) return 0;
   const map = new NameMap(value);
   const before = map.size;
-  for (let at = 1; at < args.length; at += 1) map.delete(args[at] as string);
+  yield* each(args.slice(1), (name) => map.delete(name));
   const count = before - map.size;
   if (count > 0) db.changed(value, type === "hash" ? "hdel" : "srem");
   return count;
@@ -29,12 +30,12 @@ function fieldAt(db: Session, args: Args): string | undefined {
 }
 
 /** Returns how many of the fields are new. */
-function setFields(db: Session, args: Args): number {
+function* setFields(db: Session, args: Args): Steps<number> {
   if (args.length % 2 === 0) failArity(db.name);
   const value = db.open(args[0], "hash");
   const hash = new NameMap(value);
   const before = hash.size;
-  for (let at = 1; at < args.length; at += 2) hash.set(args[at] as string, args[at + 1] as string);
+  yield* each(pairsOf(args.slice(1)), ([field, text]) => hash.set(field, text));
   db.changed(value, "hset");
   return hash.size - before;
 }
@@ -73,13 +74,24 @@ export const HASH_COMMANDS: Commands = {
   hvals: read(2, (db, [key]) => (mapAt(db, key, "hash")?.entries() ?? []).map(([, text]) => text)),
   hscan: read(-3, (db, args) => scanCollection(db, "hash", args, (entries) => flatten(entries))),
   hrandfield: read(-2, (db, args) => randomEntries(db, "hash", args, "withvalues", (text) => text)),
-  hset: grow(-4, setFields),
-  hmset: grow(-4, (db, args) => {
-    setFields(db, args);
-    return OK;
-  }),
-  hsetnx: grow(4, (db, args) => (fieldAt(db, args) === undefined ? setFields(db, args) : 0)),
-  hdel: write(-3, (db, args) => removeNames(db, "hash", args)),
+  hset: grow(-4, inSteps(setFields)),
+  hmset: grow(
+    -4,
+    inSteps(function* (db, args) {
+      yield* setFields(db, args);
+      return OK;
+    }),
+  ),
+  hsetnx: grow(
+    4,
+    inSteps(function* (db, args) {
+      return fieldAt(db, args) === undefined ? yield* setFields(db, args) : 0;
+    }),
+  ),
+  hdel: write(
+    -3,
+    inSteps((db, args) => removeNames(db, "hash", args)),
+  ),
   hincrby: grow(4, (db, args) => {
     const amount = exactOf(args[2]);
     return increment(db, args, "hincrby", (old) =>

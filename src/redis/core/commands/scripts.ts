@@ -1,8 +1,8 @@
 // The commands for Lua scripts.
 
 import { indexOf } from "../numbers.js";
-import { ErrorReply, fail, hasArity, OK, outOfMemory, type Reply } from "../replies.js";
-import type { OnCall, Paused, Script } from "../script-engine.js";
+import { ErrorReply, fail, hasArity, OK, outOfMemory } from "../replies.js";
+import type { Script, ScriptCall } from "../script-engine.js";
 import { type Args, type Command, type Commands, read, write } from "./command.js";
 import { checkFlushMode } from "./keys.js";
 import {
@@ -94,7 +94,7 @@ function evaluating(
   scriptOf: (db: Session, word: string) => Script,
   isReadOnly: boolean,
 ): Command {
-  return write(-3, (db, args: Args): Reply | Paused => {
+  return write(-3, (db, args: Args) => {
     const keyCount = indexOf(args[1]);
     if (keyCount > args.length - 2) fail("Number of keys can't be greater than number of args");
     if (keyCount < 0) fail("Number of keys can't be negative");
@@ -103,7 +103,7 @@ function evaluating(
     const inner = new Session(db.host);
     inner.database = db.database;
     inner.isInScript = true;
-    const onCall: OnCall = (words, protocol) => {
+    const onCall: ScriptCall["onCall"] = (words, protocol) => {
       const command = findCommand(words);
       if (command instanceof ErrorReply) return command;
       inner.protocol = protocol;

@@ -6,6 +6,7 @@ import type { Type } from "../data/stored-format.js";
 import type { Value } from "../data/value.js";
 import { ErrorReply, type Protocol, type Reply } from "../replies.js";
 import type { ScriptCall, ScriptEngine } from "../script-engine.js";
+import type { Paused } from "../steps.js";
 
 /** The classes of keyspace notifications: `generic`, or the type whose command it is. */
 export type EventClass = Type | "generic" | "expired" | "evicted" | "new";
@@ -34,8 +35,10 @@ export interface SessionHost {
   flush(databases: readonly number[]): void;
   readonly scripts: ScriptEngine;
   readonly wantsPause: ScriptCall["wantsPause"];
+  /** Whether the running command should pause now. */
+  isTurnOver(): boolean;
   /** Runs a command of a script. */
-  call(db: Session, command: NamedCommand, words: readonly string[]): Reply;
+  call(db: Session, command: NamedCommand, words: readonly string[]): Reply | Paused<Reply>;
 }
 
 export class Session {

@@ -4,13 +4,14 @@ import { type Entry, NameMap } from "../data/name-map.js";
 import type { Value } from "../data/value.js";
 import { countOf, type Integer, integerIn } from "../numbers.js";
 import { fail, failSyntax, type Reply } from "../replies.js";
+import { each, mapped, type Steps } from "../steps.js";
 import { COMPACT, positiveOf, sample, scanCollection, signedCountOf } from "./collections.js";
-import { type Args, type Command, type Commands, grow, read, write } from "./command.js";
+import { type Args, type Command, type Commands, grow, inSteps, read, write } from "./command.js";
 import { mapAt, removeNames } from "./hashes.js";
 import type { Session } from "./session.js";
 
 /** Computes the members of a result from sets, of which an absent one is undefined. */
-type Operation = (sets: readonly (NameMap | undefined)[]) => string[];
+type Operation = (sets: readonly (NameMap | undefined)[]) => Steps<string[]>;
 
 /** Redis keeps a small set of integers in rising order, and applications rely on that. */
 export function ordered(members: string[]): string[] {
@@ -33,16 +34,17 @@ function setsAt(db: Session, keys: readonly string[]): (NameMap | undefined)[] {
 }
 
 /** Returns how many of the members are new. */
-function add(db: Session, value: Value, members: readonly string[], event: string): number {
+function* add(db: Session, value: Value, members: readonly string[], event: string): Steps<number> {
   const set = new NameMap(value);
   const before = set.size;
-  if (before === 0) set.fill(Array.from(new Set(members), (member): Entry => [member, ""]));
-  else for (const member of members) if (!set.has(member)) set.set(member, "");
+  if (before === 0)
+    yield* set.fill(yield* mapped(new Set(members), (member): Entry => [member, ""]));
+  else yield* each(members, (member) => set.has(member) || set.set(member, ""));
   if (set.size > before) db.changed(value, event);
   return set.size - before;
 }
 
-function move(db: Session, [sourceKey, targetKey, member]: Args): Reply {
+function* move(db: Session, [sourceKey, targetKey, member]: Args): Steps<Reply> {
   const source = db.get(sourceKey, "set");
   if (source === undefined) return 0;
   const target = db.get(targetKey, "set");
@@ -50,7 +52,7 @@ function move(db: Session, [sourceKey, targetKey, member]: Args): Reply {
   if (sourceKey === targetKey) return Number(set.has(member));
   if (set.delete(member) === undefined) return 0;
   db.changed(source, "srem");
-  add(db, target ?? db.create(targetKey, "set"), [member], "sadd");
+  yield* add(db, target ?? db.create(targetKey, "set"), [member], "sadd");
   return 1;
 }
 
@@ -79,49 +81,57 @@ function pop(db: Session, args: Args): Reply {
 }
 
 /** It visits only the smallest set, and stops after `limit` members. */
-function intersection(sets: readonly (NameMap | undefined)[], limit = Infinity): string[] {
+function* intersection(sets: readonly (NameMap | undefined)[], limit = Infinity): Steps<string[]> {
   const present = sets.filter((set): set is NameMap => set !== undefined);
   const [smallest, ...others] = present.sort((a, b) => a.size - b.size);
   const members: string[] = [];
   if (smallest === undefined || present.length < sets.length) return members;
-  for (let at = 0; at < smallest.size && members.length < limit; at += 1) {
-    const [member] = smallest.at(at);
+  const visit = ([member]: Entry): void => {
     if (others.every((set) => set.has(member))) members.push(member);
-  }
+  };
+  yield* each(smallest, visit, () => members.length >= limit);
   return members;
 }
 
-function union(sets: readonly (NameMap | undefined)[]): string[] {
+function* union(sets: readonly (NameMap | undefined)[]): Steps<string[]> {
   const members = new Set<string>();
-  for (const set of sets) for (const member of set?.names() ?? []) members.add(member);
+  for (const set of sets) {
+    yield* each(set ?? [], ([member]) => members.add(member));
+    yield;
+  }
   return [...members];
 }
 
-function difference([first, ...others]: readonly (NameMap | undefined)[]): string[] {
-  const members = new Set<string>(first?.names());
+function* difference([first, ...others]: readonly (NameMap | undefined)[]): Steps<string[]> {
+  const members = new Set<string>();
+  yield* each(first ?? [], ([member]) => members.add(member));
   for (const set of others) {
     if (set === undefined) continue;
-    const common =
-      set.size < members.size ? set.names() : [...members].filter((member) => set.has(member));
-    for (const member of common) members.delete(member);
+    if (set.size < members.size) yield* each(set, ([member]) => members.delete(member));
+    else yield* each(members, (member) => set.has(member) && members.delete(member));
+    yield;
   }
   return [...members];
 }
 
 function replying(operation: Operation): Command {
-  return read(-2, (db, keys) => ({ type: "set", items: ordered(operation(setsAt(db, keys))) }));
+  function* reply(db: Session, keys: Args): Steps<Reply> {
+    return { type: "set", items: ordered(yield* operation(setsAt(db, keys))) };
+  }
+  return read(-2, inSteps(reply));
 }
 
 function storing(operation: Operation, event: string): Command {
-  return grow(-3, (db, [target, ...keys]) => {
-    const members = operation(setsAt(db, keys));
+  function* store(db: Session, [target, ...keys]: Args): Steps<Reply> {
+    const members = yield* operation(setsAt(db, keys));
     if (members.length === 0) db.delete(target);
-    else add(db, db.create(target, "set"), members, event);
+    else yield* add(db, db.create(target, "set"), members, event);
     return members.length;
-  });
+  }
+  return grow(-3, inSteps(store));
 }
 
-function intersectionSize(db: Session, [given, ...words]: Args): Reply {
+function* intersectionSize(db: Session, [given, ...words]: Args): Steps<Reply> {
   const keyCount = positiveOf(given, "numkeys should be greater than 0");
   if (keyCount > words.length) fail("Number of keys can't be greater than number of args");
   let limit = 0;
@@ -129,7 +139,7 @@ function intersectionSize(db: Session, [given, ...words]: Args): Reply {
     if (words[at]?.toLowerCase() !== "limit") failSyntax();
     limit = countOf(words[at + 1] ?? failSyntax(), "LIMIT can't be negative");
   }
-  return intersection(setsAt(db, words.slice(0, keyCount)), limit || Infinity).length;
+  return (yield* intersection(setsAt(db, words.slice(0, keyCount)), limit || Infinity)).length;
 }
 
 export const SET_COMMANDS: Commands = {
@@ -148,10 +158,16 @@ export const SET_COMMANDS: Commands = {
   sinter: replying(intersection),
   sunion: replying(union),
   sdiff: replying(difference),
-  sintercard: read(-3, intersectionSize),
-  sadd: grow(-3, (db, args) => add(db, db.open(args[0], "set"), args.slice(1), "sadd")),
-  srem: write(-3, (db, args) => removeNames(db, "set", args)),
-  smove: write(4, move),
+  sintercard: read(-3, inSteps(intersectionSize)),
+  sadd: grow(
+    -3,
+    inSteps((db, args) => add(db, db.open(args[0], "set"), args.slice(1), "sadd")),
+  ),
+  srem: write(
+    -3,
+    inSteps((db, args) => removeNames(db, "set", args)),
+  ),
+  smove: write(4, inSteps(move)),
   spop: write(-2, pop),
   sinterstore: storing(intersection, "sinterstore"),
   sunionstore: storing(union, "sunionstore"),

@@ -6,7 +6,8 @@ import { textOf } from "../data/text.js";
 import type { Value } from "../data/value.js";
 import { indexOf, scoreOf } from "../numbers.js";
 import { caught, fail, failSyntax, type Reply } from "../replies.js";
-import { type Args, type Commands, grow, read } from "./command.js";
+import { compareTexts, each, mapped, type Steps, sorted } from "../steps.js";
+import { type Args, type Commands, grow, inSteps, read } from "./command.js";
 import { failType, type Session } from "./session.js";
 import { ordered } from "./sets.js";
 import { beforeNul, lenientNumber, mirrored, type Span } from "./sorted-set-bounds.js";
@@ -107,56 +108,66 @@ function weighted(item: string, weight: string | null, { isAlpha, target }: Opti
 
 function compare(a: Weighted, b: Weighted): number {
   if (a.score !== b.score) return a.score < b.score ? -1 : 1;
-  return a.text < b.text ? -1 : Number(a.text !== b.text);
+  return compareTexts(a.text, b.text);
 }
 
-function sorted(db: Session, value: Value, [start, end]: Span, options: Options): string[] {
+function* byWeight(
+  db: Session,
+  value: Value,
+  [start, end]: Span,
+  options: Options,
+): Steps<string[]> {
   const weightOf = lookupOf(db, options.by ?? "#");
-  return itemsOf(value, [0, value.size])
-    .map((item) => weighted(item, weightOf(item), options))
-    .sort(options.isDescending ? (a, b) => compare(b, a) : compare)
-    .slice(start, end)
-    .map(({ item }) => item);
+  const items = itemsOf(value, [0, value.size]);
+  const all = yield* mapped(items, (item) => weighted(item, weightOf(item), options));
+  const inOrder = yield* sorted(all, options.isDescending ? (a, b) => compare(b, a) : compare);
+  return inOrder.slice(start, end).map(({ item }) => item);
 }
 
 /** Returns the items within LIMIT, in the requested order. */
-function selected(db: Session, value: Value, options: Options): string[] {
+function* selected(db: Session, value: Value, options: Options): Steps<string[]> {
   const { size } = value;
   const start = Math.min(options.offset, size);
   const span: Span = [start, options.count < 0 ? size : Math.min(size, start + options.count)];
-  if (!options.keepsOrder) return sorted(db, value, span, options);
+  if (!options.keepsOrder) return yield* byWeight(db, value, span, options);
   if (value.type !== "set")
     return options.isDescending
       ? itemsOf(value, mirrored(span, size)).reverse()
       : itemsOf(value, span);
   // A set has no order of its own, so Redis sorts it wherever the result could be stored.
   if (options.target === undefined && !db.isInScript) return itemsOf(value, span);
-  return sorted(db, value, span, { ...options, isAlpha: true, by: undefined });
+  return yield* byWeight(db, value, span, { ...options, isAlpha: true, by: undefined });
 }
 
-function store(db: Session, key: string, texts: readonly (string | null)[]): number {
+function* store(db: Session, key: string, texts: readonly (string | null)[]): Steps<number> {
   if (texts.length === 0) db.delete(key);
   else {
     const value = db.create(key, "list");
-    const items = texts.map((text) => text ?? "");
-    value.sequence(0).splice(0, 0, items);
+    yield* value.sequence(0).pushAll(texts.map((text) => text ?? ""));
     db.changed(value, "sortstore");
   }
   return texts.length;
 }
 
-function sort(db: Session, [key, ...words]: Args, mayStore: boolean): Reply {
+function* sort(db: Session, [key, ...words]: Args, mayStore: boolean): Steps<Reply> {
   const options = optionsOf(words, mayStore);
   const value = db.find(key);
   if (value !== undefined && !["list", "set", "zset"].includes(value.type)) failType();
-  const items = value === undefined ? [] : selected(db, value, options);
+  const items = value === undefined ? [] : yield* selected(db, value, options);
   const lookups = options.gets.map((pattern) => lookupOf(db, pattern));
-  const texts: (string | null)[] =
-    lookups.length === 0 ? items : items.flatMap((item) => lookups.map((lookup) => lookup(item)));
-  return options.target === undefined ? texts : store(db, options.target, texts);
+  const texts: (string | null)[] = lookups.length === 0 ? items : [];
+  if (lookups.length > 0)
+    yield* each(items, (item) => texts.push(...lookups.map((lookup) => lookup(item))));
+  return options.target === undefined ? texts : yield* store(db, options.target, texts);
 }
 
 export const SORT_COMMANDS: Commands = {
-  sort: grow(-2, (db, args) => sort(db, args, true)),
-  sort_ro: read(-2, (db, args) => sort(db, args, false)),
+  sort: grow(
+    -2,
+    inSteps((db, args) => sort(db, args, true)),
+  ),
+  sort_ro: read(
+    -2,
+    inSteps((db, args) => sort(db, args, false)),
+  ),
 };

@@ -3,13 +3,14 @@
 import { NameMap } from "../data/name-map.js";
 import { compareScored, decodeScore, type Scored } from "../data/sorted-set.js";
 import { indexOf, integerOf, scoreOf } from "../numbers.js";
-import { caught, fail, failSyntax } from "../replies.js";
-import { type Command, type Commands, grow, read } from "./command.js";
+import { caught, fail, failSyntax, type Reply } from "../replies.js";
+import { each, type Steps, sorted } from "../steps.js";
+import { type Args, type Command, type Commands, grow, inSteps, read } from "./command.js";
 import { failType, type Session } from "./session.js";
 import { scoredReply, storeScored } from "./sorted-set-results.js";
 
 type Aggregate = (total: number, score: number) => number;
-type Operation = (query: Query) => Scored[];
+type Operation = (query: Query) => Steps<Scored[]>;
 
 interface Query {
   readonly inputs: readonly Input[];
@@ -50,12 +51,7 @@ class Input {
   }
 
   *entries(): Generator<Scored> {
-    const map = this.#map;
-    if (map === undefined) return;
-    for (let index = 0; index < this.size; index += 1) {
-      const [member, text] = map.at(index);
-      yield [member, this.#scoreOf(text)];
-    }
+    for (const [member, text] of this.#map ?? []) yield [member, this.#scoreOf(text)];
   }
 
   #scoreOf(text: string): number {
@@ -112,22 +108,23 @@ function smallestFirst(inputs: readonly Input[]): Input[] {
   return inputs.toSorted((a, b) => a.size - b.size);
 }
 
-function union({ inputs, aggregate }: Query): Scored[] {
+function* union({ inputs, aggregate }: Query): Steps<Scored[]> {
   const totals = new Map<string, number>();
   for (const input of smallestFirst(inputs)) {
-    for (const [member, weighted] of input.entries()) {
+    yield* each(input.entries(), ([member, weighted]) => {
       const score = zeroIfNaN(weighted);
       const total = totals.get(member);
       totals.set(member, total === undefined ? score : aggregate(total, score));
-    }
+    });
+    yield;
   }
   return [...totals];
 }
 
-function intersection({ inputs, aggregate, limit }: Query): Scored[] {
+function* intersection({ inputs, aggregate, limit }: Query): Steps<Scored[]> {
   const [smallest, ...others] = smallestFirst(inputs);
   const found: Scored[] = [];
-  for (const [member, first] of (smallest as Input).entries()) {
+  const visit = ([member, first]: Scored): void => {
     let total = zeroIfNaN(first);
     const isInAll = others.every((input) => {
       const score = input.get(member);
@@ -135,34 +132,43 @@ function intersection({ inputs, aggregate, limit }: Query): Scored[] {
       return score !== undefined;
     });
     if (isInAll) found.push([member, total]);
-    if (found.length >= limit) break;
-  }
+  };
+  yield* each((smallest as Input).entries(), visit, () => found.length >= limit);
   return found;
 }
 
-function difference({ inputs: [first, ...others] }: Query): Scored[] {
-  const left = new Map<string, number>((first as Input).entries());
+function* difference({ inputs: [first, ...others] }: Query): Steps<Scored[]> {
+  const left = new Map<string, number>();
+  yield* each((first as Input).entries(), ([member, score]) => left.set(member, score));
   for (const input of others) {
     // Visit the smaller side, so that the cost is bounded both by the first input and by the total size.
-    if (input.size < left.size) for (const [member] of input.entries()) left.delete(member);
-    else for (const member of left.keys()) if (input.get(member) !== undefined) left.delete(member);
+    if (input.size < left.size) yield* each(input.entries(), ([member]) => left.delete(member));
+    else
+      yield* each(left.keys(), (member) => input.get(member) !== undefined && left.delete(member));
+    yield;
   }
   return [...left];
 }
 
 function replying(operation: Operation, options: readonly string[]): Command {
   const allowed = [...options, "withscores"];
-  return read(-3, (db, words) => {
+  function* reply(db: Session, words: Args): Steps<Reply> {
     const query = queryOf(db, words, allowed);
-    const entries = operation(query).sort(compareScored);
+    const entries = yield* sorted(yield* operation(query), compareScored);
     return query.hasScores ? scoredReply(entries) : entries.map(([member]) => member);
-  });
+  }
+  return read(-3, inSteps(reply));
 }
 
 function storing(operation: Operation, options: readonly string[], event: string): Command {
-  return grow(-4, (db, [target, ...words]) =>
-    storeScored(db, target, operation(queryOf(db, words, options)), event),
-  );
+  function* store(db: Session, [target, ...words]: Args): Steps<Reply> {
+    return yield* storeScored(db, target, yield* operation(queryOf(db, words, options)), event);
+  }
+  return grow(-4, inSteps(store));
+}
+
+function* intersectionSize(db: Session, words: Args): Steps<Reply> {
+  return (yield* intersection(queryOf(db, words, ["limit"]))).length;
 }
 
 export const ALGEBRA_COMMANDS: Commands = {
@@ -172,5 +178,5 @@ export const ALGEBRA_COMMANDS: Commands = {
   zunionstore: storing(union, WEIGHTING, "zunionstore"),
   zinterstore: storing(intersection, WEIGHTING, "zinterstore"),
   zdiffstore: storing(difference, [], "zdiffstore"),
-  zintercard: read(-3, (db, words) => intersection(queryOf(db, words, ["limit"])).length),
+  zintercard: read(-3, inSteps(intersectionSize)),
 };

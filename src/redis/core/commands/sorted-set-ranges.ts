@@ -3,7 +3,7 @@
 import { SortedSet } from "../data/sorted-set.js";
 import { indexOf } from "../numbers.js";
 import { fail, failSyntax } from "../replies.js";
-import { type Command, type Commands, grow, read, write } from "./command.js";
+import { type Command, type Commands, grow, inSteps, read, write } from "./command.js";
 import {
   byLex,
   byRank,
@@ -124,13 +124,16 @@ export const RANGE_COMMANDS: Commands = {
   zrevrangebyscore: readRange({ by: byScore, isReverse: true }),
   zrangebylex: readRange({ by: byLex, isReverse: false }),
   zrevrangebylex: readRange({ by: byLex, isReverse: true }),
-  zrangestore: grow(-5, (db, [target, key, first, last, ...words]) => {
-    const query = queryOf(first, last, words, { isStore: true });
-    const value = db.get(key, "zset");
-    const zset = value && new SortedSet(value);
-    const entries = zset === undefined ? [] : zset.entries(...spanOf(zset, query));
-    return storeScored(db, target, entries, "zrangestore");
-  }),
+  zrangestore: grow(
+    -5,
+    inSteps((db, [target, key, first, last, ...words]) => {
+      const query = queryOf(first, last, words, { isStore: true });
+      const value = db.get(key, "zset");
+      const zset = value && new SortedSet(value);
+      const entries = zset === undefined ? [] : zset.entries(...spanOf(zset, query));
+      return storeScored(db, target, entries, "zrangestore");
+    }),
+  ),
   zcount: countRange(byScore),
   zlexcount: countRange(byLex),
   zremrangebyrank: removeRange(byRank, "zremrangebyrank"),

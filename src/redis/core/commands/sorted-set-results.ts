@@ -3,6 +3,7 @@
 import { type Scored, SortedSet } from "../data/sorted-set.js";
 import { doubleReply } from "../numbers.js";
 import type { Reply } from "../replies.js";
+import type { Steps } from "../steps.js";
 import type { Session } from "./session.js";
 
 /** Alternates members and scores. */
@@ -17,16 +18,16 @@ export function scoredReply(entries: readonly Scored[]): Reply {
 }
 
 /** Replaces a key of any type by a sorted set, or deletes it if there are no entries. Returns their number. */
-export function storeScored(
+export function* storeScored(
   db: Session,
   key: string,
   entries: readonly Scored[],
   event: string,
-): number {
+): Steps<number> {
   if (entries.length === 0) db.delete(key);
   else {
     const value = db.create(key, "zset");
-    new SortedSet(value).fill(entries);
+    yield* new SortedSet(value).fill(entries);
     db.changed(value, event);
   }
   return entries.length;

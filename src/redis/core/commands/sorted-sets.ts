@@ -4,8 +4,9 @@ import { compareScored, decodeScore, type Scored, SortedSet } from "../data/sort
 import type { Value } from "../data/value.js";
 import { doubleReply, doubleText, scoreOf } from "../numbers.js";
 import { fail, failSyntax, flatten, type Reply } from "../replies.js";
+import { each, type Steps } from "../steps.js";
 import { randomEntries, scanCollection } from "./collections.js";
-import { type Args, type Command, type Commands, grow, read, write } from "./command.js";
+import { type Args, type Command, type Commands, grow, inSteps, read, write } from "./command.js";
 import type { Session } from "./session.js";
 import { ALGEBRA_COMMANDS } from "./sorted-set-algebra.js";
 import { MAX_LISTED_MEMBERS } from "./sorted-set-bounds.js";
@@ -44,20 +45,20 @@ function checkAddition({ nx, xx, gt, lt, incr }: AddFlags, wordCount: number): v
   if (incr && wordCount > 2) fail("INCR option supports a single increment-element pair");
 }
 
-function add(db: Session, key: string, { flags, entries }: Addition): Reply {
+function* add(db: Session, key: string, { flags, entries }: Addition): Steps<Reply> {
   const value = flags.xx ? db.get(key, "zset") : db.open(key, "zset");
   if (value === undefined) return flags.incr ? null : 0;
   const zset = new SortedSet(value);
   const oldSize = zset.size;
   let changedCount = 0;
   let score: number | undefined;
-  for (const [member, given] of entries) {
+  yield* each(entries, ([member, given]) => {
     const old = zset.get(member);
     score = nextScore(old, given, flags);
-    if (score === undefined || score === old) continue;
+    if (score === undefined || score === old) return;
     zset.set(member, score, old);
     changedCount += 1;
-  }
+  });
   if (changedCount > 0) db.changed(value, flags.incr ? "zincr" : "zadd");
   if (flags.incr) return score === undefined ? null : doubleReply(score);
   return flags.ch ? changedCount : zset.size - oldSize;
@@ -72,12 +73,13 @@ function nextScore(old: number | undefined, given: number, flags: AddFlags): num
   return (flags.gt && score <= old) || (flags.lt && score >= old) ? undefined : score;
 }
 
-function remove(db: Session, [key, ...members]: Args): Reply {
+function* remove(db: Session, [key, ...members]: Args): Steps<Reply> {
   const value = db.get(key, "zset");
   if (value === undefined) return 0;
   const zset = new SortedSet(value);
-  let count = 0;
-  for (const member of members) if (zset.delete(member)) count += 1;
+  const oldSize = zset.size;
+  yield* each(members, (member) => zset.delete(member));
+  const count = oldSize - zset.size;
   if (count > 0) db.changed(value, "zrem");
   return count;
 }
@@ -117,9 +119,15 @@ export const SORTED_SET_COMMANDS: Commands = {
   ...RANGE_COMMANDS,
   ...POP_COMMANDS,
   ...ALGEBRA_COMMANDS,
-  zadd: grow(-4, (db, args) => add(db, args[0], additionOf(args, false))),
-  zincrby: grow(4, (db, args) => add(db, args[0], additionOf(args, true))),
-  zrem: write(-3, remove),
+  zadd: grow(
+    -4,
+    inSteps((db, args) => add(db, args[0], additionOf(args, false))),
+  ),
+  zincrby: grow(
+    4,
+    inSteps((db, args) => add(db, args[0], additionOf(args, true))),
+  ),
+  zrem: write(-3, inSteps(remove)),
   zcard: read(2, (db, [key]) => db.get(key, "zset")?.size ?? 0),
   zscore: read(3, (db, [key, member]) => scoreReply(db.get(key, "zset"), member)),
   zmscore: read(-3, (db, [key, ...members]) => {

@@ -6,6 +6,7 @@
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import { endOfPacked, packOne, uint32At, uint32Text, unpackOne } from "../packing.js";
+import { compareTexts, mapped, type Steps, sorted } from "../steps.js";
 import type { Sequence } from "./sequence.js";
 import type { Value } from "./value.js";
 
@@ -55,10 +56,10 @@ export class NameMap {
   }
 
   /** Fills an empty map. The names must differ. */
-  fill(entries: readonly Entry[]): void {
-    const items = entries.map(([name, text]) => prefixOf(name) + text);
+  *fill(entries: Iterable<Entry>): Steps {
+    const items = yield* mapped(entries, ([name, text]) => prefixOf(name) + text);
     if (items.length > UNSORTED.items) this.#value.text = SORTED;
-    this.#items.splice(0, 0, this.#isSorted ? items.sort() : items);
+    yield* this.#items.pushAll(this.#isSorted ? yield* sorted(items, compareTexts) : items);
     this.#sortIfLarge();
   }
 
@@ -88,6 +89,11 @@ export class NameMap {
   /** Returns the entry at an index from 0 to below `size`. */
   at(index: number): Entry {
     return entryOf(this.#items.at(index) as string);
+  }
+
+  /** The map must not change during the iteration. */
+  *[Symbol.iterator](): Generator<Entry> {
+    for (const item of this.#items.from(0)) yield entryOf(item);
   }
 
   names(): string[] {

@@ -4,6 +4,7 @@
 // Invariant: there is always a page, and only a sole page is empty. A page that is over `PAGE` has a single item.
 
 import { detached, pack, uint32At, uint32Text, unpack, unpackOne } from "../packing.js";
+import { eachRange, type Steps } from "../steps.js";
 import { Page, PageList } from "./page-list.js";
 import { ID_LENGTH, PAGE_HEAD_BYTES, PART_BYTES, pageKeyOf } from "./stored-format.js";
 
@@ -121,6 +122,12 @@ export class Sequence {
 
   push(item: string): void {
     this.splice(this.size, 0, [item]);
+  }
+
+  pushAll(items: readonly string[]): Steps {
+    return eachRange(items.length, (start, end) =>
+      this.splice(this.size, 0, items.slice(start, end)),
+    );
   }
 
   /** Replaces `count` items from `index` on by `added`. The index must be from 0 to `size`. */

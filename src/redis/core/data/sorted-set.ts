@@ -7,6 +7,7 @@
 // other only its sign bit, so the texts sort as the numbers do. Negative zero is stored as zero.
 
 import { uint32At, uint32Text } from "../packing.js";
+import { compareTexts, mapped, type Steps, sorted } from "../steps.js";
 import { type Entry, NameMap } from "./name-map.js";
 import type { Sequence } from "./sequence.js";
 import type { Value } from "./value.js";
@@ -74,10 +75,11 @@ export class SortedSet {
   }
 
   /** Fills an empty sorted set. The entries may come in any order, and their members must differ. */
-  fill(entries: readonly Scored[]): void {
-    const texts = entries.map(([member, score]): Entry => [member, encodeScore(score)]);
-    this.#scores.fill(texts);
-    this.#ranking.splice(0, 0, texts.map(([member, text]) => text + member).sort());
+  *fill(entries: readonly Scored[]): Steps {
+    const texts = yield* mapped(entries, ([member, score]): Entry => [member, encodeScore(score)]);
+    yield* this.#scores.fill(texts);
+    const items = yield* mapped(texts, ([member, text]) => text + member);
+    yield* this.#ranking.pushAll(yield* sorted(items, compareTexts));
   }
 
   /** Returns whether the member existed. */
@@ -107,7 +109,7 @@ export function decodeScore(text: string): number {
 /** The order of the ranking. */
 export function compareScored(a: Scored, b: Scored): number {
   if (a[1] !== b[1]) return a[1] < b[1] ? -1 : 1;
-  return a[0] < b[0] ? -1 : Number(a[0] !== b[0]);
+  return compareTexts(a[0], b[0]);
 }
 
 function encodeScore(score: number): string {

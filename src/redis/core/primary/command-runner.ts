@@ -5,7 +5,7 @@
 import type { Random } from "../../../base/core/random.js";
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { EVENT } from "../batch-format.js";
-import { type Args, Blocked } from "../commands/command.js";
+import { type Args, Blocked, type Run } from "../commands/command.js";
 import { nameOf, PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
 import {
   type EventClass,
@@ -18,8 +18,17 @@ import { HIDDEN_DATABASE } from "../data/stored-format.js";
 import { LIMITS } from "../limits.js";
 import { FLAG_OF_CLASS } from "../notification-flags.js";
 import { pack, packOne, unpack } from "../packing.js";
-import { ErrorReply, Failure, NULL_ARRAY, outOfMemory, Refusal, type Reply } from "../replies.js";
-import { Paused, type ScriptEngine } from "../script-engine.js";
+import {
+  caught,
+  ErrorReply,
+  Failure,
+  NULL_ARRAY,
+  outOfMemory,
+  Refusal,
+  type Reply,
+} from "../replies.js";
+import type { ScriptEngine } from "../script-engine.js";
+import { Paused, type Steps } from "../steps.js";
 import { EventLog } from "./event-log.js";
 import { evict } from "./eviction.js";
 import { Expiries } from "./expiries.js";
@@ -32,7 +41,7 @@ import type { Watches } from "./watches.js";
 /** The key of the flags that CONFIG SET has stored, packed after the agents' setting at that time. */
 const FLAGS_KEY = "notifications";
 
-/** A transaction or a script pauses after this time, so that the agent keeps answering its members. */
+/** A long command, transaction or script pauses after this time, so that the agent keeps answering its members. */
 const TURN_MICROS = 50_000;
 
 const FULL = new Refusal(
@@ -50,21 +59,20 @@ export class CommandRunner implements SessionHost {
   nowMicros = 0;
   /** The packed events of the running batch. */
   events = "";
-  /** The running client's ticket, or undefined in a transaction or a script, where no command waits its turn. */
-  ticket: string | undefined;
-  /** The ticket of the running lane, which begins with its client's id. */
-  lane = "";
   scriptsMayPause = false;
   notificationFlags: string;
   readonly #view: AtomicView;
   readonly #host: PrimaryHost;
   readonly #waiters: Waiters;
   readonly #expiries: Expiries;
+  /** The running client's ticket, which begins with its id. */
+  #ticket = "";
+  /** Whether a transaction or a script is running, where no command waits its turn. */
+  #isNested = false;
   /** Undefined until the running unit needs to know. */
   #hasRoom: boolean | undefined;
-  /** When the running unit began or last went on, and when the latest command ended. */
+  /** When the running unit began or last went on. */
   #turnMicros = 0;
-  #latestMicros = 0;
 
   constructor(
     view: AtomicView,
@@ -131,45 +139,56 @@ export class CommandRunner implements SessionHost {
     if (this.log.dueAtMs <= this.keyspace.nowMs) this.log.trim();
   }
 
+  beginUnit(ticket: string): void {
+    this.#ticket = ticket;
+    this.#isNested = false;
+  }
+
   /** Runs a client's command. */
-  *run(command: PrimaryCommand, words: readonly string[]): Generator<void, Reply | Blocked> {
+  *run(command: PrimaryCommand, words: readonly string[]): Steps<Reply | Blocked> {
     // As in Redis, a client that was blocked is served even by a full store.
     const isGrowing = command.access === "grow" && !this.session.isRetry;
     if (command.isScript) this.#makeRoom();
     if (isGrowing && this.isFull()) return outOfMemory();
-    if (!command.isScript) return this.#execute(this.session, command, words) as Reply | Blocked;
-    this.ticket = undefined;
-    return yield* this.#evaluate(command, words);
+    this.#isNested = command.isScript;
+    const result = this.#execute(this.session, command, words);
+    return result instanceof Paused ? yield* this.#finish(result) : result;
   }
 
   /** Runs the packed commands of a transaction, if `isAllowed` still holds after the eviction that they need. */
-  *runAll(commands: readonly string[], isAllowed: () => boolean): Generator<void, Reply> {
+  *runAll(commands: readonly string[], isAllowed: () => boolean): Steps<Reply> {
     const found = commands.map((packed) => PRIMARY_COMMANDS.get(nameOf(unpack(packed, 0, 2))));
     const isGrowing = found.some((command) => command?.access === "grow");
     if (found.some((command) => command?.isScript)) this.#makeRoom();
     if (isGrowing && this.isFull())
       return new Failure(`EXECABORT Transaction discarded because of: ${outOfMemory().message}`);
     if (!isAllowed()) return NULL_ARRAY;
-    this.ticket = undefined;
+    this.#isNested = true;
     const replies: Reply[] = [];
     for (const [index, command] of found.entries()) {
       const words = unpack(commands[index] as string);
-      if (this.#isTurnOver()) yield* this.#pause();
-      if (command === undefined) replies.push({ type: "encoded", text: words[1] ?? "" });
-      else if (command.isScript) replies.push(yield* this.#evaluate(command, words));
-      else replies.push(this.call(this.session, command, words));
+      if (this.isTurnOver()) yield* this.#pause();
+      const result: Reply | Paused<Reply> =
+        command === undefined
+          ? { type: "encoded", text: words[1] ?? "" }
+          : this.call(this.session, command, words);
+      replies.push(result instanceof Paused ? yield* this.#finish(result) : result);
     }
     return replies;
   }
 
-  call(db: Session, command: NamedCommand, words: readonly string[]): Reply {
+  call(db: Session, command: NamedCommand, words: readonly string[]): Reply | Paused<Reply> {
     const result = this.#execute(db, command as PrimaryCommand, words);
-    if (!(result instanceof Blocked)) return result as Reply;
+    if (!(result instanceof Blocked)) return result;
     return result.wait.atOnce === undefined ? NULL_ARRAY : result.wait.atOnce;
   }
 
   get wantsPause(): (() => boolean) | undefined {
-    return this.scriptsMayPause ? () => this.#isTurnOver() : undefined;
+    return this.scriptsMayPause ? () => this.isTurnOver() : undefined;
+  }
+
+  isTurnOver(): boolean {
+    return this.#host.nowMicros() - this.#turnMicros > TURN_MICROS;
   }
 
   setNotificationFlags(flags: string): void {
@@ -185,13 +204,11 @@ export class CommandRunner implements SessionHost {
   }
 
   flush(databases: readonly number[]): void {
-    this.flushing.begin(databases, this.ticket === undefined);
+    this.flushing.begin(databases, this.#isNested);
   }
 
   waitersAhead(database: number, key: string, line: string): number {
-    return this.ticket === undefined
-      ? 0
-      : this.#waiters.countAhead(this.ticket, database, key, line);
+    return this.#isNested ? 0 : this.#waiters.countAhead(this.#ticket, database, key, line);
   }
 
   publish(channel: string, message: string, isSharded: boolean): number {
@@ -229,62 +246,52 @@ export class CommandRunner implements SessionHost {
       });
   }
 
-  *#evaluate(command: PrimaryCommand, words: readonly string[]): Generator<void, Reply> {
-    const startMicros = this.#host.nowMicros();
-    let result = this.#execute(this.session, command, words) as Reply | Paused;
-    if (!(result instanceof Paused)) return result;
+  *#finish(paused: Paused<Reply>): Steps<Reply> {
+    let result: Reply | Paused<Reply> = paused;
     while (result instanceof Paused) {
       yield* this.#pause();
       result = result.resume();
     }
-    this.#report(command, words, startMicros, result);
     return result;
   }
 
-  #isTurnOver(): boolean {
-    return this.#latestMicros - this.#turnMicros > TURN_MICROS;
-  }
-
-  *#pause(): Generator<void> {
+  *#pause(): Steps {
     this.keyspace.save();
     yield;
     this.#turnMicros = this.#host.nowMicros();
   }
 
-  #report(
-    { name }: PrimaryCommand,
-    words: readonly string[],
-    startMicros: number,
-    result: unknown,
-  ): void {
-    this.#latestMicros = this.#host.nowMicros();
-    const micros = this.#latestMicros - startMicros;
-    this.#host.onRun(name, words, micros, result instanceof ErrorReply, this.lane);
-  }
-
-  /** Returns the command's error as its reply. A refusal is thrown on, because it must undo the whole unit. */
-  #execute(
-    db: Session,
-    command: PrimaryCommand,
-    words: readonly string[],
-  ): Reply | Blocked | Paused {
-    const { keyspace } = this;
-    const { hits, misses } = keyspace;
-    const startMicros = this.#host.nowMicros();
-    let result: Reply | Blocked | Paused;
+  #execute(db: Session, command: PrimaryCommand, words: readonly string[]): ReturnType<Run> {
+    const args = words.slice(command.name.includes("|") ? 2 : 1) as unknown as Args;
     db.name = command.name;
     if (db.isInScript) this.#host.onScriptCall(command.name, db.database, words);
-    try {
-      result = command.run(db, words.slice(command.name.includes("|") ? 2 : 1) as unknown as Args);
-    } catch (error) {
-      if (!(error instanceof ErrorReply) || error instanceof Refusal) throw error;
-      result = error;
-    }
+    return this.#advance(command, words, this.#host.nowMicros(), () => command.run(db, args));
+  }
+
+  /**
+   * Runs a command until it ends or pauses. It returns the command's error as its reply. A refusal is thrown on,
+   * because it must undo the whole unit.
+   */
+  #advance<Result>(
+    command: PrimaryCommand,
+    words: readonly string[],
+    startMicros: number,
+    run: () => Result | Paused<Reply>,
+  ): Result | ErrorReply | Paused<Reply> {
+    const [host, keyspace] = [this.#host, this.keyspace];
+    const { hits, misses } = keyspace;
+    const result = caught(run);
+    if (result instanceof Refusal) throw result;
     if (command.access === "read") {
-      this.#host.counts.hits += keyspace.hits - hits;
-      this.#host.counts.misses += keyspace.misses - misses;
+      host.counts.hits += keyspace.hits - hits;
+      host.counts.misses += keyspace.misses - misses;
     }
-    if (!(result instanceof Paused)) this.#report(command, words, startMicros, result);
+    if (result instanceof Paused)
+      return new Paused<Reply>(() =>
+        this.#advance<Reply>(command, words, startMicros, result.resume),
+      );
+    const micros = host.nowMicros() - startMicros;
+    host.onRun(command.name, words, micros, result instanceof ErrorReply, this.#ticket);
     return result;
   }
 }

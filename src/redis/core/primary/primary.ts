@@ -125,10 +125,9 @@ export class Primary {
     const { changes } = keyspace;
     session.database = unit.database;
     session.protocol = unit.protocol;
-    runner.lane = batch.ticket;
+    runner.beginUnit(batch.ticket);
     session.isRetry = unit.kind === UNIT.retry;
     try {
-      runner.ticket = batch.ticket;
       const isRequest = unit.kind !== UNIT.transaction && !isCommand(unit);
       const result = isRequest ? this.#answerRequest(batch, unit) : yield* this.#start(unit);
       if (result instanceof Blocked) return this.#block(batch, unit, result);
