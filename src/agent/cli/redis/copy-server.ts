@@ -7,6 +7,7 @@ import { usage } from "../common/usage.js";
 import { startProgress } from "../output/progress.js";
 import { copyKeys, type Outcome } from "./copy-keys.js";
 import type { Route } from "./copy-strings.js";
+import { SeenKeys } from "./seen-keys.js";
 
 const KEYS_AT_ONCE = 1_000;
 /** While one page is written, the next ones are read. */
@@ -111,11 +112,13 @@ async function copyDatabases(route: Route): Promise<{ copied: number; left: numb
   const progress = startProgress("keys:");
   let [copied, left] = [0, 0];
   try {
-    for (const [, database = ""] of databases) {
+    for (const [, database = "", count] of databases) {
+      const seen = new SeenKeys(Number(count));
       await route.from.select(database);
       const copy = await route.to.select(database).then(() => copyKeys, leavingAll);
       const outcomes: AsyncIterable<Outcome> = route.from
         .scanBufferStream({ count: KEYS_AT_ONCE })
+        .map((keys: Buffer[]) => keys.filter((key) => seen.add(key)))
         .map((keys: Buffer[]) => copy(route, keys), { concurrency: PAGES_AT_ONCE });
       for await (const { copiedCount, failures } of outcomes) {
         for (const { key, reason } of failures)
