@@ -1,7 +1,12 @@
 // Converts failures to gRPC and Connect errors: a code for programs, and a message for people.
 
 import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
-import { GossipError, type GossipErrorCode, type Logger } from "gossip/internal/peer.js";
+import {
+  GossipError,
+  type GossipErrorCode,
+  type Logger,
+  thrownText,
+} from "gossip/internal/peer.js";
 
 const CODES: Readonly<Record<GossipErrorCode, Code>> = {
   INVALID_OPTION: Code.InvalidArgument,
@@ -46,22 +51,25 @@ export function adminError(error: unknown): ConnectError {
 
 /** Converts the failures of admin calls to gRPC and Connect errors, and logs unexpected failures. */
 export function errorInterceptor(logger: Logger): Interceptor {
-  const told = (error: unknown, method: string): ConnectError => {
-    const failure = adminError(error);
-    if (failure.code === Code.Internal) logger.error({ error, method }, "an admin call failed");
-    return failure;
-  };
   return (next) => async (request) => {
-    const method = request.method.name;
+    const told = (error: unknown): ConnectError => {
+      const failure = adminError(error);
+      // A method throws when its caller cancels, as the dashboard does at each new search.
+      if (failure.code === Code.Internal && !request.signal.aborted) {
+        const reason = thrownText(error);
+        logger.error({ method: request.method.name, reason }, `an admin call failed: ${reason}`);
+      }
+      return failure;
+    };
     try {
       const response = await next(request);
       if (!response.stream) return response;
       return {
         ...response,
-        message: withConvertedErrors(response.message, (e) => told(e, method)),
+        message: withConvertedErrors(response.message, told),
       };
     } catch (error) {
-      throw told(error, method);
+      throw told(error);
     }
   };
 }
