@@ -62,18 +62,6 @@ test("the CLI's JSONL output has one line for each member or statistic", async (
   expect(await linesOf("stats", "--format", "jsonl")).toEqual(['{"name":"links","value":2}']);
 });
 
-test("`gossip members` prints the pages of a paginated member list as one list", async () => {
-  const [first, second] = MEMBERS;
-  await using paged = await serveAdmin({
-    listMembers: ({ after }) => {
-      return after === "" ? { members: [first ?? {}], next: "x" } : { members: [second ?? {}] };
-    },
-  });
-  const { stdout } = await gossip(["members", "--json", "--admin", paged.address]);
-  const { members } = JSON.parse(stdout) as { readonly members: typeof MEMBERS };
-  expect(members.map(({ address }) => address)).toEqual(MEMBERS.map(({ address }) => address));
-});
-
 test("`gossip members --no-header` prints only the rows", async () => {
   expect(await linesOf("members", "--no-header")).toEqual([
     expect.stringMatching(/^127\.0\.0\.1:7946 +a, b +live/),

@@ -1,5 +1,6 @@
 // Tests `gossip/streams` in the simulator.
 
+import { GossipError } from "gossip";
 import { resumableStreams } from "gossip/streams";
 import { expect, test, vi } from "vitest";
 import { pack, READ, unpack } from "../../../src/adapters/streams/messages.js";
@@ -194,6 +195,21 @@ test.each([
     expect(reads).toEqual(ids.map((id) => ({ chunks: [id] })));
   },
 );
+
+test("a stream's final write is retried for as long as its store is unavailable", async () => {
+  const { sim, all, run } = await start();
+  await run(all[0].start("a", () => thenSilent("whole")));
+  const prototype = Object.getPrototypeOf(sim.peer(0).peer.store("other"));
+  const unavailable = new GossipError("NOT_OWNER", "the shard is closed");
+  const writes = vi.spyOn(prototype, "set").mockRejectedValue(unavailable);
+  await run(all[0].stop("a"));
+  await sim.runForAsync(7_000);
+  writes.mockRestore();
+  await sim.runForAsync(3_000);
+  sim.crash(sim.peer(0));
+  await sim.runForAsync(3_000);
+  expect(await run(readAll(all[2].read("a")))).toEqual({ chunks: ["whole"] });
+});
 
 test("a stream's final write does not overwrite a new stream that has just taken its id", async () => {
   const { sim, all, run } = await start();
