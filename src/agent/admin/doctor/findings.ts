@@ -314,13 +314,13 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
     ];
   }
   for (const { message, at } of report.losses ?? []) {
-    const remedy =
-      "restore what the application cannot rebuild; this finding ends five minutes after the last refusal";
+    const remedy = "restore what the application cannot rebuild; this finding ends after an hour";
     yield ["lost-state", "warning", message, remedy, { ...HARMLESS, at: timestampOf(at) }];
   }
   if (report.redisRefusals?.length) {
     const problem = `its Redis port has refused ${report.redisRefusals.join(", ")}`;
-    const remedy = "see its log for each replacement; this finding ends after an hour";
+    const remedy =
+      "see its log for each replacement; this finding ends five minutes after the last refusal";
     yield ["redis-refusals", "warning", problem, remedy];
   }
 }
