@@ -109,7 +109,7 @@ async function takeOverview(browser: Browser): Promise<void> {
     const peer = await built.Peer.start({
       address: "127.0.0.1:0",
       seeds,
-      info: { name },
+      info: { name, metadata: { machine: `host-of-${name}` } },
       limits: SMALL_MAPS,
     });
     peer.singleton("reports", () => {});
