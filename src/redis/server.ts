@@ -15,7 +15,9 @@ import { REDIS_STORE } from "./core/batch-format.js";
 import { LIMITS } from "./core/limits.js";
 import { expandedFlags } from "./core/notification-flags.js";
 
-/** At a close, connections and input that the kernel has already received are read within this time. */
+/**
+ * How long a closing server keeps reading, to pick up the connections and input that the kernel has already received.
+ */
 const ARRIVED_MS = 20;
 /** After that, a client that keeps sending is served for at most this long. */
 const DRAIN_MS = 2_000;

@@ -24,7 +24,7 @@ import type { Transaction } from "./transaction.js";
 
 const BEFORE_PASSWORD = new Set(["auth", "hello", "quit", "reset"]);
 const SUBSCRIBING = /^[ps]?(un)?subscribe$/;
-/** This many changes of a client's subscriptions may overlap. */
+/** The maximum number of a client's subscription changes that may be unconfirmed at once. */
 const MAX_CHANGES = 4_096;
 const WHILE_LISTENING = new Set(["ping", "quit", "reset"]);
 const NEVER_QUEUED = new Set(["multi", "exec", "discard", "watch", "quit", "reset"]);
@@ -198,7 +198,7 @@ export class Client {
     } catch (error) {
       reply = failureOf(error);
     }
-    // The command may have gone on to the primary, and then holds the later ones itself.
+    // If the command has forwarded a unit to the primary, as EXEC does, later commands must wait for that reply too.
     if (this.queue.isEmpty) this.#isHeld = false;
     this.reply(reply);
     this.output.onProgress();
@@ -251,7 +251,10 @@ export class Client {
   }
 }
 
-/** Whether a request changes subscriptions, and does not depend on the earlier changes. */
+/**
+ * Whether a request subscribes to or unsubscribes from named channels. Such a request need not wait for earlier
+ * changes.
+ */
 function namesChannels(request: Words | Refusal): boolean {
   if (request instanceof Refusal) return false;
   return request.length > 1 && SUBSCRIBING.test(request[0]?.toLowerCase() ?? "");

@@ -8,7 +8,7 @@ import { BLOCKED, decodeUnit, encodeUnit, UNIT } from "../core/batch-format.js";
 import { detached, packOne, unpack, unpackOne } from "../core/packing.js";
 import { type ErrorReply, encodeReply, NULL_ARRAY, type Reply } from "../core/replies.js";
 
-/** A queue with this many commands or bytes takes no further command. So it bounds a batch. */
+/** The queue accepts no further command at this many entries or bytes, which also limits the size of a batch. */
 const FULL = { entries: 1_024, bytes: 256 * 1_024 };
 
 interface Entry {
@@ -78,7 +78,7 @@ export class CommandQueue implements Lane {
     return this.#writeCount > 0;
   }
 
-  /** Names the connection's present or next wait. It begins with the connection's id. */
+  /** Identifies the connection's current or next blocking wait to the primary. It begins with the connection's id. */
   get ticket(): string {
     return `${this.#id} ${this.#waitCount}`;
   }
@@ -119,13 +119,19 @@ export class CommandQueue implements Lane {
     this.#services.link.schedule(this);
   }
 
-  /** Sends the blocked command again. A signal can overtake the answer that blocks it. */
+  /**
+   * Retries the blocked command. A wake-up can overtake the primary's reply that blocks the command, so it is
+   * remembered while a batch is in flight.
+   */
   wake(): void {
     if (this.#sentCount > 0) this.#isWoken = true;
     else if (this.isBlocked) this.#services.link.schedule(this);
   }
 
-  /** Ends the wait with this reply, unless a retry that is in flight is served. */
+  /**
+   * Ends the blocking wait with this reply. If a retry is in flight and gets an item, the client gets that item
+   * instead.
+   */
   unblock(reply: Reply = NULL_ARRAY): void {
     if (this.#wait === undefined) return;
     this.#wait.end ??= reply;

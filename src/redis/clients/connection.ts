@@ -31,7 +31,7 @@ export class Connection implements ClientOutput {
   readonly #client: Client;
   #parser = new RequestParser();
   #output = "";
-  /** The memory that this connection alone holds, as its host knows it. */
+  /** The unshared memory of this connection, as last reported to the server. */
   #countedBytes = 0;
   /** The part of the socket's unsent bytes that other connections may hold too. */
   #sharedBytes = 0;
@@ -66,7 +66,7 @@ export class Connection implements ClientOutput {
     return this.#output.length + (this.#socket.destroyed ? 0 : this.#socket.writableLength);
   }
 
-  /** The memory that would be freed if no other connection held this one's messages. */
+  /** The memory that this connection holds, including the messages that it shares with other connections. */
   get heldBytes(): number {
     return this.#countedBytes + this.#sharedBytes;
   }
@@ -118,7 +118,7 @@ export class Connection implements ClientOutput {
     }
     if (typeof frame === "string") {
       this.write(frame);
-      // Many messages can arrive in one turn, so their memory must count before it ends.
+      // Flush early, so that a burst of messages within one event-loop iteration counts against the memory limit.
       if (this.#output.length > JOINED_BYTES) this.#flush();
       return;
     }
@@ -145,7 +145,8 @@ export class Connection implements ClientOutput {
 
   #flush(): void {
     if (this.#output === "") return;
-    // The socket would keep a text as the many small pieces that it was joined from, at several times its size.
+    // Convert output that must wait to a Buffer. V8 keeps a concatenated string as its pieces, at several times its
+    // size.
     const socket = this.#socket;
     const chunk = socket.writableLength > 0 ? Buffer.from(this.#output, "latin1") : this.#output;
     if (socket.writable) socket.write(chunk, "latin1");
@@ -184,7 +185,7 @@ export class Connection implements ClientOutput {
 
   #resume(): void {
     this.#socket.resume();
-    // Input that has arrived meanwhile is read before the timer fires.
+    // Check for progress again shortly, once the input that arrived during the pause has been read.
     if (this.isEnding) this.#client.services.environment.setTimer(() => this.onProgress(), 10);
   }
 

@@ -15,7 +15,7 @@ import type { QueueServices } from "./command-queue.js";
 
 export type Words = readonly string[];
 
-/** `Client` is a parameter, because the class of the clients imports this file. */
+/** `Client` is a type parameter to avoid an import cycle: client.ts imports this file. */
 export interface SharedServices<Client> extends QueueServices {
   readonly environment: Environment;
   readonly figures: Figures;
@@ -45,7 +45,7 @@ export interface ClientOutput {
   readonly unsentBytes: number;
   /** Whether so many bytes are unsent that no further command should run. */
   readonly isCongested: boolean;
-  /** Whether the client has gone, or the server is closing. A command then waits no longer. */
+  /** Whether the client has gone, or the server is closing. A blocked command then stops waiting. */
   readonly isEnding: boolean;
   write(text: string): void;
   /** Sends a message. A subscriber that is too far behind is closed instead. */

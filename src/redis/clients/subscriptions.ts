@@ -27,7 +27,7 @@ interface Owner {
   };
 }
 
-/** A change's replies, and then the messages that have arrived before the next change. */
+/** The output of one subscription change: its replies, and then the messages that arrive before the next change. */
 interface Section {
   readonly frames: (string | SharedFrame)[];
   isConfirmed: boolean;
@@ -86,7 +86,7 @@ export class Subscriptions implements Listener {
     });
   }
 
-  /** It succeeds even without a primary. */
+  /** Removes the given subscriptions, or all of this kind. It succeeds even if no primary answers. */
   unsubscribe(kind: Kind, given: readonly string[]): void {
     const names = given.length > 0 ? given : [...this.names[kind]];
     this.#change(kind, names, () => {

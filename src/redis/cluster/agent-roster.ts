@@ -1,4 +1,4 @@
-// The agents that serve Redis's protocol, and the questions with which one of them covers all, as for CLIENT LIST.
+// Tracks the agents that serve Redis's protocol, and sends a question to all of them, as for CLIENT LIST.
 
 import { createHash } from "node:crypto";
 import { AdapterHost, type RegistryTable } from "../../peer/adapter-host.js";
@@ -6,7 +6,7 @@ import type { Peer } from "../../peer/peer.js";
 
 const TABLE = "redis-agents";
 const REQUEST = "gossip/redis";
-/** An agent that takes longer is left out. A paused one is usually declared failed within this time. */
+/** The timeout for an agent's answer. A paused agent is usually declared failed within this time. */
 const TIMEOUT_MS = 4_000;
 /** The timeout for INFO, which clients send when they connect. */
 export const QUICK_TIMEOUT_MS = 500;

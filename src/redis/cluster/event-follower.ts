@@ -100,7 +100,7 @@ export class EventFollower {
     }
   }
 
-  /** The primary's next entries follow the one with the number `after`. */
+  /** Moves the position to entry `after` of the log `id`. The primary's next entries follow that entry. */
   #moveTo(id: string, after: number): void {
     const position = this.#position;
     const isSameLog = position?.id === id || position?.id === "";

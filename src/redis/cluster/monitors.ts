@@ -6,9 +6,9 @@ import { LIMITS } from "../core/limits.js";
 import type { AgentRoster, Question } from "./agent-roster.js";
 
 const FETCH_MS = 25;
-/** An agent stops collecting for another that has not fetched for this long. */
+/** An agent stops collecting commands for a monitoring agent that has not fetched them for this long. */
 const UNFETCHED_MS = 10_000;
-/** A longer line is cut, and an answer takes no further line beyond this size. So it fits into one request. */
+/** The size limit for one line, and for the lines of one answer, so that an answer fits into a request's payload. */
 const LINE_BYTES = 128 * 1_024;
 /** Redis does not show its administrative commands. */
 const HIDDEN = /^(config|slowlog|latency|monitor|client\|(list|kill|unblock))/;
@@ -43,7 +43,7 @@ export class Monitors {
   readonly #nowMicros: () => number;
   readonly #outputs = new Set<MonitorOutput>();
   readonly #collections = new Map<string, Collection>();
-  /** The first fetch, while this agent keeps fetching. */
+  /** The promise of the first fetch. Undefined while this agent is not fetching. */
   #started: Promise<void> | undefined;
 
   constructor(roster: AgentRoster, clock: Clock, nowMicros: () => number) {
@@ -105,7 +105,7 @@ export class Monitors {
       .flatMap((lines) => lines || [])
       .sort()
       .join("");
-    // As a subscriber is, a monitor that has fallen too far behind is closed.
+    // If any agent has dropped lines, close the monitors, as Redis closes a subscriber that falls behind.
     for (const output of this.#outputs)
       if (answers.includes(false)) output.destroy();
       else if (text !== "") output.push(text);

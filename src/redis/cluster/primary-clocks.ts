@@ -1,4 +1,4 @@
-// The primary's clock, and the timer that gives it a batch when it has work of its own.
+// The primary's clock, and the timer that starts a batch for its background work, such as expiring keys.
 
 import type { Clock } from "../../base/time/clock.js";
 

@@ -11,7 +11,7 @@ import { ErrorReply, Failure } from "../core/replies.js";
 import { Linger } from "./linger.js";
 import { bytesOf } from "./text-bytes.js";
 
-/** The answers of the calls in flight are all that an agent can have to buffer without warning. */
+/** The maximum number of calls in flight. It bounds the replies that can arrive before backpressure takes effect. */
 const MAX_CALLS = 8;
 /** A call takes no further lane beyond this size. */
 const CALL_BYTES = 512 * 1_024;
@@ -108,7 +108,7 @@ export class PrimaryLink {
     if (token === undefined)
       return this.#onFailed(lanes, new Failure("ERR the holder of the keys runs no Redis server"));
     this.#callCount -= 1;
-    // The lanes that the primary has not reached come first in the next call.
+    // Notify the lanes without replies first, so that they are first in the next call and do not starve.
     for (const [index, lane] of lanes.entries()) if (!replies[index]) lane.onReplies([]);
     for (const [index, lane] of lanes.entries())
       if (replies[index]) lane.onReplies(unpack(replies[index]));

@@ -1,4 +1,4 @@
-// The commands that have taken long at the primary. Each agent keeps those of its own time as the primary.
+// SLOWLOG. Each agent keeps the slow commands that it has run while it was the primary.
 
 import { detached } from "../core/packing.js";
 import type { AgentRoster, Question } from "./agent-roster.js";
@@ -42,7 +42,7 @@ export class SlowLog {
   ): Promise<void> {
     const entry: SlowCommand = { atMicros, micros, words: shortened(words), client: ["", ""] };
     this.#entries = [entry, ...this.#entries].slice(0, SLOW_LOG.entries);
-    // The store is still running the command's batch, and asking calls the peer.
+    // Defer the request until the store has run the command's batch, because sending would re-enter the peer.
     await Promise.resolve();
     entry.client = (await this.#roster.ask(CLIENT, clientId))[0] ?? entry.client;
   }

@@ -87,7 +87,7 @@ export class Traffic implements PrimaryCounts {
   }
 }
 
-/** It has the names of INFO's section Commandstats. */
+/** The fields have the names that INFO's section Commandstats uses. */
 interface CommandCounts {
   calls: number;
   usec: number;

@@ -90,7 +90,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly string[]>> = Objec
 
 export const CONTAINERS: ReadonlySet<string> = containersOf(Object.values(COMMAND_GROUPS).flat());
 
-/** Where both have a command, the agent answers it. */
+/** All commands by name. If both the agent and the primary implement a command, the agent's version is listed. */
 export const COMMANDS: ReadonlyMap<string, AgentCommand | PrimaryCommand> = new Map<
   string,
   AgentCommand | PrimaryCommand

@@ -62,7 +62,10 @@ function ping(client: Client, args: Words): Reply | Promise<Reply> {
   return client.services.follower.catchUp().then(() => reply);
 }
 
-/** A write has reached its backup before it is answered, so this only waits for replicas that do not exist. */
+/**
+ * WAIT. Every acknowledged write has already reached the backups, so it blocks only if the client asks for more
+ * replicas than exist.
+ */
 async function wait(client: Client, [wanted = "", timeout = ""]: Words): Promise<Reply> {
   const { clusterFigures, environment } = client.services;
   const count = indexOf(wanted);

@@ -25,7 +25,10 @@ function subscribing(kind: Kind): Command {
   });
 }
 
-/** A program that relies on a setting of its Redis sends no command that could be refused, so only the log can tell. */
+/**
+ * Warns of a subscription to keyspace notifications that are turned off. A program may expect them from its Redis
+ * server's configuration. It then sends no command that could be refused, and would silently receive nothing.
+ */
 async function warnOfSilence({ services }: Client, names: Words): Promise<void> {
   const needed = names.map((name) => /^__key(space|event)@/.exec(name)?.[1]).filter(Boolean);
   if (needed.length === 0) return;

@@ -9,7 +9,10 @@ import { pack } from "../core/packing.js";
 import { ErrorReply, encodeReply, fail, NOTHING, OK, type Reply } from "../core/replies.js";
 import { type AgentCommands, atOnce } from "./agent-command.js";
 
-/** No key is ever in this state, so that a pipelined EXEC does not run unguarded after a WATCH that has failed. */
+/**
+ * A watch that never matches. It replaces a WATCH that has failed, so that a pipelined EXEC aborts instead of running
+ * unguarded.
+ */
 const FAILED_WATCH = pack(["0", "", "failed"]);
 
 function exec(client: Client): Reply {
@@ -29,7 +32,10 @@ function exec(client: Client): Reply {
   return NOTHING;
 }
 
-/** The agent's commands change no key, so it answers them first, and the primary puts their replies in place. */
+/**
+ * Runs the transaction's commands that only the agent can answer, and then sends the transaction with their replies.
+ * Running them first is safe, because they change no key.
+ */
 async function answerAndSend(
   client: Client,
   transaction: Transaction<Client>,
@@ -46,7 +52,7 @@ async function answerAndSend(
   return NOTHING;
 }
 
-/** A SELECT in a transaction lasts, if the transaction has run. */
+/** Returns a reply hook that applies a transaction's SELECT to the client, if EXEC has succeeded. */
 function finishing(client: Client, database: number): (reply: string) => string {
   return (reply) => {
     if (/^\*\d/.test(reply)) client.database = database;

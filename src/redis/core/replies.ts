@@ -3,7 +3,7 @@
 
 import { detached } from "./packing.js";
 
-/** A long reply is copied in parts of this many items, unless they take this many bytes. */
+/** A long reply is encoded in parts of `items` items. A part below `bytes` is flattened by copying it. */
 const JOINED = { items: 1_000, bytes: 100_000 };
 
 /** An error reply. Its message begins with Redis's error code, such as ERR or WRONGTYPE. */

@@ -100,7 +100,7 @@ export class RequestParser {
     if (this.#unreadBytes < this.#bulkBytes) return false;
     if (this.#text.length - this.#at < this.#bulkBytes) this.#join(this.#bulkBytes);
     const end = this.#at + this.#bulkBytes - 2;
-    // Redis does not look at these two bytes. Checking them keeps a wrong length from storing a cut value.
+    // Unlike Redis, check the CRLF after a bulk string, so that a wrong length cannot store a truncated value.
     if (!this.#text.startsWith("\r\n", end)) throw new ProtocolError("invalid bulk length");
     this.#words.push(this.#text.slice(this.#at, end));
     this.#at = end + 2;

@@ -18,7 +18,10 @@ export interface ScriptCall {
   /** The keys, and then the arguments. */
   readonly words: readonly string[];
   readonly onCall: OnCall<Reply | Paused<Reply>>;
-  /** Whether the script should pause now. Only a script that has needed pauses gets it, because they are slower. */
+  /**
+   * Returns whether the script should pause now. It is set only for a script that has needed pauses before, because a
+   * script that can pause runs more slowly.
+   */
   readonly wantsPause: (() => boolean) | undefined;
 }
 

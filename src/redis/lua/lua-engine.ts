@@ -312,7 +312,10 @@ function byteLengthOf({ content }: LuaForm): number {
   return content.reduce((sum, item) => sum + byteLengthOf(item), HEAD_BYTES);
 }
 
-/** The prelude returns the replies that the engine cannot convert as a status, after their mark in RESP3. */
+/**
+ * Decodes a status reply from the prelude. The prelude sends each type that the engine cannot convert as a status,
+ * prefixed with its RESP3 type byte.
+ */
 function markedReply(status: string): Reply {
   const type = ({ "+": "status", "(": "big-number", "=": "verbatim" } as const)[
     status[0] as string

@@ -31,12 +31,15 @@ export const PRELUDE_REFUSALS: Readonly<Record<string, readonly [kind: string, a
 };
 /** The prelude calls this command for `redis.setresp`. */
 export const SET_PROTOCOL = "|resp";
-/** A script that may pause calls this command with its coroutine, before each of its own. The answer 1 means yes. */
+/**
+ * A script that can pause calls this pseudo-command with its coroutine before each Redis command. The answer 1 tells it
+ * to pause.
+ */
 export const SHOULD_PAUSE = "|pause";
 /** The status with which the host answers a command that has paused. The script then pauses, and repeats the call. */
 export const UNFINISHED = "|unfinished";
 
-// A local has the name of the function that it keeps, because Lua's errors repeat that name.
+// Each saved function keeps its original name as a local, because Lua's error messages show the variable's name.
 export const PRELUDE = `
 local MAX_DEPTH, COLLECTION_FIELDS = 50, { 'map', 'set' }
 local plainCall = redis.pcall

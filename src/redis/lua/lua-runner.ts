@@ -186,7 +186,10 @@ export class LuaRunner implements ScriptEngine {
   }
 }
 
-/** Names the first line that returns a call's result, if the script has failed in such a line. */
+/**
+ * Fills in an error's missing line number. Lua keeps no line for a tail call, so this guesses the first line that
+ * returns a call's result.
+ */
 function withLine(error: ErrorReply, { source }: Script): ErrorReply {
   if (!error.message.includes(UNKNOWN_LINE)) return error;
   const index = source.split("\n").findIndex((line) => /\breturn\s+[\w.]+\s*\(/.test(line));
@@ -206,7 +209,10 @@ function withoutShebang(source: string): string {
   return source.replace(/^#!.*/, "");
 }
 
-/** A script that has too much to do for these keys may be quick for others, such as those of another queue. */
+/**
+ * Identifies a script together with its keys, for a ban. A script that is too slow for these keys may be fast for
+ * others, such as those of another queue.
+ */
 function nameWithKeys({ script, words, keyCount }: ScriptCall): string {
   return `${script.sha} ${pack(words.slice(0, keyCount)).slice(0, 1_000)}`;
 }

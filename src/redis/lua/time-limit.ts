@@ -14,7 +14,7 @@ export class TimeLimit {
     this.#limitMs = limitMs;
   }
 
-  /** The CPU time must have passed too, so that a pause of the process stops no script. */
+  /** Whether both the elapsed time and the CPU time exceed the limit. So a pause of the process stops no script. */
   get isOver(): boolean {
     const elapsedMs = performance.now() - this.#startMs;
     if (elapsedMs < UNMEASURED_MS) return false;

@@ -325,9 +325,9 @@ export class StoreApplications implements StepObserver {
 
   /**
    * Sets `#splitAtMs` to the current time if both sides of a split may go on. The store counts as split if member A has
-   * shard copies, but is missing from the list of a member B that has shard copies or claims. That excuses nothing
-   * among lasting members, unless B has opened a shard empty, of which A's side had both copies. A removal during or just after a stall of A
-   * may be excused: see `stoodStillAtMs`.
+   * shard copies, but is missing from the list of a member B that has shard copies or claims. Such a split is recorded
+   * only if the majority rule cannot stop one side: members count different holders, a firewall rejects, or a member
+   * has opened a shard empty. A removal during or just after a stall of A may be excused: see `stoodStillAtMs`.
    */
   #detectSplit(): void {
     const all = [...this.#applications.values()];

@@ -23,7 +23,7 @@ export interface PrimaryCommand extends Command, NamedCommand {
   readonly isScript: boolean;
 }
 
-/** An agent answers the first three itself, unless they are in a transaction or a script. */
+/** The agent answers PING, ECHO and SELECT itself, unless they are in a transaction or a script. */
 const CONNECTION_COMMANDS: Commands = {
   ping: read(-1, (_, args) => pongOf(args)),
   echo: read(2, (_, [text]) => text),

@@ -16,7 +16,10 @@ export interface Command {
    * still runs a `write`.
    */
   readonly access: "read" | "write" | "grow";
-  /** It throws an `ErrorReply` for an error. As in Redis, that undoes nothing, so it checks before it changes. */
+  /**
+   * Runs the command, or throws an `ErrorReply`. As in Redis, an error rolls nothing back, so a command must validate
+   * before it writes.
+   */
   readonly run: Run;
 }
 
@@ -53,13 +56,13 @@ export interface Wait {
   /** 0 means for ever. When it has passed, the client gets a null array. */
   readonly timeoutMs: number;
   /**
-   * Clients that wait for a key under the same name compete for its items, and are woken in their order of arrival.
-   * Undefined if the command takes nothing away.
+   * The name of the waiting line. Clients in the same line for a key compete for its items, and are woken in their
+   * order of arrival. Undefined if the command consumes nothing, as with XREAD.
    */
   readonly line: string | undefined;
   /**
-   * How many such clients could stop waiting now because of this key: 0 if none, and Infinity if all. It must change
-   * nothing and throw nothing. It is called later with another session, which has the same database.
+   * Returns how many waiting clients the key can serve now: 0 for none, and Infinity for all. It must have no side
+   * effects, and must not throw. It is called later with another session, which has the same database.
    */
   readonly supply: (db: Session, key: string) => number;
   /** The words of the command that the woken client sends, if they differ from the first attempt's. */

@@ -57,7 +57,9 @@ function flagsOf(source: string): readonly string[] | undefined {
 /** What a script may do. */
 interface Rights {
   readonly mayWrite: boolean;
-  /** Whether it may grow a full store. Any script may once it has written, so that it does not stop halfway. */
+  /**
+   * Whether the script may grow a full store. Every script may after its first write, so that it does not stop halfway.
+   */
   mayOverfill: boolean;
 }
 
@@ -129,7 +131,8 @@ export function scriptCommands(findCommand: FindCommand): Commands {
       for (const scripts of storedScripts(keyspace)) keyspace.delete(scripts);
       return OK;
     }),
-    // No command runs beside a script, because the time limit ends it.
+    // SCRIPT KILL never finds a script, because no command runs while a script does. The time limit ends a script
+    // instead.
     "script|kill": read(2, () => new ErrorReply("NOTBUSY No scripts in execution right now.")),
   };
 }

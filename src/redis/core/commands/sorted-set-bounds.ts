@@ -74,7 +74,10 @@ function scoreBoundOf(text: string): number {
   return Number.isNaN(bound) ? fail("min or max is not a float") : bound;
 }
 
-/** Returns the least text above a bound. With the bracket `after`, the bound lies after its member, not before it. */
+/**
+ * Converts a lexicographic bound to the lowest text that is not before it. `after` is the bracket that places the bound
+ * after its member: `(` for a minimum, and `[` for a maximum.
+ */
 function lexBoundOf(text: string, after: "(" | "["): string {
   if (text[0] === after) return `${text.slice(1)}\0`;
   if (text[0] === "(" || text[0] === "[") return text.slice(1);

@@ -1,4 +1,4 @@
-// The two ends of a command that yields members with scores: a reply, or a new sorted set.
+// Outputs a command's members with scores, either as a reply or as a new sorted set.
 
 import { type Scored, SortedSet } from "../data/sorted-set.js";
 import { doubleReply } from "../numbers.js";

@@ -182,7 +182,7 @@ function groupIdOf(text: string): string {
   );
 }
 
-/** How many waiting clients the undelivered entries would serve, if all asked for as many as this request. */
+/** The number of waiting clients that the undelivered entries could serve, if each had this request's COUNT. */
 function batchesLeft({ stream, progress }: Group, request: Request): number {
   return Math.ceil((stream.size - stream.indexAfter(progress.lastId)) / countAfterWait(request));
 }

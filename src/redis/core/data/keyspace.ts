@@ -176,7 +176,7 @@ export class Keyspace implements ValueHost {
     return { cursor: next, found };
   }
 
-  /** Returns the cursor of a scan that begins at a share of the keys, from 0 to below 1. */
+  /** Returns a cursor that starts a scan at the fraction `share` of the keys, from 0 to below 1. */
   cursorAt(share: number): number {
     return this.#view.cursorAt(share);
   }

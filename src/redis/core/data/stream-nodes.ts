@@ -19,7 +19,10 @@ const BYTES_AT = COUNT_AT + 4;
 /** The widths in bits of a listpack's signed integers. Each takes one byte more than the one before. */
 const INTEGER_BITS = [13, 16, 24, 32];
 
-/** Returns the summary of the last node after an entry is added. It begins with `id` if that has begun a node. */
+/**
+ * Returns the summary of the last node after an entry is added. The summary begins with `id` if the entry starts a new
+ * node.
+ */
 export function lastNodeAfter(node: string, id: string, words: readonly string[]): string {
   const fieldCount = words.length / 2;
   let [hash, length, valueBytes] = [0, 0, 0];

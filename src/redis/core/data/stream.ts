@@ -89,7 +89,7 @@ export class Stream {
     this.value.text = id + this.maxDeletedId + added + node;
   }
 
-  /** Returns how many of the first `count` entries lie in nodes that have no later entry. */
+  /** Rounds `count` down to a boundary between nodes, so that an approximate trim removes only whole nodes. */
   countInWholeNodes(count: number): number {
     const next = this.entries.at(count);
     if (next === undefined) return count;
@@ -160,12 +160,13 @@ export class Stream {
     const starts = this.#nodeStarts;
     const first = this.entries.at(this.entries.rankOf(starts.at(node - 1) ?? MIN_ID));
     if (first !== undefined && this.#nodeOf(first) === node) return;
-    // The node before the last was full.
+    // If the last node has become empty, clear its summary. The previous node was full, so the next entry starts a new
+    // node.
     if (node === starts.size) this.value.text = this.#header.slice(0, LAST_NODE_AT);
     starts.splice(Math.max(0, node - 1), 1);
   }
 
-  /** Whether XDEL has removed an entry that would be neither before `id` nor before the first entry. */
+  /** Whether XDEL has left a gap at or after `id`. A deleted entry before the stream's first entry does not count. */
   #hasGapFrom(id: string): boolean {
     const deleted = this.maxDeletedId;
     return deleted >= id && this.size > 0 && deleted >= this.firstId;

@@ -108,7 +108,10 @@ export class Value {
     this.#sequences = [];
   }
 
-  /** Frees all but the indexes of the pages, and lets go of the input that its strings were cut from. */
+  /**
+   * Frees the decoded items, and keeps the page indexes. It also copies the value's strings, because a slice would keep
+   * its whole request alive.
+   */
   unload(): void {
     const { database, key, headKey } = this.address;
     this.address = { database, key: detached(key), headKey: detached(headKey) };

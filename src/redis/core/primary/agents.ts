@@ -50,7 +50,10 @@ export class Agents {
     (this.#byAddress.get(address) as Agent).isFollowing = isFollowing;
   }
 
-  /** Forgets the agents that are silent, or that keep other agents' clients waiting. */
+  /**
+   * Forgets the agents that are silent, and those that have not retried a woken client in time, which delays other
+   * agents' clients.
+   */
   update(nowMs: number): void {
     if (this.#waiters.dueAtMs <= nowMs)
       for (const address of this.#waiters.lateAgents(nowMs)) this.#forget(address);

@@ -10,7 +10,7 @@ export class BatchRun {
   index = 0;
   replyBytes = 0;
   endMicros = 0;
-  /** Whether a unit is running. It says what an exception has interrupted. */
+  /** Whether a unit is running. After an exception, it shows whether a unit or other work was interrupted. */
   isInUnit = false;
   mayMaintain = true;
   scriptsMayPause = false;
@@ -22,7 +22,7 @@ export class BatchRun {
   #replies: string[] = [];
   #lane = 0;
   #position = 1;
-  /** An attempt answers at most this many units. The last gets `#failure`. */
+  /** The maximum number of units that the next attempt answers. The last of them is answered with `#failure`. */
   #limit = Infinity;
   #failure: ErrorReply | undefined;
 

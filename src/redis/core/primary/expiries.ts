@@ -28,7 +28,10 @@ export class Expiries {
   #laterAtMs = 0;
   #sweptAtMs = 0;
 
-  /** It first ends its predecessor's sweep at `cursor`, so that the last keys are reached even if batches are often discarded. */
+  /**
+   * `cursor` resumes the sweep of the instance that this one replaces. Otherwise frequently discarded batches would
+   * keep a sweep from reaching the last keys.
+   */
   constructor(view: AtomicView, keyspace: Keyspace, cursor: number | undefined) {
     this.#view = view;
     this.#keyspace = keyspace;

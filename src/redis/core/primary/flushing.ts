@@ -45,7 +45,7 @@ export class Flushing {
       const address = keyspace.addressIn(headKey);
       const value = address && keyspace.stored(address);
       if (value !== undefined) keyspace.delete(value);
-      // Deleted values take no memory, however large they were.
+      // Do not count deleted values against the limit on handled bytes, because they are not kept in memory.
       keyspace.handledBytes = 0;
     }
     this.isRunning = this.#cursor !== 0;

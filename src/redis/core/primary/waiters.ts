@@ -12,8 +12,8 @@ import { nameOf } from "./watches.js";
 /** An agent that does not retry a woken client within this time is skipped, because it may be paused or dead. */
 const RETRY_MS = 250;
 /**
- * With fewer items, clients of different agents are woken one after another, so that they get the items in their order
- * of arrival. With more, waiting for each would delay the others too much.
+ * While a key has fewer items than this, one agent's clients are woken at a time, so that items go out in the clients'
+ * order of arrival. From this number on, clients of all agents are woken together, because taking turns would be slow.
  */
 const MANY_ITEMS = 16;
 
@@ -132,7 +132,7 @@ function servable(db: Session, key: string, waiters: ReadonlySet<Waiter>): Waite
   return [...waiters].filter(({ wait }) => wait.supply(db, key) > 0);
 }
 
-/** Returns the first of some competing waiters, as many as can be served. */
+/** Returns the waiters to wake: those that have waited longest, up to the number that the key can serve. */
 function firstOf(db: Session, key: string, waiters: ReadonlySet<Waiter>): Waiter[] {
   const first: Waiter[] = [];
   for (const waiter of waiters) {

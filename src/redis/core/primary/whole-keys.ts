@@ -16,15 +16,18 @@ import { narrowed } from "../numbers.js";
 import { pack, unpack } from "../packing.js";
 import { fail, outOfMemory, pairsOf } from "../replies.js";
 
-/** A key of up to this size is read in one step, and so as it is at one moment. */
+/** A key of up to this size is read in one step, which gives a consistent snapshot of it. */
 const PIECE_BYTES = 32 * 1_048_576;
 const SCANNED_RECORDS = 1_000;
-/** The bounds of a page. It has only the start of a longer text, and the first texts of a stream's entry with more. */
+/** The limits of a page. Longer texts are truncated, and a stream entry shows at most `itemTexts` texts. */
 const PAGE = { items: 20, stringBytes: 16_384, textBytes: 4_096, itemTexts: 101 };
-/** An unfinished key is dropped after this time. */
+/** The draft of a key expires after this time, if its remaining pieces have not arrived. */
 const DRAFT_MS = 600_000;
 const UPGRADED_KEY = "upgraded";
-/** The condition of a key from release 0.11.0: it is absent, and the upgrade has not ended. A full store takes it too. */
+/**
+ * The write condition for a key from release 0.11.0: the key must be absent, and the upgrade unfinished. Such a write
+ * is accepted even by a full store.
+ */
 export const FOR_UPGRADE = "upgrade";
 
 /** Returns the next cursor, and some keys of the session's database. */
@@ -135,7 +138,9 @@ function addItems(value: Value, items: readonly string[]): void {
     members?.set(member, Number(score), members.get(member));
 }
 
-/** Makes a draft the key's value, if the key has the version in `condition`, or that is empty. Returns whether it has. */
+/**
+ * Moves a draft to its key, and returns whether it did. If `condition` is not empty, the key must have that version.
+ */
 function placeDraft(
   db: Session,
   [draft = "", key = "", condition, expiry, state]: readonly string[],

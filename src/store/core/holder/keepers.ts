@@ -1,5 +1,6 @@
-// Keeps a holder on the smaller side of a split from replacing a backup on the larger side. That backup is about to take
-// the shard over, and would lack the writes that the holder has acknowledged with its replacement.
+// Keeps a holder on the smaller side of a split from replacing a backup on the larger side. That backup is about to
+// take the shard over, and would lack every write that only the holder and the new backup have. A keeper is another
+// member that has a current copy of the shard.
 //
 // Invariant: a shard acknowledges a write without an unreachable keeper of its copy only if all other holders have
 // answered since, or if the holder and its new backups would be the larger side by themselves.
@@ -66,7 +67,10 @@ export class Keepers {
     );
   }
 
-  /** A confirmation does not wait for the excluded holders, so they may be on the other side too. */
+  /**
+   * Whether this side is the larger one without `lost` and the excluded holders. A confirmation does not wait for
+   * excluded holders, so they may be on the other side too.
+   */
   #prevailsWithout(lost: string): boolean {
     const { side, directory, mesh } = this.#parts.context;
     const excluded = [...directory.excluded].filter((at) => at !== mesh.membership.address);

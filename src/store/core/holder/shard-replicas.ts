@@ -215,7 +215,7 @@ export class ShardReplicas {
     this.isServing = this.#opening.review(isMerged, now);
     if (!this.isServing && this.#backups.isMissing) this.#rollBackPending();
     if (!this.isServing) return;
-    // The backups have yet to learn that an old copy was accepted or emptied.
+    // Resync the backups, because they do not yet know that the old copy was accepted or emptied.
     if (isOld) for (const replica of this.#replicas.values()) this.#backups.restartResync(replica);
     if (!local.isCurrent) this.#beginServing(isComplete, now);
   }

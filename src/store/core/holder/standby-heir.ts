@@ -26,7 +26,7 @@ export class StandbyHeir {
   choose(): string[] {
     const { mesh, directory, silence } = this.#context;
     if (this.#candidates.length === 0 || directory.hasTaker) return [];
-    // An heir must not let a holder write that may not write without other holders.
+    // An heir is not a holder, so it must not count as the backup of a holder that may not write alone.
     if (!this.#context.mayWriteAlone()) return [];
     for (const address of this.#candidates) {
       const isGone = silence.isSilent(address) || mesh.membership.statusOf(address) !== "live";
