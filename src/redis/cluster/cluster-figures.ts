@@ -75,7 +75,7 @@ export class ClusterFigures {
     const resetCount = this.#resetCount;
     const agents = await this.#roster.ask(FIGURES, null, QUICK_TIMEOUT_MS);
     await refreshed;
-    // The answers may be from before the reset.
+    // Ask again if CONFIG RESETSTAT ran meanwhile, because the answers may be from before the reset.
     if (resetCount !== this.#resetCount) return this.ofAll();
     for (const agent of agents) this.#addGrowthOf(agent);
     const counts = { ...this.#totals };

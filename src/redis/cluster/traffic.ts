@@ -1,5 +1,5 @@
-// Counts an agent's commands, errors and bytes, for INFO and the metrics. At the primary it also counts what the
-// commands take.
+// Counts an agent's commands, errors and bytes, for INFO and the metrics. The primary also counts the commands'
+// execution times.
 
 import type { PrimaryCounts } from "../core/primary/primary-host.js";
 

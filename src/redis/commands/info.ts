@@ -191,7 +191,10 @@ export async function info(client: Client, names: Words): Promise<Reply> {
   return { type: "verbatim", text: (await Promise.all(texts)).join("\r\n") };
 }
 
-/** Returns the counts that are named as in `calls get`, by the second word. It omits what has not occurred. */
+/**
+ * Selects the counts of one kind, and strips that prefix from their names: `calls get` becomes `get`. A count of 0 is
+ * omitted, unless the command has been rejected.
+ */
 function countsOf(kind: string, counts: AllFigures["counts"]): [string, number][] {
   return Object.entries(counts)
     .filter(([name]) => name.startsWith(`${kind} `))

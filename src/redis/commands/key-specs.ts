@@ -10,7 +10,7 @@ export type Place =
   | { readonly type: "keynum"; readonly index: number }
   /** The keys are the first half of the words after STREAMS, which is at `index` or later. */
   | { readonly type: "streams"; readonly index: number }
-  /** Among the options of SORT. */
+  /** The keys are somewhere among the options of SORT, and have no fixed position. */
   | { readonly type: "unknown"; readonly option?: "store" };
 
 export type KeySpec = Place & { readonly flags: readonly string[] };
@@ -18,7 +18,10 @@ export type KeySpec = Place & { readonly flags: readonly string[] };
 const at = (index: number, last = 0, step = 1): Place => ({ type: "range", index, last, step });
 const counted = (index: number): Place => ({ type: "keynum", index });
 
-/** The first match counts. Any other command of the primary has one key, its first argument. */
+/**
+ * The positions of each command's keys. The first matching pattern applies. Any other command of the primary has one
+ * key, its first argument.
+ */
 const PLACES: readonly (readonly [RegExp, ...Place[]])[] = [
   [/^(dbsize|flush.*|keys|randomkey|scan|swapdb|time|publish|script\|.*|.*help)$/],
   [/^(copy|rename(nx)?|(s|l|bl)move|b?rpoplpush|zrangestore)$/, at(1), at(2)],
@@ -37,7 +40,10 @@ const PLACES: readonly (readonly [RegExp, ...Place[]])[] = [
   [/^sort_ro$/, at(1), { type: "unknown" }],
 ];
 
-/** The flags of each place. The first match counts, and a place without flags is only read. */
+/**
+ * Each command's flags, one for each of its key positions. The first matching pattern applies, and a position without
+ * flags is only read.
+ */
 const FLAGS: readonly (readonly [RegExp, ...string[]])[] = [
   [/^(exists|touch|watch|type|hexists|sismember|.*len|[sz]card|(memory|object)\|.*)$/, "RO"],
   [/^s(publish|(un)?subscribe)$/, "not_key"],

@@ -13,7 +13,10 @@ export const LOAD_PRELUDE = "return loadstring(ARGV[1], '=prelude')()";
  */
 export type HostFunction = "compile" | "forget" | "run" | "start" | "resume";
 
-/** Returns the code that calls such a function. The secret keeps a script from changing the others' code. */
+/**
+ * Returns Lua code that calls one of the prelude's functions. A user's script lacks the secret, so it cannot call them
+ * to replace other compiled scripts.
+ */
 export function callOf(name: HostFunction, secret: string): string {
   return `return __host('${secret}').${name}()`;
 }

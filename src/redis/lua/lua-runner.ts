@@ -125,7 +125,7 @@ export class LuaRunner implements ScriptEngine {
     if (result instanceof Paused && call.wantsPause === undefined) throw new NeedsPauses();
     turn.unfinished = result instanceof Paused ? result : undefined;
     if (!turn.isDue && call.wantsPause?.() === true) {
-      // A slow command may have used up the limit, and the script must still reach its next command to pause.
+      // Restart the time limit. A slow command may have used it up, and the script can pause only at its next command.
       turn.isDue = true;
       turn.limit = new TimeLimit(LIMITS.scriptMs);
     }

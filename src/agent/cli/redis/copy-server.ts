@@ -58,7 +58,7 @@ function clientOf(url: string, role: string): Redis {
     retryStrategy: () => null,
     commandTimeout: COMMAND_TIMEOUT_MS,
     stringNumbers: true,
-    // Hosted servers share an address, and choose the database by this name.
+    // Send the host name as SNI, because hosting providers use it to route to one of many databases at one address.
     ...(protocol === "rediss:" &&
       !/^[\d.]+$|:/.test(hostname) && { tls: { servername: hostname } }),
   });

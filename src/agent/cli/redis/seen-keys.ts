@@ -7,7 +7,7 @@ export class SeenKeys {
   readonly #digests: BigUint64Array;
   #room: number;
 
-  /** It remembers half as many keys again as are expected, in case the source grows. */
+  /** Has room for 1.5 times `expectedCount` keys, in case the source grows during the copy. */
   constructor(expectedCount: number) {
     this.#digests = new BigUint64Array(2 * expectedCount + 1);
     this.#room = Math.floor(1.5 * expectedCount);

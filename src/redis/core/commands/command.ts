@@ -38,7 +38,7 @@ export function grow(arity: number, run: Run): Command {
   return { arity, access: "grow", run };
 }
 
-/** Makes a command of work that can take long. The command pauses whenever the primary's turn is over. */
+/** Wraps long-running work as a command, which pauses whenever the primary has used up its time slice. */
 export function inSteps(start: (db: Session, args: Args) => Steps<Reply>): Run {
   return (db, args) => advance(db, start(db, args));
 }

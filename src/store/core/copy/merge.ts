@@ -176,8 +176,8 @@ export class Merge {
       else copy.onExpiriesChecked();
     }
     copy.hasForeignRecords ||= areUnrelated(copy.summary, this.#summary);
-    // An outdated copy's keys were dropped on suspicion. With its version vector they would count as deleted, and a
-    // current copy that returns later could not bring them back.
+    // Do not merge an outdated copy's version vector. Its keys were dropped only because they might have been deleted.
+    // With that vector they would count as deleted, and a current copy that returns later could not restore them.
     const [own, source] = sides;
     if (this.#winner === "source" || isOutdated(own, source)) copy.takeOver(this.#summary);
     else if (isOutdated(source, own)) copy.raiseStamp(this.#summary.highestStamp);

@@ -89,7 +89,7 @@ export class ShardOpening {
       else return "old-copy";
     }
     if (losses.wouldLose(copy) && context.isStalled(now)) return "transfer";
-    // Two silent holders may have created the shard out of this member's sight.
+    // Two silent holders may have created the shard on the other side of a split.
     const mayExist = !copy.versions.isComplete && context.side.silent.length > 1;
     if ((losses.wouldLose(copy) || mayExist) && this.#awaitsSilent(now)) return "transfer";
     if (!copy.versions.isComplete) losses.onOpenedEmpty(copy, isUnsure, now);

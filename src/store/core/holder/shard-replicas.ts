@@ -247,8 +247,8 @@ export class ShardReplicas {
   /**
    * Stops replicating to the backups that are not in `chosen`. A removed backup must stop advertising its copy as in
    * sync. If a split cut it off before that, it would take the shard over without the later writes. So a backup that
-   * answers keeps getting the writes until it has dropped its copy. With any other, the holder restarts the replication
-   * handshake, which clears the in-sync state.
+   * answers keeps getting the writes until it has dropped its copy. For any other removed backup, the holder
+   * restarts the replication handshake, which clears the in-sync state.
    */
   #dropOtherBackups(chosen: readonly Replica[]): void {
     const isReplaced = chosen.every((replica) => this.#backups.isInSync(replica));

@@ -1,17 +1,18 @@
 // Remembers which members had each shard's latest writes, because the registry drops the entries of failed members.
 // If all of them are silent, any other copy of the shard may be old, even if its member believes that it is current.
 //
-// A member that was cut off has not seen its copies being replaced. So the holders that have seen it publish what they
-// remember, until it has caught up. Any later larger side has one of those holders.
+// A member that was cut off does not know that its copies were replaced. So the holders that saw the replacement
+// publish the members with the latest copies, until the cut-off member has caught up. The larger side of any later
+// split includes one of those holders.
 
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { StoreContext } from "../context/store-context.js";
 import type { Listing } from "../directory/store-directory.js";
 import { isServed, LATEST_COPIES_TABLE } from "../directory/store-directory.js";
 
-/** How many replaced epochs of a shard are remembered, so that a holder that returns with one is not believed. */
+/** How many replaced epochs of a shard are remembered, so that the listing of a returning former holder is ignored. */
 const MAX_FORMER_EPOCHS = 8;
-/** A smaller store has no larger side that lacks two holders. */
+/** With fewer holders nothing is published, because the smaller side of a split cannot have both copies of a shard. */
 const MIN_HOLDERS = 4;
 
 type Context = Pick<StoreContext, "registry" | "directory" | "shardCount" | "side">;
