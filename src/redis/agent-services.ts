@@ -143,7 +143,7 @@ export class AgentServices implements Services {
       sha256: (key) => createHash("sha256").update(key, "latin1").digest("base64url"),
       audienceOf: (channel, isSharded) =>
         this.channels.countOf(channel, isSharded ? "sharded" : "channels", true),
-      relay: (channel, text) => this.channels.relay(channel, text),
+      relay: (entry) => this.channels.relay(entry),
       wakeAt: (atMs) => this.#wakeTimer.set(atMs),
       onScriptCall: (name, database, words) => {
         this.traffic.onCommand(name, environment.now());

@@ -139,18 +139,21 @@ export class Channels {
     );
   }
 
-  /** Passes a message on to the programs that subscribe through the library. */
-  relay(channel: string, text: string): void {
-    const encode = (): ChannelMessage =>
-      encodeMessage(Buffer.from(channel, "latin1"), Buffer.from(text, "latin1"));
-    // The store is still committing the message's batch, and sending calls the peer.
-    void Promise.resolve().then(() => this.#hub.relay(channel, encode));
+  /** Passes the messages of an entry on to the programs that subscribe through the library. */
+  relay(entry: string): void {
+    // The store is still committing the entry's batch, and sending calls the peer.
+    void Promise.resolve().then(() => {
+      for (const [kind, channel = "", text = ""] of eventsIn(entry)) {
+        const encode = (): ChannelMessage =>
+          encodeMessage(Buffer.from(channel, "latin1"), Buffer.from(text, "latin1"));
+        if (kind === EVENT.message) this.#hub.relay(channel, encode);
+      }
+    });
   }
 
   /** Delivers an entry of the primary's log. */
   deliver(entry: string): void {
-    for (const event of unpack(entry)) {
-      const [kind, channel = "", text = ""] = unpack(event);
+    for (const [kind, channel = "", text = ""] of eventsIn(entry)) {
       if (kind === EVENT.sharded) {
         this.#send("sharded", channel, ["smessage", channel, text]);
         continue;
@@ -180,6 +183,10 @@ export class Channels {
   #frameOf(text: string): string | SharedFrame {
     return text.length < SHARED_BYTES ? text : new SharedFrame(text, this.#onBuffered);
   }
+}
+
+function eventsIn(entry: string): string[][] {
+  return unpack(entry).map((event) => unpack(event));
 }
 
 function hubKeyOf(kind: Kind, name: string): string {

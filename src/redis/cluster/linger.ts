@@ -8,7 +8,7 @@ import type { Clock } from "../../base/time/clock.js";
 
 const LINGER_MS = 1;
 /** An agent is busy if it passes on more replies than this rate and burst allow. */
-const QUIET = { gapMs: 1, burst: 256 };
+const QUIET = { gapMs: 2, burst: 256 };
 /** An agent stays busy for at most this long after its load has ended. */
 const MAX_BUSY_MS = 50;
 

@@ -221,7 +221,6 @@ export class CommandRunner implements SessionHost {
         "over 48 MiB of messages at once",
         "publish less in one transaction or script",
       );
-    if (!isSharded && count > 0) this.#view.afterCommit(() => this.#host.relay(channel, message));
     return count;
   }
 

@@ -23,8 +23,8 @@ export interface PrimaryHost {
   sha256(key: string): string;
   /** Counts the subscriptions that a message would reach, at all members. */
   audienceOf(channel: string, isSharded: boolean): number;
-  /** Passes a message on to the subscribers that use the library. It is called when the message's batch is safe. */
-  relay(channel: string, message: string): void;
+  /** Passes an entry of the log on to the subscribers that use the library. It is called when its batch is safe. */
+  relay(entry: string): void;
   /** Asks for a batch that may write, at this time since 1970 at the latest. */
   wakeAt(atMs: number): void;
   /** Called before a script's command runs. The agents know only their clients' own commands. */

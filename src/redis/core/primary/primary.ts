@@ -190,6 +190,7 @@ export class Primary {
     if (entry === "") return;
     runner.events = "";
     const position = runner.log.append(entry);
+    this.#view.afterCommit(() => this.#host.relay(entry));
     const isSmall = entry.length <= SIGNALLED_BYTES;
     this.#agents.signalFollowers(
       isSmall ? SIGNAL.entry + pack([...position, entry]) : SIGNAL.follow,
