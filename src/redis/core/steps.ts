@@ -15,6 +15,14 @@ export class Paused<Result> {
   }
 }
 
+/** Does the work without a pause. */
+export function atOnce<Result>(steps: Steps<Result>): Result {
+  for (;;) {
+    const { done, value } = steps.next();
+    if (done) return value;
+  }
+}
+
 /** Visits the indexes from 0 to below `count`, as consecutive ranges. */
 export function* eachRange(count: number, visit: (start: number, end: number) => void): Steps {
   for (let start = 0; start < count; start += STEP_ITEMS) {

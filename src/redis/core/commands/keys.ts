@@ -5,8 +5,9 @@ import { DATABASE_COUNT, HIDDEN_DATABASE } from "../data/stored-format.js";
 import type { Value } from "../data/value.js";
 import { databaseOf, indexOf } from "../numbers.js";
 import { fail, failSyntax, OK, type Reply } from "../replies.js";
+import { each } from "../steps.js";
 import { cursorOf, patternTest, scanOptionsOf } from "./collections.js";
-import { type Args, type Commands, grow, read, write } from "./command.js";
+import { type Args, type Commands, grow, inSteps, type Run, read, write } from "./command.js";
 import type { Session } from "./session.js";
 
 /** A step of SCAN visits at least this many records to find its keys, because others may belong to other databases. */
@@ -122,22 +123,33 @@ function flush(db: Session, args: Args, databases: readonly number[]): Reply {
   return OK;
 }
 
-function countOf(
-  keys: readonly string[],
-  test: (key: string) => boolean | Value | undefined,
-): number {
-  let count = 0;
-  for (const key of keys) if (test(key)) count += 1;
-  return count;
+/** Makes a command that returns for how many of its keys `test` holds. */
+function counting(test: (db: Session, key: string) => boolean | Value | undefined): Run {
+  return inSteps(function* (db, keys) {
+    let count = 0;
+    yield* each(keys, (key) => {
+      if (test(db, key)) count += 1;
+    });
+    return count;
+  });
 }
 
-const DELETE = write(-2, (db, keys) => countOf(keys, (key) => db.delete(key)));
+const DELETE = write(
+  -2,
+  counting((db, key) => db.delete(key)),
+);
 
 export const KEY_COMMANDS: Commands = {
   del: DELETE,
   unlink: DELETE,
-  exists: read(-2, (db, keys) => countOf(keys, (key) => db.keyspace.inspect(db.database, key))),
-  touch: read(-2, (db, keys) => countOf(keys, (key) => db.find(key))),
+  exists: read(
+    -2,
+    counting((db, key) => db.keyspace.inspect(db.database, key)),
+  ),
+  touch: read(
+    -2,
+    counting((db, key) => db.find(key)),
+  ),
   type: read(2, (db, [key]) => ({
     type: "status",
     text: db.keyspace.inspect(db.database, key)?.type ?? "none",

@@ -68,13 +68,13 @@ function randomMembers(db: Session, args: Args): Reply {
   return args.length === 1 ? (members[0] ?? null) : members;
 }
 
-function pop(db: Session, args: Args): Reply {
+function* pop(db: Session, args: Args): Steps<Reply> {
   if (args.length > 2) failSyntax();
   const count = countOf(args.at(1) ?? "1");
   const value = db.get(args[0], "set");
   const items = pick(db, value, count);
   if (value !== undefined && count > 0) {
-    new NameMap(value).deleteAll(items);
+    yield* new NameMap(value).deleteAll(items);
     db.changed(value, "spop");
   }
   return args.length === 1 ? (items[0] ?? null) : { type: "set", items };
@@ -168,7 +168,7 @@ export const SET_COMMANDS: Commands = {
     inSteps((db, args) => removeNames(db, "set", args)),
   ),
   smove: write(4, inSteps(move)),
-  spop: write(-2, pop),
+  spop: write(-2, inSteps(pop)),
   sinterstore: storing(intersection, "sinterstore"),
   sunionstore: storing(union, "sunionstore"),
   sdiffstore: storing(difference, "sdiffstore"),

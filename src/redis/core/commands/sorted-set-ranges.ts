@@ -3,7 +3,9 @@
 import { SortedSet } from "../data/sorted-set.js";
 import { indexOf } from "../numbers.js";
 import { fail, failSyntax } from "../replies.js";
-import { type Command, type Commands, grow, inSteps, read, write } from "./command.js";
+import type { Steps } from "../steps.js";
+import { type Args, type Command, type Commands, grow, inSteps, read, write } from "./command.js";
+import type { Session } from "./session.js";
 import {
   byLex,
   byRank,
@@ -104,17 +106,18 @@ function countRange(by: RangeParser): Command {
 }
 
 function removeRange(by: RangeParser, event: string): Command {
-  return write(4, (db, [key, first, last]) => {
+  function* remove(db: Session, [key, first, last]: Args): Steps<number> {
     const range = by(first, last, false);
     const value = db.get(key, "zset");
     if (value === undefined) return 0;
     const zset = new SortedSet(value);
     const [start, end] = range(zset, 0);
     if (start === end) return 0;
-    zset.remove(start, end);
+    yield* zset.remove(start, end);
     db.changed(value, event);
     return end - start;
-  });
+  }
+  return write(4, inSteps(remove));
 }
 
 export const RANGE_COMMANDS: Commands = {

@@ -4,7 +4,8 @@ import { checkLength, lengthOf, readRange, setText, textOf, writeRange } from ".
 import type { Value } from "../data/value.js";
 import { exactOf, floatSum, type Integer, indexOf, integerSum, isInteger } from "../numbers.js";
 import { fail, failArity, failSyntax, OK, pairsOf, type Reply } from "../replies.js";
-import { type Args, type Command, type Commands, grow, read, write } from "./command.js";
+import { each, type Steps } from "../steps.js";
+import { type Args, type Command, type Commands, grow, inSteps, read, write } from "./command.js";
 import { lcs } from "./lcs.js";
 import {
   expireOrDelete,
@@ -105,17 +106,17 @@ function setWithLifetime(unit: TimeUnit): Command {
   });
 }
 
-/** Returns whether it has set the keys. */
-function setAll(db: Session, args: Args, mayReplace: boolean): boolean {
+/** Returns the reply of MSET, or without `mayReplace` that of MSETNX. */
+function* setAll(db: Session, args: Args, mayReplace: boolean): Steps<Reply> {
   if (args.length % 2 === 1) failArity(db.name);
   const pairs = pairsOf<string>(args);
   for (const [key, text] of pairs) {
     // MSET looks up its keys too, so that an overlong key is refused before the first change.
-    if (db.find(key) !== undefined && !mayReplace) return false;
+    if (db.find(key) !== undefined && !mayReplace) return 0;
     checkLength(text.length);
   }
-  for (const [key, text] of pairs) replace(db, key, text);
-  return true;
+  yield* each(pairs, ([key, text]) => replace(db, key, text));
+  return mayReplace ? OK : 1;
 }
 
 function getAndExpire(db: Session, args: Args): Reply {
@@ -230,12 +231,18 @@ export const STRING_COMMANDS: Commands = {
   set: grow(-3, set),
   setex: setWithLifetime(SECONDS),
   psetex: setWithLifetime(MILLISECONDS),
-  setnx: grow(3, (db, args) => Number(setAll(db, args, false))),
-  msetnx: grow(-3, (db, args) => Number(setAll(db, args, false))),
-  mset: grow(-3, (db, args) => {
-    setAll(db, args, true);
-    return OK;
-  }),
+  setnx: grow(
+    3,
+    inSteps((db, args) => setAll(db, args, false)),
+  ),
+  msetnx: grow(
+    -3,
+    inSteps((db, args) => setAll(db, args, false)),
+  ),
+  mset: grow(
+    -3,
+    inSteps((db, args) => setAll(db, args, true)),
+  ),
   setrange: grow(4, setRange),
   append: grow(3, append),
   incr: grow(2, (db, [key]) => increment(db, key, 1)),

@@ -6,7 +6,7 @@
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import { endOfPacked, packOne, uint32At, uint32Text, unpackOne } from "../packing.js";
-import { compareTexts, mapped, type Steps, sorted } from "../steps.js";
+import { compareTexts, each, mapped, type Steps, sorted } from "../steps.js";
 import type { Sequence } from "./sequence.js";
 import type { Value } from "./value.js";
 
@@ -64,16 +64,20 @@ export class NameMap {
   }
 
   /** The names must exist, and must differ. */
-  deleteAll(names: readonly string[]): void {
+  *deleteAll(names: readonly string[]): Steps {
     const items = this.#items;
     if (names.length === items.size) return items.splice(0, items.size);
-    if (names.length <= REBUILT_SHARE * items.size) {
-      for (const name of names) this.delete(name);
-      return;
-    }
-    const deleted = new Set(names);
-    const kept = items.slice().filter((item) => !deleted.has(unpackOne(item, HASH_BYTES)));
-    items.splice(0, items.size, kept);
+    if (names.length <= REBUILT_SHARE * items.size)
+      return yield* each(names, (name) => this.delete(name));
+    const deleted = new Set<string>();
+    const kept: string[] = [];
+    yield* each(names, (name) => deleted.add(name));
+    yield* each(
+      items.from(0),
+      (item) => deleted.has(unpackOne(item, HASH_BYTES)) || kept.push(item),
+    );
+    items.splice(0, items.size);
+    yield* items.pushAll(kept);
   }
 
   /** Returns the text that the name had. */

@@ -91,8 +91,8 @@ export class SortedSet {
   }
 
   /** Removes the entries from the rank `start` to before `end`. Both must be from 0 to `size`. */
-  remove(start: number, end: number): void {
-    this.#scores.deleteAll(this.members(start, end));
+  *remove(start: number, end: number): Steps {
+    yield* this.#scores.deleteAll(this.members(start, end));
     this.#ranking.splice(start, end - start);
   }
 }
