@@ -31,7 +31,7 @@ import { LuaRunner } from "./lua/lua-runner.js";
 import { RedisKeys } from "./whole-keys/redis-keys.js";
 import { Upgrade } from "./whole-keys/upgrade.js";
 
-/** A client's id is a random number for its agent times this, plus a count. */
+/** The number of client ids for each agent. An id is the agent's random number times this, plus a counter. */
 const IDS_OF_AGENT = 2 ** 30;
 
 export interface ServiceOptions {
@@ -167,7 +167,8 @@ export class AgentServices implements Services {
     if (text[0] === SIGNAL.follow) return this.follower.catchUpSoon();
     if (text[0] === SIGNAL.entry) {
       const [id = "", number, entry = ""] = fields;
-      // Delivering can close a subscriber, which calls the peer, and the store is still handling the signal's frame.
+      // Defer the delivery until the store has handled this frame. It may close a subscriber, which would re-enter the
+      // peer.
       return void Promise.resolve().then(() => this.follower.onEntry(id, Number(number), entry));
     }
     for (const ticket of fields) {

@@ -18,7 +18,7 @@ export type Kind = (typeof KINDS)[number];
 
 /** A message from this size on is kept once for all subscribers, and not copied into each one's output. */
 const SHARED_BYTES = 4_096;
-/** Begins the hub's key of a sharded channel. No channel's name has this character, because it is no byte. */
+/** The prefix of a sharded channel's key in the hub. It is above 0xff, so no channel name contains it. */
 const SHARDED_MARK = "\u0100";
 
 export interface Listener {
@@ -73,8 +73,9 @@ export class Channels {
       else this.#send("patterns", pattern, ["pmessage", pattern, channel, text]);
     },
     onGap: ({ isCertain, reason }) => {
-      // Each deploy restarts the publishers, and loses nothing unless the gap is certain. While this agent was taken
-      // for failed, only programs that use the library may have skipped it.
+      // Close the subscribers only if they may really have missed a message. A publisher's restart loses nothing, and
+      // happens in every deploy. Any other uncertain gap matters only if some program publishes through
+      // `gossip/pubsub`.
       if (isCertain || (reason !== "publisher-restarted" && this.#hub.hasOtherClients))
         this.onLost();
     },

@@ -10,7 +10,10 @@ import { compareTexts, each, mapped, type Steps, sorted } from "../steps.js";
 import type { Sequence } from "./sequence.js";
 import type { Value } from "./value.js";
 
-/** Redis keeps the order of at most 512 fields of 64 bytes, with values of that size. */
+/**
+ * The size up to which a map keeps its insertion order. Redis does so for up to 512 fields, if no field or value
+ * exceeds 64 bytes.
+ */
 const UNSORTED = { items: 512, bytes: 72 * 1_024 };
 /** To delete more than this share of the names, one pass over all items is faster than a search for each. */
 const REBUILT_SHARE = 1 / 16;

@@ -38,7 +38,10 @@ import type { PrimaryHost } from "./primary-host.js";
 import type { Waiters } from "./waiters.js";
 import type { Watches } from "./watches.js";
 
-/** The key of the flags that CONFIG SET has stored, packed after the agents' setting at that time. */
+/**
+ * The hidden key for the notification flags of CONFIG SET. Its value packs the agents' configured flags at that time,
+ * and then the new flags.
+ */
 const FLAGS_KEY = "notifications";
 
 /** A long command, transaction or script pauses after this time, so that the agent keeps answering its members. */
@@ -67,9 +70,9 @@ export class CommandRunner implements SessionHost {
   readonly #expiries: Expiries;
   /** The running client's ticket, which begins with its id. */
   #ticket = "";
-  /** Whether a transaction or a script is running, where no command waits its turn. */
+  /** Whether a transaction or a script is running. Their commands never block, and may overtake blocked clients. */
   #isNested = false;
-  /** Undefined until the running unit needs to know. */
+  /** Whether the store has room for the running unit. It is computed at the unit's first need. */
   #hasRoom: boolean | undefined;
   /** When the running unit began or last went on. */
   #turnMicros = 0;
