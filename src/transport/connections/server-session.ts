@@ -17,8 +17,8 @@ export function startServerSession(
   onSession: (session: ServerHttp2Session) => void,
 ): void {
   const lacksAlpn = (socket as TLSSocket).alpnProtocol === false;
-  // Node before 20.12 lacks `performServerHandshake`. A client without ALPN also needs an `Http2Server`, which tells
-  // the client why it is refused.
+  // Bun and Deno may lack `performServerHandshake`. A client without ALPN also needs an `Http2Server`, which tells the
+  // client why it is refused.
   if (http2.performServerHandshake === undefined || lacksAlpn)
     http2.createServer(options).once("session", onSession).emit("connection", socket);
   else onSession(http2.performServerHandshake(socket, options));

@@ -60,9 +60,9 @@ class Pair {
 
   /**
    * Brings the backup's copy up to date from the holder's copy. `afterPage` runs after the backup applies each frame
-   * (page) of the transfer, before the holder builds further frames.
+   * (page) of the transfer, before the holder builds further frames. With `isFull`, it names no record.
    */
-  resync({ afterPage = () => {}, shiftMs = 0 } = {}) {
+  resync({ afterPage = () => {}, shiftMs = 0, isFull = false } = {}) {
     const { holder, feed, pages } = this;
     const channel = new Channel("a:1", {
       hasRoom: () => true,
@@ -75,7 +75,7 @@ class Pair {
       kind: "resync",
       round: 1,
       copy: holder,
-      theirs: this.backup.summary,
+      theirs: isFull ? undefined : this.backup.summary,
       summary: () => ({ ...holder.summary, openTerm: OPEN_TERM }),
       isWanted: () => true,
       onArrived: () => ends.push("arrived"),
@@ -117,6 +117,17 @@ test("a resync sends a returning backup only the records that it missed, and del
   pair.resync();
   pair.expectEqual();
   expect(pair.sentRecords).toBe(3);
+});
+
+test("a resync of a large shard compares no hashes, and still deletes records that exist only at the backup", () => {
+  const pair = new Pair(Array.from({ length: 50_002 }, (_, index) => `${index}`));
+  pair.holder.forget(pair.holder.records.get("2"));
+  pair.resync();
+  expect(pair.pages.filter(({ names }) => names?.length > 0)).toEqual([]);
+  expect([pair.backup.records.get("2"), pair.backup.digest]).toEqual([
+    undefined,
+    pair.holder.digest,
+  ]);
 });
 
 test("a resync does not overwrite a backup's newer, unacknowledged write with the holder's older record", () => {
@@ -168,36 +179,42 @@ test.each(["onLoaded", "onClockStepped"])(
   },
 );
 
-test("a resync makes a backup's copy equal to the holder's, with random writes before the resync and between its frames", () => {
-  const twins = ["nxre91l", "389wjc4"];
-  expect(hashText(twins[0], 1)).toBe(hashText(twins[1], 1));
-  const keys = [...twins, "a", "b", "é", "😀", "k".repeat(512), "k".repeat(513)];
-  const change = fc.tuple(
-    fc.constantFrom(...keys),
-    fc.constantFrom(1, 60_000, "deleted", "forgotten"),
-  );
-  const changes = fc.array(change, { maxLength: 12 });
-  const holds = fc.property(fc.subarray(keys), changes, changes, (shared, before, between) => {
-    const pair = new Pair(shared);
-    const apply = ([key, what]) => {
-      const fields = typeof what === "number" ? { value: "ÿ".repeat(what) } : { kind: "deleted" };
-      const written = pair.next(key, { guessedSince: 1, used: 9_000, ...fields });
-      pair.holder.commit(written);
-      if (what === "forgotten") pair.holder.forget(written);
-      pair.holder.usage.slabs.compact();
-      return what === "forgotten" ? [written, forgotten(written)] : [written];
-    };
-    before.forEach(apply);
-    const left = [...between];
-    const afterPage = () => {
-      for (const write of left.splice(0, 2).flatMap(apply)) pair.feed.onWrite(write, 0);
-    };
-    pair.resync({ afterPage });
-    pair.expectEqual();
-    expect(pair.pages.filter(({ isFirst }) => isFirst)).toHaveLength(1);
-  });
-  fc.assert(holds, { seed: 1, numRuns: 200 });
-});
+test.each([
+  ["hashes", false],
+  ["packed values", true],
+])(
+  "a resync with %s makes the copies equal, with random writes before it and between its frames",
+  (_, isFull) => {
+    const twins = ["nxre91l", "389wjc4"];
+    expect(hashText(twins[0], 1)).toBe(hashText(twins[1], 1));
+    const keys = [...twins, "a", "b", "é", "😀", "k".repeat(512), "k".repeat(513)];
+    const change = fc.tuple(
+      fc.constantFrom(...keys),
+      fc.constantFrom(1, 60_000, "deleted", "forgotten"),
+    );
+    const changes = fc.array(change, { maxLength: 12 });
+    const holds = fc.property(fc.subarray(keys), changes, changes, (shared, before, between) => {
+      const pair = new Pair(shared);
+      const apply = ([key, what]) => {
+        const fields = typeof what === "number" ? { value: "ÿ".repeat(what) } : { kind: "deleted" };
+        const written = pair.next(key, { guessedSince: 1, used: 9_000, ...fields });
+        pair.holder.commit(written);
+        if (what === "forgotten") pair.holder.forget(written);
+        pair.holder.usage.slabs.compact();
+        return what === "forgotten" ? [written, forgotten(written)] : [written];
+      };
+      before.forEach(apply);
+      const left = [...between];
+      const afterPage = () => {
+        for (const write of left.splice(0, 2).flatMap(apply)) pair.feed.onWrite(write, 0);
+      };
+      pair.resync({ afterPage, isFull });
+      pair.expectEqual();
+      expect(pair.pages.filter(({ isFirst }) => isFirst)).toHaveLength(1);
+    });
+    fc.assert(holds, { seed: 1, numRuns: 200 });
+  },
+);
 
 test.each([
   ["an empty key", (bytes) => bytes.set([0, 0, 2])],
@@ -217,7 +234,7 @@ test.each([
 ])("the decoder rejects a shard transfer frame whose packed record has %s", (_, damage) => {
   const pair = new Pair();
   pair.holder.commit(pair.next("a"));
-  pair.resync();
+  pair.resync({ isFull: true });
   const [page] = pair.pages;
   const bytes = Buffer.from(page.packed.bytes);
   damage(bytes);

@@ -26,8 +26,6 @@ interface Resync {
    * records. The map's key is each record's checksum. Undefined after the hashes have been compared with the copy.
    */
   names: Map<number, RecordName> | undefined;
-  /** Keys that the copy had before the resync, and for which the holder has sent neither a record nor a hash so far. */
-  readonly unnamedKeys: Set<string>;
   /**
    * The receipts (stored write results that deduplicate retries) that the copy had before the resync. If the holder
    * does not resend a receipt, the holder has rolled back that receipt's write.
@@ -55,6 +53,7 @@ export class BackupFeed {
 
   constructor(copy: Copy) {
     this.#copy = copy;
+    copy.records.setMarks(false);
   }
 
   /**
@@ -113,12 +112,13 @@ export class BackupFeed {
     return true;
   }
 
+  /** Marks the records, so that the end of the resync can drop those that the holder has not mentioned. */
   #begin({ kind, summary }: PageFrame): Resync {
+    this.#copy.records.setMarks(kind !== "same");
     return {
       versions: VersionVector.from(summary),
       term: summary.openTerm,
       names: kind === "same" ? undefined : new Map(),
-      unnamedKeys: new Set(),
       earlierReceipts: this.#copy.receipts.all(),
     };
   }
@@ -128,45 +128,50 @@ export class BackupFeed {
    * have arrived. Returns false if the copy lacks one of those records.
    */
   #collectNames(resync: Resync, page: PageFrame): boolean {
-    const { names, unnamedKeys } = resync;
+    const { names } = resync;
     const { records } = this.#copy;
     if (names === undefined) return true;
     for (const name of page.names ?? []) names.set(name.digest, name);
     if (page.names !== undefined && !page.isLast) return names.size <= records.size;
     resync.names = undefined;
-    this.#match(names, unnamedKeys);
+    const unnamedKeys = names.size > 0 ? this.#match(names) : [];
     if (names.size === 0) return true;
     // The holder sent some hashes that match no record in this copy. That is acceptable only where a later write has
     // already replaced the key's record here.
-    const keysAhead = [...unnamedKeys].filter((key) => isUnlisted(records.get(key), resync));
+    const keysAhead = unnamedKeys.filter((key) => isUnlisted(records.get(key), resync));
     const hashes = new Set(keysAhead.map(hashOf));
     return [...names.values()].every(({ keyHash }) => hashes.has(keyHash));
   }
 
   /**
    * Compares the holder's record hashes (`names`) with the local records. Removes each matching hash from `names`, and
-   * adds the keys of the local records without a match to `unnamedKeys`.
+   * returns the keys of the local records without a match.
    */
-  #match(names: Map<number, RecordName>, unnamedKeys: Set<string>): void {
+  #match(names: Map<number, RecordName>): string[] {
     const copy = this.#copy;
     const toleranceMs = copy.isRecovered || copy.isDoubtful ? SAME_EXPIRY_MS : Infinity;
     const expiries = new Map<string, number>();
+    const unnamedKeys: string[] = [];
     copy.records.eachName((own, key) => {
       const name = own && names.get(own.digest);
-      if (name === undefined || name.keyHash !== own?.keyHash) return void unnamedKeys.add(key());
+      if (name === undefined || name.keyHash !== own?.keyHash) {
+        unnamedKeys.push(key());
+        return false;
+      }
       names.delete(name.digest);
       if (Math.abs(name.expiresAtMs - own.expiresAtMs) > toleranceMs)
         expiries.set(key(), name.expiresAtMs);
+      return true;
     });
     for (const [key, expiresAtMs] of expiries)
       copy.put({ ...(copy.records.get(key) as StoreRecord), expiresAtMs });
+    return unnamedKeys;
   }
 
   #applyRecords(resync: Resync, records: readonly StoreRecord[]): void {
     const copy = this.#copy;
     for (const record of records) {
       const own = copy.records.get(record.key);
-      resync.unnamedKeys.delete(record.key);
       // Keep our record if it is newer than the record in this resync frame. The frame contains only acknowledged
       // writes, and a later write to the key may have arrived before the frame.
       const isAhead = own && isUnlisted(own, resync) && compareVersions(own, record) > 0;
@@ -176,10 +181,7 @@ export class BackupFeed {
 
   #finish(resync: Resync, summary: Summary, now: number): void {
     const copy = this.#copy;
-    for (const key of resync.unnamedKeys) {
-      const own = copy.records.get(key);
-      if (own !== undefined && !isUnlisted(own, resync)) copy.remove(own);
-    }
+    for (const own of copy.records.takeMarked()) if (!isUnlisted(own, resync)) copy.remove(own);
     for (const receipt of resync.earlierReceipts) copy.receipts.delete(receipt);
     copy.takeOver(summary);
     for (const tombstone of copy.usage.isAtomic ? copy.records.all("deleted") : [])

@@ -2,8 +2,8 @@
 // each record that the receiver has already seen to the record's hashes and expiry time (called its "name"). If the
 // receiver turns out to lack such a record, the transfer restarts with all records in full.
 //
-// Invariant: the set of keys is fixed when the first page is sent, and each page contains its records as they are when
-// that page is sent.
+// Invariant: the transfer covers every key that exists from its first page to its last, and each page contains its
+// records as they are when that page is sent.
 
 import { pageAt } from "../../../mesh/core/transfer-window.js";
 import type { Copy } from "../copy/copy.js";
@@ -23,6 +23,11 @@ import type { Channel } from "./channel.js";
  */
 const WINDOW_BYTES_OF = { record: 1_400, name: 50 };
 const NAME_BYTES = 15;
+/**
+ * A copy with more records is always sent in full. Both members compare the hashes in one step, and would stall for so
+ * long that the holder replaced its backup.
+ */
+const MAX_NAMED_RECORDS = 50_000;
 /** The maximum time by which a value may expire earlier in one copy of a shard than in another. */
 export const EXPIRY_LAG_MS = 5_000;
 
@@ -90,7 +95,8 @@ function plainContents({ kind, copy }: Source, clock: Clock): Iterable<Content> 
 }
 
 function* compactContents({ copy, theirs }: Source, clock: Clock): Iterable<Content> {
-  const seenBy = theirs?.isComplete === true ? VersionVector.from(theirs) : undefined;
+  const mayName = theirs?.isComplete === true && copy.records.size <= MAX_NAMED_RECORDS;
+  const seenBy = mayName ? VersionVector.from(theirs) : undefined;
   // A value that expires soon is sent in full instead of as a hash, because the receiver may have dropped the value
   // before the hash arrives.
   const snapshot = copy.records.snapshot(seenBy, clock.ms + EXPIRY_LAG_MS);

@@ -14,7 +14,7 @@ import { forgotten, lastChangeOf } from "../model/store-record.js";
 import { FloorRule, NO_TERM } from "./floor.js";
 import { Receipts } from "./receipts.js";
 import { RecentWrites } from "./recent-writes.js";
-import { VersionVector } from "./version-vector.js";
+import { latestOf, VersionVector } from "./version-vector.js";
 
 /** How long an atomic store keeps tombstones after it has opened empty, in microseconds. */
 const LOST_COPY_MAY_RETURN = 86_400_000_000;
@@ -64,6 +64,8 @@ export class Copy {
   log: ChangeLog | undefined;
   bytes = 0;
   readonly #floorRule = new FloorRule();
+  /** An upper bound of the timestamps of all records. Unlike `highestStamp`, it ignores writes that were rolled back. */
+  #latestStored = 0;
 
   constructor(shard: number, usage: Usage, log: ChangeLog | undefined) {
     this.log = log;
@@ -115,13 +117,20 @@ export class Copy {
 
   /**
    * Whether the version vector includes the version of every record in this shard copy. A version also counts as
-   * included if its entry may have been pruned from the vector. This scans all records.
+   * included if its entry may have been pruned from the vector. This scans all records, except in an atomic store.
    */
   isAllSeen(): boolean {
     const { records, versions } = this;
+    // A copy of an atomic store wins or loses whole, so only records after the end of its history matter.
+    if (this.usage.isAtomic) return this.#latestStored <= latestOf(this.summary);
     return records.everyVersion(
       (version) => versions.hasSeen(version) || versions.hasFolded(version),
     );
+  }
+
+  hasNoChangeAfter(stamp: number): boolean {
+    if (this.#latestStored <= stamp) return true;
+    return this.records.everyVersion((version) => lastChangeOf(version) <= stamp);
   }
 
   onServing(): void {
@@ -190,6 +199,7 @@ export class Copy {
     assert(this.state !== "discarded", "a discarded copy takes no record");
     const { log } = this;
     this.raiseStamp(highestStamp);
+    this.#latestStored = Math.max(this.#latestStored, highestStamp);
     return this.records.addPacked(packed, log && ((record) => log.add({ type: "put", record })));
   }
 
@@ -272,6 +282,7 @@ export class Copy {
   #store(record: StoreRecord): void {
     assert(this.state !== "discarded", "a discarded copy takes no record");
     this.raiseStamp(lastChangeOf(record));
+    this.#latestStored = Math.max(this.#latestStored, lastChangeOf(record));
     this.#floorRule.onStored(record);
     this.records.put(record);
   }

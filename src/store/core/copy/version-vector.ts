@@ -247,3 +247,12 @@ export class VersionVector {
 function endOf({ seen, forgotten }: TermMark): number {
   return Math.max(seen, forgotten);
 }
+
+/** The timestamp at which a copy's history ends. */
+export function latestOf(summary: VectorSummary): number {
+  return Math.max(summary.since, ...marksOf(summary).map(({ seen }) => seen));
+}
+
+export function marksOf({ isComplete, marks = [] }: VectorSummary): readonly TermMark[] {
+  return isComplete ? marks : [];
+}

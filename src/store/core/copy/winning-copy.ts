@@ -1,9 +1,9 @@
 // Decides how two copies of an atomic store are merged. A merge key by key could tear a batch, so one copy wins whole
 // wherever their histories have diverged.
 
-import type { Summary, TermMark } from "../model/store-frames.js";
-import { lastChangeOf } from "../model/store-record.js";
+import type { Summary } from "../model/store-frames.js";
 import type { Copy } from "./copy.js";
+import { latestOf, marksOf } from "./version-vector.js";
 
 /**
  * `both` is a merge key by key. It is used in two cases:
@@ -18,8 +18,7 @@ export function winningCopy(copy: Copy, source: Summary): Winner {
   const isAhead = { own: isAheadOf(own, source), source: isAheadOf(source, own) };
   if (isAhead.own && isAhead.source) return hasGoneOn(own, source) ? "own" : "source";
   if (!isAhead.source) return source.highestStamp <= latestOf(own) ? "own" : "both";
-  const latest = latestOf(source);
-  return copy.records.everyVersion((each) => lastChangeOf(each) <= latest) ? "source" : "both";
+  return copy.hasNoChangeAfter(latestOf(source)) ? "source" : "both";
 }
 
 export function areUnrelated(a: Summary, b: Summary): boolean {
@@ -44,12 +43,4 @@ function hasGoneOn(a: Summary, b: Summary): boolean {
 function hasTermUnknownTo(a: Summary, b: Summary): boolean {
   const terms = new Set(marksOf(b).map(({ term }) => term));
   return marksOf(a).some(({ term, seen }) => !terms.has(term) && seen > b.foldedUntil);
-}
-
-function latestOf(summary: Summary): number {
-  return Math.max(summary.since, ...marksOf(summary).map(({ seen }) => seen));
-}
-
-function marksOf({ isComplete, marks = [] }: Summary): readonly TermMark[] {
-  return isComplete ? marks : [];
 }

@@ -12,6 +12,7 @@ import type { Channel } from "../channels/channel.js";
 import type { StoreContext } from "../context/store-context.js";
 import { newId } from "../context/store-context.js";
 import { Merge } from "../copy/merge.js";
+import { winningCopy } from "../copy/winning-copy.js";
 import type { Listing } from "../directory/store-directory.js";
 import { isServed } from "../directory/store-directory.js";
 import type { PageFrame, RefusalFrame, Summary, SummaryFrame } from "../model/store-frames.js";
@@ -192,6 +193,7 @@ export class ShardReplicas {
     this.#dropOtherBackups(chosen);
     // Check the former holder first, because its copy may make the other copies unnecessary.
     for (const replica of [...all.filter(isFormerHolder), ...all]) this.#mergeIfEqual(replica, now);
+    for (const replica of all) this.#skipIfLosing(replica);
     for (const replica of chosen) if (this.#backups.needsAdoption(replica)) this.#restart(replica);
     for (const replica of all) this.#adopt(replica, now);
     const needed = all.filter((replica) => this.#mustWaitFor(replica));
@@ -423,6 +425,14 @@ export class ShardReplicas {
     if (!isIncluded || !summary.isOld || copy.versions.isOld) copy.receipts.merge(receipts, now);
     if (!isIncluded) copy.absorb(summary);
     this.#onMerged(replica, { ...summary, digest });
+  }
+
+  /** A merge would ignore every record of an atomic store's losing copy, while all calls waited for the transfer. */
+  #skipIfLosing(replica: Replica): void {
+    const { copy } = this.#parts.local;
+    if (!copy.usage.isAtomic || replica.stage.name !== "differing") return;
+    const { summary } = replica.stage.answer;
+    if (winningCopy(copy, summary) === "own") this.#onMerged(replica, summary);
   }
 
   /**

@@ -11,6 +11,8 @@ export class CellList {
   size = 0;
   /** The size of the records as counted towards `maxBytes`. `RecordTable` maintains it. */
   bytes = 0;
+  /** The cells up to this one are marked. A cell loses its mark when it moves to the end. */
+  lastMarked = NOWHERE;
   readonly #slabs: Slabs;
 
   constructor(slabs: Slabs) {
@@ -24,12 +26,14 @@ export class CellList {
   }
 
   remove(cell: Address): void {
-    this.#join(this.#slabs.integer(cell, PREVIOUS), this.after(cell));
+    const previous = this.#slabs.integer(cell, PREVIOUS);
+    if (cell === this.lastMarked) this.lastMarked = previous;
+    this.#join(previous, this.after(cell));
     this.size -= 1;
   }
 
   moveToEnd(cell: Address): void {
-    if (cell === this.last) return;
+    if (cell === this.last && cell !== this.lastMarked) return;
     this.remove(cell);
     this.push(cell);
   }
@@ -45,7 +49,8 @@ export class CellList {
   }
 
   /** Updates the pointers of the adjacent list nodes after a record has been copied to the address `cell`. */
-  onMoved(cell: Address): void {
+  onMoved(from: Address, cell: Address): void {
+    if (from === this.lastMarked) this.lastMarked = cell;
     this.#join(this.#slabs.integer(cell, PREVIOUS), cell);
     this.#join(cell, this.after(cell));
   }

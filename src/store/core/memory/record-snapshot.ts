@@ -1,17 +1,15 @@
-// A snapshot of a shard's records, taken when the shard's transfer to another member (a resync) begins. The records are
-// grouped by the form in which they are sent. They are identified by hash and not by memory address, because compaction
-// moves records. Keys are not stored where avoidable, because creating the strings would cost more than the rest of the
-// transfer.
+// The records that a resync sends to another member, grouped by the form in which they are sent. A transfer without
+// hashes scans the table page by page, because one pass over a million records would stall the holder. It packs the
+// values as raw bytes, because creating their strings would cost more than the rest of the transfer.
 //
-// Invariant: each record in the snapshot is either sent as a hash (`names`), packed as raw bytes, listed in `keys`, or
-// has since been removed.
+// Invariant: each record that existed at the start is either sent as a hash (`names`), packed as raw bytes, listed in
+// `keys`, or has since been removed.
 
 import type { PackedValues, RecordName } from "../model/store-frames.js";
 import type { KeyIndex } from "./key-index.js";
 import { isPackable, pack, packedBytesOf } from "./packed-values.js";
-import { BUCKET_HASH, keyIn, nameIn } from "./record-cell.js";
+import { keyIn, nameIn } from "./record-cell.js";
 import type { Address, Slabs } from "./slabs.js";
-import { NOWHERE } from "./slabs.js";
 
 /** The records to be sent in one transfer of a shard's copy to another member (a resync). */
 export class RecordSnapshot {
@@ -21,14 +19,14 @@ export class RecordSnapshot {
    */
   readonly names = new Map<number, RecordName>();
   /**
-   * The keys of the records that must be sent as ordinary records, because they cannot be packed as raw bytes. Packing
-   * adds to this set, so it is complete only after packing has finished.
+   * The keys of the records that must be sent as ordinary records. Packing adds those that cannot be packed, so the set
+   * is complete only after packing has finished.
    */
   readonly keys = new Set<string>();
   readonly #slabs: Slabs;
   readonly #index: KeyIndex;
-  readonly #hashes: number[] = [];
-  #next = 0;
+  /** The next bucket to pack, or undefined if no scan is running. */
+  #cursor: number | undefined;
 
   constructor(slabs: Slabs, index: KeyIndex) {
     this.#slabs = slabs;
@@ -36,13 +34,11 @@ export class RecordSnapshot {
   }
 
   get isPacked(): boolean {
-    return this.#next === this.#hashes.length;
+    return this.#cursor === undefined;
   }
 
   add(cell: Address): void {
-    const slabs = this.#slabs;
-    if (isPackable(slabs, cell)) this.#hashes.push(slabs.integer(cell, BUCKET_HASH));
-    else this.keys.add(keyIn(slabs, cell));
+    this.keys.add(keyIn(this.#slabs, cell));
   }
 
   addName(cell: Address): void {
@@ -51,34 +47,22 @@ export class RecordSnapshot {
     else this.names.set(name.digest, name);
   }
 
-  /**
-   * Packs the next values of the snapshot into bytes, using each value's current content. Stops as soon as the total
-   * reaches `maxBytes`.
-   */
-  packNext(maxBytes: number): PackedValues {
-    const cells: Address[] = [];
-    let bytes = 0;
-    while (bytes < maxBytes && !this.isPacked) {
-      const cell = this.#packableWith(this.#hashes[this.#next++] as number);
-      if (cell === NOWHERE) continue;
-      cells.push(cell);
-      bytes += packedBytesOf(this.#slabs, cell);
-    }
-    return pack(this.#slabs, cells, bytes);
+  beginScan(): void {
+    this.#cursor = 0;
   }
 
-  /**
-   * Returns the memory address of the record with this key hash, if there is exactly one and it can be sent as raw
-   * bytes. Otherwise returns `NOWHERE`, and adds all keys with this hash to `keys`, so that their records are sent in
-   * the ordinary format.
-   */
-  #packableWith(hash: number): Address {
-    const index = this.#index;
-    const first = index.firstWith(hash);
-    if (first === NOWHERE) return NOWHERE;
-    if (index.nextWith(hash, first) === NOWHERE && isPackable(this.#slabs, first)) return first;
-    for (let cell = first; cell !== NOWHERE; cell = index.nextWith(hash, cell))
-      this.keys.add(keyIn(this.#slabs, cell));
-    return NOWHERE;
+  /** Packs the current content of the next values into bytes. Stops as soon as the total reaches `maxBytes`. */
+  packNext(maxBytes: number): PackedValues {
+    const slabs = this.#slabs;
+    const cells: Address[] = [];
+    let bytes = 0;
+    const visit = (cell: Address): void => {
+      if (bytes >= maxBytes || !isPackable(slabs, cell)) return this.add(cell);
+      cells.push(cell);
+      bytes += packedBytesOf(slabs, cell);
+    };
+    while (bytes < maxBytes && this.#cursor !== undefined)
+      this.#cursor = this.#index.visitBucket(this.#cursor, visit) || undefined;
+    return pack(slabs, cells, bytes);
   }
 }

@@ -50,6 +50,8 @@ export class RecordTable {
   /** The number of values in each class. Only the tables of an atomic store count them. */
   readonly #classCounts: Int32Array | undefined;
   readonly #cursorBase: number;
+  /** Whether a resync has marked the records. Only that resync may then reorder them. */
+  #isMarking = false;
   #digest = 0;
   /** A lower bound on the expiry times of all values. */
   #expiresAtMs = Infinity;
@@ -66,7 +68,7 @@ export class RecordTable {
     this.#lists = cells.STORED_KINDS.map(() => new CellList(slabs));
     this.#owner = slabs.addOwner((from, to) => {
       this.#index.relink(from, to);
-      this.#listWith(to).onMoved(to);
+      this.#listWith(to).onMoved(from, to);
     });
   }
 
@@ -154,6 +156,10 @@ export class RecordTable {
     const slabs = this.#slabs;
     const snapshot = new RecordSnapshot(slabs, this.#index);
     for (const list of this.#lists) {
+      if (list === this.#values && seenBy === undefined) {
+        if (list.size > 0) snapshot.beginScan();
+        continue;
+      }
       for (let cell = list.first; cell !== NOWHERE; cell = list.after(cell)) {
         const isSeen = seenBy?.hasSeen(cells.versionIn(slabs, cell)) === true;
         if (isSeen && !this.#isExpired(cell, clockMs)) snapshot.addName(cell);
@@ -164,16 +170,38 @@ export class RecordTable {
   }
 
   /**
-   * Calls `visit` for each record. The first argument holds the record's hashes and expiry time, and is undefined for
-   * the tombstone of an expired value. The second argument is a function that reads the record's key.
+   * Marks all records in constant time, or ends the marking. A record loses its mark when its key is written, so a
+   * resync finds the records that its holder lacks without a list of all keys.
    */
-  eachName(visit: (name: RecordName | undefined, key: () => string) => void): void {
+  setMarks(areSet: boolean): void {
+    this.#isMarking = areSet;
+    for (const list of this.#lists) list.lastMarked = areSet ? list.last : NOWHERE;
+  }
+
+  /** Removes the marks one by one, and yields each record that had one. The caller may remove that record. */
+  *takeMarked(): Generator<StoreRecord> {
+    for (const list of this.#lists) {
+      while (list.lastMarked !== NOWHERE) {
+        const cell = list.first;
+        list.moveToEnd(cell);
+        yield this.#recordIn(cell);
+      }
+    }
+    this.#isMarking = false;
+  }
+
+  /**
+   * Calls `visit` with each record's hashes and expiry time, and with a function that reads its key. The tombstone of an
+   * expired value has no hashes. If `visit` returns true, the record loses its mark.
+   */
+  eachName(visit: (name: RecordName | undefined, key: () => string) => boolean): void {
     let cell = NOWHERE;
     const key = (): string => cells.keyIn(this.#slabs, cell);
     for (const list of this.#lists) {
       const hasNames = list !== this.#listOf("expired");
-      for (cell = list.first; cell !== NOWHERE; cell = list.after(cell))
-        visit(hasNames ? cells.nameIn(this.#slabs, cell) : undefined, key);
+      for (cell of list.cells())
+        if (visit(hasNames ? cells.nameIn(this.#slabs, cell) : undefined, key))
+          list.moveToEnd(cell);
     }
   }
 
@@ -262,7 +290,7 @@ export class RecordTable {
     const cell = this.#index.find(key);
     if (cell === NOWHERE || this.#listWith(cell) !== this.#values) return undefined;
     const before = this.#useOf(cell);
-    this.#values.moveToEnd(cell);
+    if (!this.#isMarking) this.#values.moveToEnd(cell);
     this.#slabs.setFloat(cell, cells.USED, stamp);
     return before;
   }
@@ -282,6 +310,7 @@ export class RecordTable {
   /** Replaces expired values with tombstones. Returns the number of values scanned. */
   expire(clockMs: number): number {
     const { valueCount } = this;
+    if (this.#isMarking) return 0;
     if (clockMs < Math.max(this.#expiresAtMs, this.#expiredAtMs + valueCount * EXPIRY_PAUSE_MS))
       return 0;
     this.#expiresAtMs = Infinity;
