@@ -46,6 +46,7 @@ groups:
             unless on (namespace, cluster, member) last_over_time(gossip_peer_info[15m]),
             "instance", "$1", "member", "(.*)"
           )
+          or increase(gossip_program_restarts_total[15m]) >= 3
         labels:
           severity: critical
         annotations:

@@ -113,6 +113,8 @@ tests:
       - { series: 'gossip_crash_loop_crashes{job="both",instance="c",member="a:1"}', values: 3x15 }
       # Too short-lived for a scrape.
       - { series: 'gossip_crash_loop_crashes{job="seen",instance="b",member="d:1"}', values: 3x15 }
+      # gossip run restarts the program.
+      - { series: 'gossip_program_restarts_total{job="run",instance="f"}', values: 0+1x15 }
       # No other member survives.
       - {
           series: 'gossip_start_time_seconds{job="alone",instance="e"}',
@@ -125,6 +127,7 @@ tests:
           - { labels: '{alertname="GossipCrashLoop",job="both",instance="a"}', value: 1 }
           - { labels: '{alertname="GossipCrashLoop",job="seen",instance="d:1"}', value: 1 }
           - { labels: '{alertname="GossipCrashLoop",job="alone",instance="e"}', value: 1 }
+          - { labels: '{alertname="GossipCrashLoop",job="run",instance="f"}', value: 1 }
   - name: a blocked event loop names its instance, and silences the alert about late probes
     interval: 1m
     input_series:
