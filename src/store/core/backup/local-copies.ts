@@ -45,6 +45,7 @@ export interface LocalCopy {
   channel: Channel | undefined;
   /** Whether the copy is in sync, which means that it has every write that its current holder has acknowledged. */
   isCurrent: boolean;
+  isFed: Listing["isFed"];
   feed: BackupFeed;
   listed: Listing | undefined;
   /**
@@ -210,6 +211,7 @@ export class LocalCopies {
     to: Pick<LocalCopy, "holderEpoch" | "round" | "channel">,
     now: number,
   ): void {
+    local.isFed &&= to.holderEpoch === local.holderEpoch;
     Object.assign(local, to, { isCurrent: false, feed: new BackupFeed(local.copy) });
     local.handoffs.clear();
     this.announce(local, now);
@@ -227,13 +229,13 @@ export class LocalCopies {
    * is acknowledged.
    */
   announce(local: LocalCopy, now: number): void {
-    const { copy, holderEpoch, round, isCurrent, listed } = local;
+    const { copy, holderEpoch, round, isCurrent, isFed, listed } = local;
     const earlier = copy.versions.isComplete ? "whole" : "partial";
     const state = isCurrent ? "current" : earlier;
     if (listed === undefined && state === "partial" && copy.records.size === 0) return;
-    if (listed?.holderEpoch === holderEpoch && listed.round === round && listed.state === state)
-      return;
-    local.listed = { holderEpoch, round, state };
+    const isSameAdoption = listed?.holderEpoch === holderEpoch && listed.round === round;
+    if (isSameAdoption && listed.state === state && listed.isFed === isFed) return;
+    local.listed = { holderEpoch, round, state, isFed };
     this.#context.registry.set(COPIES_TABLE, this.#keyOf(copy), encodeListing(local.listed), now);
   }
 
@@ -284,6 +286,7 @@ export class LocalCopies {
       local.channel = undefined;
       return refuse(channel, page);
     }
+    local.isFed = true;
     local.isCurrent = local.feed.onPage(page, now);
     this.announce(local, now);
   }
@@ -300,8 +303,10 @@ export class LocalCopies {
     };
     for (const record of records) {
       const local = adoptedOf(record.shard);
-      local?.feed.onWrite(record, now);
-      if (local !== undefined && local.listed === undefined) this.announce(local, now);
+      if (local === undefined) continue;
+      local.isFed = true;
+      local.feed.onWrite(record, now);
+      if (!local.listed?.isFed) this.announce(local, now);
     }
     for (const receipt of receipts) {
       const copy = adoptedOf(receipt.shard)?.copy;
@@ -387,6 +392,7 @@ export class LocalCopies {
       round: undefined,
       channel: undefined,
       isCurrent: false,
+      isFed: false,
       feed: new BackupFeed(copy),
       listed: undefined,
       handoffs: new Map(),

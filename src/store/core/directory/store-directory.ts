@@ -87,6 +87,8 @@ export interface Listing {
    */
   readonly round: number | undefined;
   readonly state: (typeof COPY_STATES)[number];
+  /** Whether the copy has received data as a backup in this epoch. Its holder had merged the copy before that. */
+  readonly isFed: boolean;
 }
 
 export interface DirectorySources {
@@ -108,12 +110,13 @@ export function isServed(listing: Listing | undefined): boolean {
   return listing?.state === "current" && listing.round === undefined;
 }
 
-export function encodeListing({ holderEpoch, state, round }: Listing): Uint8Array {
-  return encodeFields([holderEpoch, state, round ?? 0]);
+export function encodeListing({ holderEpoch, state, round, isFed }: Listing): Uint8Array {
+  const fields = [holderEpoch, state, round ?? 0];
+  return encodeFields(isFed && state !== "current" ? [...fields, true] : fields);
 }
 
 function decodeListing(text: string): Listing {
-  const [holderEpoch, state, round] = fieldsIn(text);
+  const [holderEpoch, state, round, isFed] = fieldsIn(text);
   return {
     // Clamp `holderEpoch`, because the next holder derives its own number from this value, and that number must still
     // fit into a frame.
@@ -121,6 +124,7 @@ function decodeListing(text: string): Listing {
       typeof holderEpoch === "number" ? Math.abs(Math.trunc(holderEpoch)) % 2 ** 52 || 0 : 0,
     round: typeof round === "number" && round !== 0 ? round : undefined,
     state: COPY_STATES.find((each) => each === state) ?? "partial",
+    isFed: isFed === true || (state === "current" && Boolean(round)),
   };
 }
 

@@ -2,8 +2,8 @@
 // take the shard over, and would lack every write that only the holder and the new backup have. A keeper is another
 // member that has a current copy of the shard.
 //
-// Invariant: a shard acknowledges a write without an unreachable keeper of its copy only if all other holders have
-// answered since, or if the holder and its new backups would be the larger side by themselves.
+// Invariant: a shard acknowledges a write without a keeper of its copy only if that keeper or else all other holders
+// have answered since, or if the holder and its new backups would be the larger side by themselves.
 
 import { LEASE_WAIT_MS } from "../cache/leases.js";
 import type { StoreContext } from "../context/store-context.js";
@@ -12,6 +12,12 @@ interface KeepersParts {
   readonly context: Pick<StoreContext, "mesh" | "directory" | "side" | "confirm" | "wake">;
   isSilent(address: string): boolean;
   onDue(): void;
+}
+
+interface KeeperStates {
+  isBackup(address: string): boolean;
+  /** Whether the member has yet to answer the adoption or release of its copy, which tells it that it is no longer current. */
+  mayBeUnaware(address: string): boolean;
 }
 
 /** The other members that the cluster expects to have a current copy of one shard. */
@@ -36,7 +42,7 @@ export class Keepers {
   /** Whether writes may go to the `chosen` backups alone. If not, asks the other holders, and calls `onDue` later. */
   mayBecome(
     chosen: readonly string[],
-    isBackup: (address: string) => boolean,
+    { isBackup, mayBeUnaware }: KeeperStates,
     now: number,
   ): boolean {
     const { side, mesh } = this.#parts.context;
@@ -45,12 +51,14 @@ export class Keepers {
     const isLost = (address: string): boolean => !isBackup(address) && this.#isUnreachable(address);
     const lost = this.addresses.find(isLost);
     const reachable = chosen.filter((address) => !isLost(address));
-    if (lost === undefined || side.prevails([mesh.membership.address, ...reachable])) {
+    const isBypassed = (address: string): boolean => !isBackup(address) && mayBeUnaware(address);
+    const isSettled = lost === undefined && !this.addresses.some(isBypassed);
+    if (isSettled || side.prevails([mesh.membership.address, ...reachable])) {
       this.stop();
       this.addresses = reachable;
       return true;
     }
-    if (!this.isChanging) this.#confirmWithout(lost, now);
+    if (lost !== undefined && !this.isChanging) this.#confirmWithout(lost, now);
     return false;
   }
 

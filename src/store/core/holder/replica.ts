@@ -47,6 +47,8 @@ export class Replica {
   /** The registry entry that described this copy of the shard before this holder took control of the copy. */
   formerListing: Listing | undefined;
   #listedEpoch: number | undefined;
+  /** The number of this holder's previous `adopt` frame, whose answer may have been lost. */
+  #earlierRound = 0;
 
   constructor(address: string) {
     this.address = address;
@@ -54,6 +56,11 @@ export class Replica {
 
   get owesAnswer(): boolean {
     return this.stage.name !== "merged" && !this.isReleased;
+  }
+
+  /** Whether the member may not know yet that it has ceased to be a backup. */
+  get mayBeUnaware(): boolean {
+    return ["unadopted", "adopting", "releasing"].includes(this.stage.name);
   }
 
   get isReleased(): boolean {
@@ -89,6 +96,11 @@ export class Replica {
     return previousRound !== undefined && previousRound === this.mergedRound;
   }
 
+  /** Whether no other holder has adopted the copy since `formerListing`, given the adoption that preceded the latest. */
+  isAsListed(previousRound: number | undefined): boolean {
+    return previousRound === this.formerListing?.round || previousRound === this.#earlierRound;
+  }
+
   /**
    * Makes this holder ignore the writes that this copy of the shard received from the previous holder. They are marked
    * as already merged, so they are never fetched.
@@ -103,6 +115,7 @@ export class Replica {
 
   adopt(frame: AdoptFrame): void {
     assert(frame.round > this.round, "rounds rise");
+    this.#earlierRound = this.round;
     this.round = frame.round;
     this.stage = { name: "adopting" };
     this.channel?.send(frame);

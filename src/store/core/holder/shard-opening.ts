@@ -99,16 +99,18 @@ export class ShardOpening {
   /** Whether silent members have later writes than this copy. If they do not return, the copy counts as old. */
   #awaitsLaterCopy(now: number): boolean {
     const { context, local, latestCopies } = this.#parts;
-    const { directory, side } = context;
+    const isSilent = (address: string): boolean => latestCopies.isSilent(address);
     const keepers = latestCopies.silentKeepersOf(local.copy.shard);
     this.#hasGivenUp &&= keepers !== undefined;
     if (keepers !== undefined && !this.#hasGivenUp && this.#awaitsSilent(now)) {
       this.#awaited = keepers;
       return true;
     }
-    const hasReturned = this.#awaited.some((address) => directory.candidates.has(address));
+    const hasReturned = this.#awaited.some(
+      (at) => context.directory.candidates.has(at) && !isSilent(at),
+    );
     // A holder that has just returned may name members that the others have replaced meanwhile.
-    const wasMistaken = !keepers && this.#awaited.every((address) => side.isSilent(address));
+    const wasMistaken = !keepers && this.#awaited.every(isSilent);
     if (this.#awaited.length > 0 && !hasReturned && !wasMistaken) {
       local.copy.versions.markOld();
       this.#hasGivenUp = true;

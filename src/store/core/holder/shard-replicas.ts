@@ -225,8 +225,13 @@ export class ShardReplicas {
   #chooseBackups(chosen: readonly Replica[], now: number): void {
     const backups = [...this.#replicas.values()].filter((replica) => this.#backups.has(replica));
     const isBackup = (address: string): boolean => backups.some((each) => each.address === address);
-    const keepers = Array.from(new Set([...chosen, ...backups]), ({ address }) => address);
-    if (this.keepers.mayBecome(keepers, isBackup, now))
+    // A chosen member whose copy is not merged yet gets no writes, so it does not count for this side of a split.
+    const ready = chosen.filter(({ stage }) => stage.name === "merged");
+    const keepers = Array.from(new Set([...ready, ...backups]), ({ address }) => address);
+    if (keepers.length === 0 && chosen.length > 0) return this.#backups.dropAll();
+    const mayBeUnaware = (address: string): boolean =>
+      this.#replicas.get(address)?.mayBeUnaware === true;
+    if (this.keepers.mayBecome(keepers, { isBackup, mayBeUnaware }, now))
       this.#backups.add(chosen, chosen.length === 0 && this.#parts.context.mayWriteAlone());
     else this.#backups.dropAll();
   }
@@ -409,7 +414,7 @@ export class ShardReplicas {
     if (replica.stage.name !== "differing") return;
     const { copy } = this.#parts.local;
     const { summary, receipts, previousRound } = replica.stage.answer;
-    if (this.#hasOnlyUndoneWrites(replica) && previousRound === replica.formerListing?.round)
+    if (this.#hasOnlyUndoneWrites(replica) && replica.isAsListed(previousRound))
       return replica.onMerged(summary);
     // Do not skip the fetch if the local copy was loaded from a journal and the other copy was not, even if their
     // records are equal. The other copy's expiry times are more reliable, because times from a journal depend on the
@@ -514,13 +519,11 @@ export class ShardReplicas {
   }
 
   /**
-   * Whether the given member was an in-sync backup of a former holder, and this holder has merged that former holder's
+   * Whether the given member was a backup of a former holder, and this holder has merged that former holder's
    * copy. If so, any additional writes at the member were never acknowledged.
    */
   #hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
-    return (
-      listing?.state === "current" && listing.round !== undefined && this.#hasHoldersCopy(listing)
-    );
+    return listing?.isFed === true && this.#hasHoldersCopy(listing);
   }
 
   #release(replica: Replica): void {

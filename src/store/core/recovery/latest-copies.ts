@@ -7,7 +7,7 @@
 
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { StoreContext } from "../context/store-context.js";
-import type { Listing } from "../directory/store-directory.js";
+import type { Listing, StoreDirectory } from "../directory/store-directory.js";
 import { isServed, LATEST_COPIES_TABLE } from "../directory/store-directory.js";
 
 /** How many replaced epochs of a shard are remembered, so that the listing of a returning former holder is ignored. */
@@ -15,11 +15,11 @@ const MAX_FORMER_EPOCHS = 8;
 /** With fewer holders nothing is published, because the smaller side of a split cannot have both copies of a shard. */
 const MIN_HOLDERS = 4;
 
-type Context = Pick<StoreContext, "registry" | "directory" | "shardCount" | "side">;
+type Context = Pick<StoreContext, "mesh" | "registry" | "directory" | "shardCount" | "side">;
 
 /** The latest state in which this member has seen one shard served. */
 class Sighting {
-  /** The shard's holder, and then its backups. */
+  /** The shard's holder, and then its backups in the order of their adoption. */
   keepers: readonly string[] = [];
   /** The members that have listed a copy, and that may still have it. */
   readonly owners = new Set<string>();
@@ -29,8 +29,7 @@ class Sighting {
   #epochs: readonly number[] = [];
   #round = 0;
 
-  /** `silent` lists the members that do not answer the holder, and that it therefore replaces as backups. */
-  onServed(holder: string, copies: ReadonlyMap<string, Listing>, silent: readonly string[]): void {
+  onServed(holder: string, copies: ReadonlyMap<string, Listing>, directory: StoreDirectory): void {
     const epoch = (copies.get(holder) as Listing).holderEpoch;
     if (this.#epochs.indexOf(epoch) > 0) return;
     if (this.#epochs[0] !== epoch) {
@@ -38,17 +37,29 @@ class Sighting {
       this.#round = 0;
       this.keepers = [holder];
     }
+    // A holder that releases its latest backup drops the earlier ones too.
+    const latest = this.keepers.at(-1) as string;
+    if (!copies.has(latest) && directory.holders.has(latest)) this.keepers = [holder];
+    // The holder replaces the backups that do not answer it.
+    const { silent } = directory.noticeOf(holder);
     // A copy that is `whole` may have been adopted only to be merged and released.
-    const backups = [...copies].filter(
-      ([address, { holderEpoch, round = 0, state }]) =>
-        holderEpoch === epoch &&
-        address !== holder &&
-        (this.keepers.includes(address) || (round > this.#round && state !== "whole")) &&
-        !silent.includes(address),
-    );
+    const backups = Array.from(copies, ([address, listing]) => ({
+      address,
+      ...listing,
+      round: listing.round ?? 0,
+    }))
+      .filter(
+        ({ address, holderEpoch }) =>
+          holderEpoch === epoch && address !== holder && !silent.includes(address),
+      )
+      .filter(
+        ({ address, round, state }) =>
+          this.keepers.includes(address) || (round > this.#round && state !== "whole"),
+      )
+      .sort((a, b) => a.round - b.round);
     if (backups.length === 0) return;
-    this.#round = Math.max(this.#round, ...backups.map(([, { round = 0 }]) => round));
-    this.keepers = [holder, ...backups.map(([address]) => address)];
+    this.#round = Math.max(this.#round, ...backups.map(({ round }) => round));
+    this.keepers = [holder, ...backups.map(({ address }) => address)];
   }
 }
 
@@ -83,14 +94,26 @@ export class LatestCopies {
     if (hasNews && this.#mostHolders >= MIN_HOLDERS) this.#publish(now);
   }
 
-  /** The members that had the shard's latest writes, if all of them are silent. */
+  /**
+   * The members that had the shard's latest writes, if all of them are silent. If its holder's backup is unknown, any
+   * other silent member may have been that backup.
+   */
   silentKeepersOf(shard: number): readonly string[] | undefined {
     const { directory, side } = this.#context;
-    if (side.silent.length < 2) return undefined;
+    if (side.silent.length + directory.excluded.size < 2) return undefined;
     const published = Array.from(directory.latestCopies.values(), (text) => fieldsIn(text)[shard]);
     return [this.#shards[shard]?.keepers, ...published].find(
       (keepers): keepers is string[] =>
-        Array.isArray(keepers) && keepers.length > 1 && keepers.every((at) => side.isSilent(at)),
+        Array.isArray(keepers) && keepers.length > 0 && keepers.every((at) => this.isSilent(at)),
+    );
+  }
+
+  /** A take-over does not wait for an excluded holder, so it counts as silent too. */
+  isSilent(address: string): boolean {
+    const { directory, side, mesh } = this.#context;
+    return (
+      side.isSilent(address) ||
+      (directory.excluded.has(address) && address !== mesh.membership.address)
     );
   }
 
@@ -101,8 +124,7 @@ export class LatestCopies {
     const { owners, isContested: wasContested } = sighting;
     const copies = directory.copiesOf(shard);
     const holder = directory.holderOf(shard) ?? "";
-    if (isServed(copies.get(holder)))
-      sighting.onServed(holder, copies, directory.noticeOf(holder).silent);
+    if (isServed(copies.get(holder))) sighting.onServed(holder, copies, directory);
     for (const address of owners)
       if (!copies.has(address) && !side.isSilent(address)) owners.delete(address);
     for (const address of copies.keys()) owners.add(address);
