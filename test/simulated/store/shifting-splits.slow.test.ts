@@ -8,7 +8,8 @@ import { settle } from "../support/settle.js";
 import { range } from "./cluster.js";
 
 const KEYS = range(6).map((index) => `k${index}`);
-const SEEDS = range(Number(process.env["SPLIT_SEEDS"] ?? 20)).map((index) => index + 1);
+/** These seeds split the members while a backup moves or is replaced. `SPLIT_SEEDS` sets the number of further seeds. */
+const SEEDS = new Set([87, 139, 232, 476, ...range(Number(process.env["SPLIT_SEEDS"] ?? 15))]);
 
 function start(seed, random) {
   const count = 2 + Math.floor(random() * 6);
@@ -37,7 +38,7 @@ function split(sim, random) {
   else sim.partition(some, others.slice(1));
 }
 
-test.each(SEEDS)("shifting splits with seed %i give no stale result", async (seed) => {
+test.each([...SEEDS])("shifting splits with seed %i give no stale result", async (seed) => {
   const random = forkRandom(seed, "shifting splits");
   const pick = (items) => items[Math.floor(random() * items.length)];
   const { sim, stores, faults } = start(seed, random);

@@ -82,15 +82,15 @@ test("a backup's copy is listed in the registry from its first record until its 
   const { copy } = rig.copies.of(0);
   expect(rig.listings).toEqual([]);
   rig.write(record(5));
-  expect(rig.listings).toEqual(["7 partial 2"]);
+  expect(rig.listings).toEqual(["7 partial 2 true"]);
   for (const isLast of [false, true]) rig.reply("onResync", { ...PAGE, records: [], isLast });
   for (const round of [3, 4]) rig.reply("onAdopt", { ...ADOPTION, round });
   rig.reply("onAdopt", { shard: 0, round: 4, holderEpoch: 8 });
   rig.reply("onRelease", { shard: 0, round: 4 });
   expect(rig.listings.slice(1)).toEqual([
     "7 current 2",
-    "7 whole 3",
-    "7 whole 4",
+    "7 whole 3 true",
+    "7 whole 4 true",
     "8 whole 4",
     "none",
   ]);

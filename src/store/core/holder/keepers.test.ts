@@ -29,7 +29,7 @@ test.each([
     };
     const keepers = new Keepers({ context, onDue() {} }, 0);
     let now = 0;
-    while (!keepers.mayBecome(["new"], () => false, now)) {
+    while (!keepers.mayBecome(["new"], { isBackup: () => false, mayBeUnaware: () => true }, now)) {
       now += firstMs;
       asked.at(-1)(now);
     }

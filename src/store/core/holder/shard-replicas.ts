@@ -13,12 +13,11 @@ import type { StoreContext } from "../context/store-context.js";
 import { newId } from "../context/store-context.js";
 import { Merge } from "../copy/merge.js";
 import { winningCopy } from "../copy/winning-copy.js";
-import type { Listing } from "../directory/store-directory.js";
-import { isServed } from "../directory/store-directory.js";
 import type { PageFrame, RefusalFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
-import { covers, nextEpoch } from "./epochs.js";
+import { nextEpoch } from "./epochs.js";
 import { Keepers } from "./keepers.js";
+import { MergedCopies } from "./merged-copies.js";
 import { Replica } from "./replica.js";
 import { ShardBackups } from "./shard-backups.js";
 import type { ShardJobs } from "./shard-jobs.js";
@@ -67,18 +66,7 @@ export class ShardReplicas {
   readonly #holderEpoch: number;
   readonly #replicas = new Map<string, Replica>();
   readonly #backups: ShardBackups;
-  /**
-   * The shard copies that this holder has merged and that were in sync with an earlier holder. Each is identified by
-   * its entry in the registry.
-   */
-  readonly #merged = new Set<Listing>();
-  /**
-   * The registry entry of the previous holder's copy, if that holder handed the shard over voluntarily. That holder did
-   * not depend on the members that were excluded for being blocked. Once its copy is merged, this holder therefore need
-   * not wait for those members' copies. This works even if `holderEpoch` cannot show which copy is newer, as after a
-   * crash.
-   */
-  readonly #predecessor: Listing | undefined;
+  readonly #merged: MergedCopies;
   #latestRound: number;
   readonly #opening: ShardOpening;
   /** The number of merges that the journal has not yet synced, and that a power cut could therefore undo. */
@@ -91,14 +79,9 @@ export class ShardReplicas {
     this.#holderEpoch = nextEpoch(context, this.#shard);
     this.#latestRound = newId(context);
     this.#backups = new ShardBackups(local.copy, jobs, onDue);
-    const { directory, mesh } = context;
-    this.#predecessor = directory
-      .giversTo(mesh.membership.address, this.#shard)
-      .map((address) => directory.copiesOf(this.#shard).get(address))
-      .find(isServed);
     this.#opening = new ShardOpening(parts);
     this.keepers = new Keepers(parts, this.#shard);
-    if (local.listed?.state === "current") this.#merged.add(local.listed);
+    this.#merged = new MergedCopies(parts);
     copies.adopt(
       local,
       { holderEpoch: this.#holderEpoch, round: undefined, channel: undefined },
@@ -196,11 +179,11 @@ export class ShardReplicas {
     for (const replica of all) this.#skipIfLosing(replica);
     for (const replica of chosen) if (this.#backups.needsAdoption(replica)) this.#restart(replica);
     for (const replica of all) this.#adopt(replica, now);
-    const needed = all.filter((replica) => this.#mustWaitFor(replica));
+    const needed = all.filter((replica) => this.#merged.mustWaitFor(replica));
     // After a restart, the shard may wait for absent members to return with their journals. Until that wait ends, do
     // not fetch copies that other members loaded from journals. The fetch could be wasted, because shards move each
     // time a member returns.
-    const wasCurrent = local.isCurrent || this.#merged.size > 0;
+    const wasCurrent = local.isCurrent || this.#merged.hasCurrent;
     const isGateOpen = needed.every(isUnpulledJournal) && this.#opening.passesGate(wasCurrent, now);
     this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
     this.#reviewServing(isGateOpen && needed.length === 0, now);
@@ -414,7 +397,7 @@ export class ShardReplicas {
     if (replica.stage.name !== "differing") return;
     const { copy } = this.#parts.local;
     const { summary, receipts, previousRound } = replica.stage.answer;
-    if (this.#hasOnlyUndoneWrites(replica) && replica.isAsListed(previousRound))
+    if (this.#merged.hasOnlyUndoneWrites(replica) && replica.isAsListed(previousRound))
       return replica.onMerged(summary);
     // Do not skip the fetch if the local copy was loaded from a journal and the other copy was not, even if their
     // records are equal. The other copy's expiry times are more reliable, because times from a journal depend on the
@@ -475,7 +458,7 @@ export class ShardReplicas {
 
   #onMerged(replica: Replica, summary: Summary): void {
     replica.onMerged(summary);
-    if (replica.formerListing?.state === "current") this.#merged.add(replica.formerListing);
+    this.#merged.add(replica.formerListing);
     const { log } = this.#parts.local.copy;
     if (log === undefined) return;
     this.#unsyncedMerges += 1;
@@ -483,26 +466,6 @@ export class ShardReplicas {
       this.#unsyncedMerges -= 1;
       this.#parts.onDue();
     });
-  }
-
-  /**
-   * Whether calls to the shard must wait until this holder has merged the given member's copy, which may have newer
-   * writes. An unresponsive member's copy is not awaited if the local copy is already current, or if a copy that is at
-   * least as recent has been merged. A blocked member's copy is not awaited if the previous holder handed the shard
-   * over and its copy has been merged.
-   */
-  #mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
-    if (!mayHaveNewerWrites) return false;
-    const { context, local, isSilent } = this.#parts;
-    const hasSucceeded = this.#predecessor && this.#hasHoldersCopy(this.#predecessor);
-    if (hasSucceeded && context.directory.excluded.has(address)) return false;
-    const isCovered =
-      formerListing !== undefined && [...this.#merged].some((each) => covers(each, formerListing));
-    return !(isSilent(address) && (local.isCurrent || isCovered));
-  }
-
-  #hasHoldersCopy({ holderEpoch }: Listing): boolean {
-    return [...this.#merged].some((each) => each.holderEpoch === holderEpoch && isServed(each));
   }
 
   #beginServing(hadData: boolean, now: number): void {
@@ -514,16 +477,8 @@ export class ShardReplicas {
     // rolled back by its holder. Mark that copy as merged instead, because merging it later would apply those writes
     // out of order.
     for (const replica of this.#replicas.values())
-      if (replica.mayHaveNewerWrites && this.#hasOnlyUndoneWrites(replica))
+      if (replica.mayHaveNewerWrites && this.#merged.hasOnlyUndoneWrites(replica))
         replica.skipFormerWrites();
-  }
-
-  /**
-   * Whether the given member was a backup of a former holder, and this holder has merged that former holder's
-   * copy. If so, any additional writes at the member were never acknowledged.
-   */
-  #hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
-    return listing?.isFed === true && this.#hasHoldersCopy(listing);
   }
 
   #release(replica: Replica): void {

@@ -1,0 +1,93 @@
+// Remembers which current copies a shard's holder has merged, and tells from that which other copies it still needs.
+
+import type { LocalCopy } from "../backup/local-copies.js";
+import type { StoreContext } from "../context/store-context.js";
+import { isServed, type Listing } from "../directory/store-directory.js";
+import { covers } from "./epochs.js";
+import type { Replica } from "./replica.js";
+
+interface MergedParts {
+  readonly context: Pick<StoreContext, "mesh" | "directory" | "side">;
+  readonly local: LocalCopy;
+  isSilent(address: string): boolean;
+}
+
+/** Create it before the holder adopts its own copy, which changes that copy's listing. */
+export class MergedCopies {
+  readonly #parts: MergedParts;
+  /**
+   * The shard copies that this holder has merged and that were in sync with an earlier holder. Each is identified by
+   * its entry in the registry.
+   */
+  readonly #merged = new Set<Listing>();
+  /**
+   * The registry entry of the previous holder's copy, if that holder handed the shard over voluntarily. That holder did
+   * not depend on the members that were excluded for being blocked. Once its copy is merged, this holder therefore need
+   * not wait for those members' copies. This works even if `holderEpoch` cannot show which copy is newer, as after a
+   * crash.
+   */
+  readonly #predecessor: Listing | undefined;
+  /** The former holder whose in-sync backup this member was, if any. */
+  readonly #backedUp: { readonly address: string; readonly holderEpoch: number } | undefined;
+
+  constructor(parts: MergedParts) {
+    const { context, local } = parts;
+    const { shard } = local.copy;
+    this.#parts = parts;
+    const { directory, mesh } = context;
+    this.#predecessor = directory
+      .giversTo(mesh.membership.address, shard)
+      .map((address) => directory.copiesOf(shard).get(address))
+      .find(isServed);
+    this.add(local.listed);
+    if (local.isCurrent && local.channel !== undefined)
+      this.#backedUp = { address: local.channel.address, holderEpoch: local.holderEpoch };
+  }
+
+  get hasCurrent(): boolean {
+    return this.#merged.size > 0;
+  }
+
+  add(listing: Listing | undefined): void {
+    if (listing?.state === "current") this.#merged.add(listing);
+  }
+
+  /**
+   * Whether calls to the shard must wait until this holder has merged the given member's copy, which may have newer
+   * writes. An unresponsive member's copy is not awaited if the local copy is already current, or if a copy that is at
+   * least as recent has been merged. A blocked member's copy is not awaited if the previous holder handed the shard
+   * over and its copy has been merged.
+   */
+  mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
+    if (!mayHaveNewerWrites) return false;
+    const { context, local, isSilent } = this.#parts;
+    const hasSucceeded = this.#predecessor && this.#hasHoldersCopy(this.#predecessor);
+    if (hasSucceeded && context.directory.excluded.has(address)) return false;
+    const isCovered =
+      formerListing !== undefined && [...this.#merged].some((each) => covers(each, formerListing));
+    return !(isSilent(address) && (local.isCurrent || isCovered));
+  }
+
+  /**
+   * Whether the given member was a backup of a former holder whose own copy is merged, or may still be. That copy has all
+   * acknowledged writes. If the member's further writes were merged, their retries would get results that never held.
+   */
+  hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
+    if (listing?.isFed !== true) return false;
+    const { context, local } = this.#parts;
+    const former = this.#backedUp;
+    const hasGoneOn =
+      local.isCurrent && former?.holderEpoch === listing.holderEpoch && !context.side.ignoresSplits;
+    if (
+      hasGoneOn &&
+      (context.side.isSilent(former.address) ||
+        context.directory.copiesOf(local.copy.shard).has(former.address))
+    )
+      return true;
+    return this.#hasHoldersCopy(listing);
+  }
+
+  #hasHoldersCopy({ holderEpoch }: Listing): boolean {
+    return [...this.#merged].some((each) => each.holderEpoch === holderEpoch && isServed(each));
+  }
+}
