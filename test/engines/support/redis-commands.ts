@@ -99,9 +99,10 @@ export class CommandMaker {
   step() {
     const { key, type } = this.#place();
     const one = () => this.#forKey(key, type);
-    // Leave watched streams unchanged. A change of a stream's groups aborts the transaction at an agent, but not in
-    // Redis.
-    const beforeExec = () => (type === "stream" ? [] : withoutWaits(one()));
+    // Two changes abort a transaction at an agent, but not in Redis: that of a watched stream's groups, and the growth
+    // of a watched string by a BITFIELD whose write fails.
+    const beforeExec = () =>
+      type === "stream" ? [] : withoutWaits(one()).filter((words) => !words.includes("FAIL"));
     const dice = this.#random();
     if (dice < 0.01 && type in FILLS) return [FILLS[type](key, this.#items())];
     if (dice < 0.55) return this.#repeat(8, () => withoutWaits(one()));
