@@ -7,6 +7,7 @@ import { collectDefaultMetrics, Registry } from "prom-client";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { processMetrics } from "../../src/metrics/process-metrics.js";
+import { REDIS_DEFINITIONS } from "../../src/metrics/redis-definitions.js";
 import { eventually } from "../support/eventually.js";
 import { startCluster, startPeer } from "../support/peers.js";
 import { startAgent } from "./admin/clients.js";
@@ -214,7 +215,8 @@ async function allMetrics(): Promise<Metric[]> {
 /** Returns the names of all metrics, including the series of each histogram. */
 async function allNames(): Promise<string[]> {
   const ofProcess = (await processMetrics().getMetricsAsJSON()) as unknown as Metric[];
-  return [...(await allMetrics()), ...ofProcess].flatMap(({ name, values }) => [
+  const all = [...(await allMetrics()), ...ofProcess, ...REDIS_DEFINITIONS];
+  return all.flatMap(({ name, values = [] }) => [
     name,
     ...values.flatMap(({ metricName }) => metricName ?? []),
   ]);
