@@ -72,18 +72,17 @@ export class MergedCopies {
    * Whether the given member was a backup of a former holder whose own copy is merged, or may still be. That copy has all
    * acknowledged writes. If the member's further writes were merged, their retries would get results that never held.
    */
-  hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
+  hasOnlyUndoneWrites({ formerListing: listing, mergedRound }: Replica): boolean {
     if (listing?.isFed !== true) return false;
     const { context, local } = this.#parts;
+    const { side, directory } = context;
     const former = this.#backedUp;
-    const hasGoneOn =
-      local.isCurrent && former?.holderEpoch === listing.holderEpoch && !context.side.ignoresSplits;
-    if (
-      hasGoneOn &&
-      (context.side.isSilent(former.address) ||
-        context.directory.copiesOf(local.copy.shard).has(former.address))
-    )
-      return true;
+    // If the former holder has taken a copy back from this one, it has gone on too, and its writes may be acknowledged.
+    const hasGoneOnAlone = local.isCurrent && mergedRound === undefined && !side.ignoresSplits;
+    if (hasGoneOnAlone && former?.holderEpoch === listing.holderEpoch) {
+      const { address } = former;
+      if (side.isSilent(address) || directory.copiesOf(local.copy.shard).has(address)) return true;
+    }
     return this.#hasHoldersCopy(listing);
   }
 
