@@ -32,17 +32,9 @@ export class KeyIndex {
 
   find(key: string): Address {
     const hash = this.#hashOf(key);
-    let cell = this.firstWith(hash);
-    while (cell !== NOWHERE && !hasKey(this.#slabs, cell, key)) cell = this.nextWith(hash, cell);
+    let cell = this.#firstWith(hash);
+    while (cell !== NOWHERE && !hasKey(this.#slabs, cell, key)) cell = this.#nextWith(hash, cell);
     return cell;
-  }
-
-  firstWith(hash: number): Address {
-    return this.#seek(hash, this.#buckets[hash & (this.#buckets.length - 1)] as Address);
-  }
-
-  nextWith(hash: number, after: Address): Address {
-    return this.#seek(hash, this.#slabs.integer(after, NEXT_IN_BUCKET));
   }
 
   /**
@@ -72,7 +64,7 @@ export class KeyIndex {
    */
   tryAdd(cell: Address): boolean {
     const hash = hashKeyIn(this.#slabs, cell, this.#seed);
-    if (this.firstWith(hash) !== NOWHERE) return false;
+    if (this.#firstWith(hash) !== NOWHERE) return false;
     this.#add(hash, cell);
     return true;
   }
@@ -115,6 +107,14 @@ export class KeyIndex {
     // Quadruple the number of buckets, to keep the chains short. Each step along a chain is a CPU cache miss, and extra
     // buckets are cheap in comparison.
     if (this.size > this.#buckets.length) this.#resize(4 * this.#buckets.length);
+  }
+
+  #firstWith(hash: number): Address {
+    return this.#seek(hash, this.#buckets[hash & (this.#buckets.length - 1)] as Address);
+  }
+
+  #nextWith(hash: number, after: Address): Address {
+    return this.#seek(hash, this.#slabs.integer(after, NEXT_IN_BUCKET));
   }
 
   #seek(hash: number, from: Address): Address {
