@@ -3,12 +3,14 @@
 import type { LocalCopy } from "../backup/local-copies.js";
 import type { StoreContext } from "../context/store-context.js";
 import { isServed, type Listing } from "../directory/store-directory.js";
+import type { LatestCopies } from "../recovery/latest-copies.js";
 import { covers } from "./epochs.js";
 import type { Replica } from "./replica.js";
 
 interface MergedParts {
   readonly context: Pick<StoreContext, "mesh" | "directory" | "side">;
   readonly local: LocalCopy;
+  readonly latestCopies: LatestCopies;
   isSilent(address: string): boolean;
 }
 
@@ -29,6 +31,7 @@ export class MergedCopies {
   readonly #predecessor: Listing | undefined;
   /** The former holder whose in-sync backup this member was, if any. */
   readonly #backedUp: { readonly address: string; readonly holderEpoch: number } | undefined;
+  #hasSuccessorsCopy = false;
 
   constructor(parts: MergedParts) {
     const { context, local } = parts;
@@ -39,7 +42,7 @@ export class MergedCopies {
       .giversTo(mesh.membership.address, shard)
       .map((address) => directory.copiesOf(shard).get(address))
       .find(isServed);
-    this.add(local.listed);
+    if (local.listed?.state === "current") this.#merged.add(local.listed);
     if (local.isCurrent && local.channel !== undefined)
       this.#backedUp = { address: local.channel.address, holderEpoch: local.holderEpoch };
   }
@@ -48,8 +51,22 @@ export class MergedCopies {
     return this.#merged.size > 0;
   }
 
+  /**
+   * Whether another holder has served the shard since this one did. The other members then ignore this holder's epoch,
+   * so it may go on only in a new one.
+   */
+  get wasReplaced(): boolean {
+    const { local, latestCopies } = this.#parts;
+    return this.#hasSuccessorsCopy || latestCopies.isReplaced(local.copy.shard, local.holderEpoch);
+  }
+
   add(listing: Listing | undefined): void {
-    if (listing?.state === "current") this.#merged.add(listing);
+    if (listing === undefined) return;
+    const { local, latestCopies } = this.#parts;
+    if (listing.state === "current") this.#merged.add(listing);
+    const hadHolder = listing.state === "current" || listing.isFed;
+    if (local.isCurrent && hadHolder)
+      this.#hasSuccessorsCopy ||= !latestCopies.isReplaced(local.copy.shard, listing.holderEpoch);
   }
 
   /**
@@ -72,13 +89,12 @@ export class MergedCopies {
    * Whether the given member was a backup of a former holder whose own copy is merged, or may still be. That copy has all
    * acknowledged writes. If the member's further writes were merged, their retries would get results that never held.
    */
-  hasOnlyUndoneWrites({ formerListing: listing, mergedRound }: Replica): boolean {
+  hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
     if (listing?.isFed !== true) return false;
     const { context, local } = this.#parts;
     const { side, directory } = context;
     const former = this.#backedUp;
-    // If the former holder has taken a copy back from this one, it has gone on too, and its writes may be acknowledged.
-    const hasGoneOnAlone = local.isCurrent && mergedRound === undefined && !side.ignoresSplits;
+    const hasGoneOnAlone = local.isCurrent && !side.ignoresSplits;
     if (hasGoneOnAlone && former?.holderEpoch === listing.holderEpoch) {
       const { address } = former;
       if (side.isSilent(address) || directory.copiesOf(local.copy.shard).has(address)) return true;

@@ -58,6 +58,8 @@ export type ReplicaFrame = SummaryFrame | RefusalFrame | PageFrame;
 export class ShardReplicas {
   /** Whether the holder may run calls to this shard. */
   isServing = false;
+  /** Whether the shard must be closed and opened again, in a new epoch, before it serves. */
+  needsNewEpoch = false;
   readonly keepers: Keepers;
   /** The members that have been chosen as this shard's backups. Undefined until the first choice is made. */
   #chosen: readonly string[] | undefined;
@@ -195,9 +197,11 @@ export class ShardReplicas {
   }
 
   #reviewServing(isMerged: boolean, now: number): void {
-    const { local } = this.#parts;
+    const { local, context } = this.#parts;
     const { isOld, isComplete } = local.copy.versions;
-    this.isServing = this.#opening.review(isMerged, now);
+    const mayServe = this.#opening.review(isMerged, now);
+    this.isServing = mayServe && !this.#merged.wasReplaced;
+    this.needsNewEpoch = mayServe && !this.isServing && context.side.goesOn;
     if (!this.isServing && this.#backups.isMissing) this.#rollBackPending();
     if (!this.isServing) return;
     // Resync the backups, because they do not yet know that the old copy was accepted or emptied.

@@ -29,9 +29,13 @@ class Sighting {
   #epochs: readonly number[] = [];
   #round = 0;
 
+  isReplaced(epoch: number): boolean {
+    return this.#epochs.indexOf(epoch) > 0;
+  }
+
   onServed(holder: string, copies: ReadonlyMap<string, Listing>, directory: StoreDirectory): void {
     const epoch = (copies.get(holder) as Listing).holderEpoch;
-    if (this.#epochs.indexOf(epoch) > 0) return;
+    if (this.isReplaced(epoch)) return;
     if (this.#epochs[0] !== epoch) {
       this.#epochs = [epoch, ...this.#epochs.slice(0, MAX_FORMER_EPOCHS)];
       this.#round = 0;
@@ -106,6 +110,11 @@ export class LatestCopies {
       (keepers): keepers is string[] =>
         Array.isArray(keepers) && keepers.length > 0 && keepers.every((at) => this.isSilent(at)),
     );
+  }
+
+  /** Whether this member has seen the shard served in that epoch, and afterwards in another. */
+  isReplaced(shard: number, epoch: number): boolean {
+    return (this.#shards[shard] as Sighting).isReplaced(epoch);
   }
 
   /** A take-over does not wait for an excluded holder, so it counts as silent too. */
