@@ -7,6 +7,7 @@ import type { Environment } from "../../transport/host/environment.js";
 import { UNIT } from "../core/batch-format.js";
 import { unpack } from "../core/packing.js";
 import { SILENT_AGENT_MS } from "../core/primary/agents.js";
+import { CONFIRMED_BYTES } from "../core/primary/event-log.js";
 import type { PrimaryLink } from "./primary-link.js";
 
 const RETRY_MS = 1_000;
@@ -22,8 +23,10 @@ export interface FollowerHost {
 
 export class EventFollower {
   readonly #host: FollowerHost;
-  /** The log's id, and the number of the last delivered entry. The id is empty until the log has had an entry. */
+  /** The log's id, and the number of the last delivered entry. */
   #position: { id: string; last: number } | undefined;
+  /** The bytes of the entries that were delivered since the primary was last told the position. */
+  #unconfirmedBytes = 0;
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<void> | undefined;
   #cancelTimer: (() => void) | undefined;
@@ -64,6 +67,8 @@ export class EventFollower {
     if (number <= position.last) return;
     position.last = number;
     this.#host.onEntry(entry);
+    this.#unconfirmedBytes += entry.length;
+    if (this.#unconfirmedBytes > CONFIRMED_BYTES) this.catchUpSoon();
   }
 
   stop(): void {
@@ -92,7 +97,10 @@ export class EventFollower {
     for (let goal = Infinity; (this.#position?.last ?? -1) < goal; ) {
       const asked = this.#position;
       const words = asked === undefined ? ["0"] : [String(asked.last), asked.id];
-      const [id = "", end, after, ...entries] = unpack(await link.ask(UNIT.follow, words));
+      this.#unconfirmedBytes = 0;
+      // A first request may have to create the log.
+      const answer = await link.ask(UNIT.follow, words, !asked?.id);
+      const [id = "", end, after, ...entries] = unpack(answer);
       this.#moveTo(id, Number(after));
       for (const [index, entry] of entries.entries())
         this.onEntry(id, Number(after) + 1 + index, entry);
@@ -103,11 +111,7 @@ export class EventFollower {
   /** Moves the position to entry `after` of the log `id`. The primary's next entries follow that entry. */
   #moveTo(id: string, after: number): void {
     const position = this.#position;
-    const isSameLog = position?.id === id || position?.id === "";
-    if (isSameLog && after <= position.last) {
-      position.id = id;
-      return;
-    }
+    if (position?.id === id && after <= position.last) return;
     this.#position = { id, last: after };
     if (position !== undefined) this.#host.onLost();
   }

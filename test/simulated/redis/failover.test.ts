@@ -141,6 +141,37 @@ test.each([
   },
 );
 
+test("the primary frees the messages that all subscribers have", async () => {
+  const { sim, run, connect, primary, bytes } = await startAgents(3);
+  const subscribers = sim.peers.map((member) => connect(member));
+  await run(Promise.all(subscribers.map((each) => each.call("SUBSCRIBE news"))));
+  const publisher = connect(primary());
+  for (const _ of range(100)) await run(publisher.call(["PUBLISH", "news", "m".repeat(40_000)]));
+  await sim.runForAsync(10);
+  expect(subscribers.map(({ pushed }) => pushed.length)).toEqual([100, 100, 100]);
+  expect(bytes()).toBeLessThan(1_000_000);
+});
+
+test.each([false, true])(
+  "the primary keeps the messages of a subscriber that is cut off (after a failover: %s)",
+  async (hasFailover) => {
+    const { sim, run, connect, primary } = await startAgents(5);
+    const member = sim.peers.find(
+      ({ peer }) => peer.storeStats()[0].own.bytes === 0 && peer !== primary().peer,
+    );
+    const subscriber = connect(member);
+    await run(subscriber.call("SUBSCRIBE news"));
+    sim.partition([member], otherThan(sim, member));
+    if (hasFailover) sim.crash(primary());
+    const publisher = connect(sim.running.find((each) => each !== member));
+    for (const _ of range(20)) await run(publisher.call(["PUBLISH", "news", "m".repeat(40_000)]));
+    await sim.runForAsync(3_000);
+    sim.heal();
+    await sim.runForAsync(10_000);
+    expect([subscriber.pushed.length, subscriber.isClosed]).toEqual([20, false]);
+  },
+);
+
 test("an unconfirmed SUBSCRIBE receives a message that another client publishes in response to a later command", async () => {
   const { sim, run, connect, primary } = await startAgents(3);
   const [member] = otherThan(sim, primary());

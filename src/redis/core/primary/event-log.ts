@@ -2,7 +2,8 @@
 //
 // The log is a list in the hidden database, so it is replicated with the writes, and survives a failover. Each batch
 // with events adds one entry. The primary signals each entry to the agents that follow the log. An agent that has
-// missed an entry fetches it, and closes its subscribers if the log no longer has it.
+// missed an entry fetches it, and closes its subscribers if the log no longer has it. An entry is dropped once all
+// followers have confirmed it, because a log that stays small is much cheaper to write.
 //
 // The list's text has the log's id and the number of its first entry, packed. An item is four bytes with the time in
 // seconds since 1970, and the entry.
@@ -13,11 +14,20 @@ import type { Value } from "../data/value.js";
 import { pack, uint32At, uint32Text, unpack } from "../packing.js";
 
 const LOG_KEY = "events";
-/** An entry is kept for this long, unless the log would exceed its size. */
+const UNKNOWN_FOLLOWERS = "";
+/** An unconfirmed entry is kept for this long, unless the log would exceed its size. */
 const KEPT_SECONDS = 30;
 const MAX_BYTES = 32 * 1_048_576;
 /** An agent fetches about this many bytes of entries at once. */
 const FETCHED_BYTES = 1_048_576;
+/** A follower confirms its position after this many bytes of entries, and the log is trimmed as often. */
+export const CONFIRMED_BYTES = 256 * 1_024;
+
+/** The number of the last entry that a follower has confirmed, and when it did so. */
+interface Confirmation {
+  readonly last: number;
+  readonly atMs: number;
+}
 
 export class EventLog {
   /** The bytes of the log, which do not count against `maxBytes`. */
@@ -26,21 +36,31 @@ export class EventLog {
   dueAtMs: number;
   readonly #keyspace: Keyspace;
   readonly #maxBytes: number;
+  readonly #followers = new Map<string, Confirmation>();
+  #trimAtBytes = 0;
+  /** Whether followers may have reported only to an earlier primary. The first follower creates the log. */
+  #hasUnknownFollowers: boolean;
 
   constructor(keyspace: Keyspace, storeBytes: number) {
     this.#keyspace = keyspace;
     this.#maxBytes = Math.min(MAX_BYTES, storeBytes / 4);
     this.bytes = 0;
-    this.dueAtMs = this.#value === undefined ? Infinity : 0;
+    this.#hasUnknownFollowers = this.#value !== undefined;
+    this.dueAtMs = this.#hasUnknownFollowers ? 0 : Infinity;
+  }
+
+  /** Returns the log, which it creates if necessary. Only a batch that may write can call it. */
+  open(): Value {
+    const value = this.#value ?? this.#keyspace.create(HIDDEN_DATABASE, LOG_KEY, "list");
+    value.text ||= pack([String(this.#keyspace.newId()), "1"]);
+    return value;
   }
 
   /** Returns the log's id, and the entry's number. */
   append(entry: string): [id: string, number: string] {
-    const keyspace = this.#keyspace;
-    const value = this.#value ?? keyspace.create(HIDDEN_DATABASE, LOG_KEY, "list");
-    value.text ||= pack([String(keyspace.newId()), "1"]);
-    value.sequence(0).push(uint32Text(Math.floor(keyspace.nowMs / 1_000)) + entry);
-    if (this.dueAtMs === Infinity || value.sequence(0).bytes > this.#maxBytes) this.trim();
+    const value = this.open();
+    value.sequence(0).push(uint32Text(Math.floor(this.#keyspace.nowMs / 1_000)) + entry);
+    if (this.dueAtMs === Infinity || value.sequence(0).bytes > this.#trimAtBytes) this.trim();
     this.bytes = value.sequence(0).bytes;
     const [id, first] = positionOf(value);
     return [id, String(first + value.size - 1)];
@@ -50,15 +70,16 @@ export class EventLog {
    * Answers an agent that has the entries up to `last` of the log `knownId`. Returns the log's id, its last number, the
    * number after which the returned entries begin, and those entries. Without a position, it returns no entries.
    */
-  fetch(knownId: string | undefined, last: number): string[] {
+  fetch(follower: string, knownId: string | undefined, last: number): string[] {
     const value = this.#value;
-    if (value === undefined) return ["", "0", "0"];
-    const [id, first] = positionOf(value);
-    const end = first + value.size - 1;
-    const isContinued = (knownId === id || knownId === "") && last >= first - 1 && last <= end;
-    const found = [id, String(end), String(isContinued ? last : end)];
+    const [id, first] = value === undefined ? ["", 1] : positionOf(value);
+    const end = first + (value?.size ?? 0) - 1;
+    const isContinued = knownId === id && last >= first - 1 && last <= end;
+    const after = isContinued ? last : end;
+    this.#followers.set(follower, { last: after, atMs: this.#keyspace.nowMs });
+    const found = [id, String(end), String(after)];
     let bytes = 0;
-    for (const item of isContinued ? value.sequence(0).from(last + 1 - first) : []) {
+    for (const item of value?.sequence(0).from(after + 1 - first) ?? []) {
       found.push(item.slice(4));
       bytes += item.length;
       if (bytes >= FETCHED_BYTES) break;
@@ -66,7 +87,11 @@ export class EventLog {
     return found;
   }
 
-  /** Drops the old entries. A log that is too large loses an eighth more than it must, but never its last entry. */
+  unfollow(follower: string): void {
+    this.#followers.delete(follower);
+  }
+
+  /** Drops the confirmed and the old entries. A log that is too large loses an eighth more than it must, but never its last entry. */
   trim(): void {
     const value = this.#value;
     this.dueAtMs = Infinity;
@@ -74,20 +99,33 @@ export class EventLog {
     const entries = value.sequence(0);
     const { nowMs } = this.#keyspace;
     let excess = entries.bytes > this.#maxBytes ? entries.bytes - 0.875 * this.#maxBytes : 0;
+    const [id, first] = positionOf(value);
+    const confirmed = this.#lastConfirmed();
     let count = 0;
     for (const item of entries.from(0)) {
       const isOld = uint32At(item, 0) + KEPT_SECONDS < nowMs / 1_000;
-      if (!isOld && (excess <= 0 || count === entries.size - 1)) break;
+      const isNeeded = !isOld && first + count > confirmed;
+      if (isNeeded && (excess <= 0 || count === entries.size - 1)) break;
       excess -= item.length;
       count += 1;
     }
     if (count > 0) {
-      const [id, first] = positionOf(value);
       entries.splice(0, count);
       value.text = pack([id, String(first + count)]);
     }
     this.bytes = entries.bytes;
+    this.#trimAtBytes = Math.min(this.#maxBytes, this.bytes + CONFIRMED_BYTES);
     if (entries.size > 0) this.dueAtMs = nowMs + 2_000;
+  }
+
+  /** Returns the number of the last entry that every follower has, and forgets the followers that are long silent. */
+  #lastConfirmed(): number {
+    const { nowMs } = this.#keyspace;
+    if (this.#hasUnknownFollowers) this.#followers.set(UNKNOWN_FOLLOWERS, { last: 0, atMs: nowMs });
+    this.#hasUnknownFollowers = false;
+    for (const [follower, { atMs }] of this.#followers)
+      if (nowMs - atMs > 1_000 * KEPT_SECONDS) this.#followers.delete(follower);
+    return Math.min(...Array.from(this.#followers.values(), ({ last }) => last));
   }
 
   get #value(): Value | undefined {

@@ -163,8 +163,7 @@ export class Primary {
         this.#waiters.remove(first ?? "");
         return asText("");
       case UNIT.follow:
-        this.#agents.setFollowing(from, first !== undefined);
-        return asText(first === undefined ? "" : pack(runner.log.fetch(second, Number(first))));
+        return asText(pack(this.#follow(from, first, second)));
       case UNIT.notifications:
         if (first !== undefined) runner.setNotificationFlags(first);
         return asText(runner.notificationFlags);
@@ -177,6 +176,17 @@ export class Primary {
       default:
         return asText(JSON.stringify(keyspaceFiguresOf(this.#view, runner)));
     }
+  }
+
+  #follow(agent: string, last: string | undefined, logId: string | undefined): string[] {
+    const { log } = this.#runner;
+    this.#agents.setFollowing(agent, last !== undefined);
+    if (last === undefined) {
+      log.unfollow(agent);
+      return [];
+    }
+    if (this.#view.isWrite) log.open();
+    return log.fetch(agent, logId, Number(last));
   }
 
   #block({ ticket, from }: BatchRun, { database }: Unit, { wait }: Blocked): string {
