@@ -7,9 +7,9 @@ import { settle } from "../support/settle.js";
 const FAILED = "failed";
 const DAY_MS = 86_400_000;
 
-/** Starts five holders of a store with one shard, whose key has the value 1. */
-async function world() {
-  const sim = new Simulator({ seed: 1, peers: 5 });
+/** Starts the holders of a store with one shard, whose key has the value 1. */
+async function world(peers = 5) {
+  const sim = new Simulator({ seed: 1, peers });
   const stores = new Map(
     sim.peers.map((member) => {
       const options = { timeoutMs: 3_000, onError() {} };
@@ -68,6 +68,20 @@ test("if the latest copies never return, the earlier copy serves only once an op
   await expect(settle(sim, stores.get(former).get("key"))).rejects.toThrow("accept-old");
   await settle(sim, stores.get(former).acceptOldCopies());
   expect(await call(former, "get")).toBe(1);
+});
+
+test("a backup that has taken over for a moment merges the writes that its holder has acknowledged since", async () => {
+  const { sim, call, listingAt, byRole, splitOff } = await world(3);
+  const [holder, backup, third] = byRole();
+  splitOff([holder]);
+  const isServing = () => listingAt(backup).state === "current" && !listingAt(backup).round;
+  sim.runUntil(isServing, { withinMs: 20_000 });
+  splitOff([backup]);
+  await sim.runForAsync(20_000);
+  expect(await call(third, "set", 2)).not.toBe(FAILED);
+  splitOff([holder]);
+  await sim.runForAsync(20_000);
+  expect(await call(third, "get")).toBe(2);
 });
 
 test("a backup that a split cuts off at the end of a move lacks no acknowledged write", async () => {

@@ -16,6 +16,51 @@ import { isServed, type Listing } from "../directory/store-directory.js";
  */
 const MAX_STEP = 2 ** 16;
 const MAX_DISTANCE = 2 ** 24;
+/** The adoptions after the loss of a keeper are numbered this much higher than those before. */
+const ROUND_GAP = 2 ** 20;
+
+type Context = Pick<StoreContext, "mesh" | "directory">;
+
+/** Numbers one holder's epoch of a shard, and its adoptions of other members' copies. */
+export class Tenure {
+  epoch: number;
+  readonly #context: Context;
+  readonly #formerEpochs = new Set<number>();
+  #round: number;
+
+  constructor(context: Context, shard: number) {
+    this.#context = context;
+    this.epoch = nextEpoch(context, shard);
+    this.#round = newId(context);
+  }
+
+  isOwn(listing: Listing | undefined): boolean {
+    const epoch = listing?.holderEpoch ?? Number.NaN;
+    return epoch === this.epoch || this.#formerEpochs.has(epoch);
+  }
+
+  nextRound(): number {
+    this.#round += 1;
+    return this.#round;
+  }
+
+  /** Begins and returns an epoch that has no order with any other. */
+  renew(): number {
+    this.#formerEpochs.add(this.epoch);
+    this.epoch = newId(this.#context);
+    return this.epoch;
+  }
+
+  /** The lost keeper may have taken the shard over. The gap tells it that the later copies may have newer writes. */
+  onKeeperLost(): void {
+    this.#round += ROUND_GAP;
+  }
+}
+
+/** Whether a holder adopted the copy while it still counted on the backup that it had adopted in `backupRound`. */
+export function wasAdoptedBeside({ round = 0 }: Listing, backupRound: number): boolean {
+  return round < backupRound + ROUND_GAP;
+}
 
 /**
  * Whether `epoch` is a successor of `earlier`. An epoch identifies one holder's tenure of a shard. A successor's number
@@ -30,10 +75,7 @@ export function follows(epoch: number, earlier: number): boolean {
  * slightly above the epoch of an existing copy, so that the old and new epochs can be ordered. That copy is a blocked
  * member's if there is one, and otherwise a serving holder's. If neither exists, the number is random.
  */
-export function nextEpoch(
-  context: Pick<StoreContext, "mesh" | "directory">,
-  shard: number,
-): number {
+export function nextEpoch(context: Context, shard: number): number {
   const { directory } = context;
   const copies = [...directory.copiesOf(shard)];
   const [, start] =

@@ -317,9 +317,6 @@ export class Holder implements Waiter {
       if (held === undefined) continue;
       this.#serve(shard, held, now);
       this.#watch(shard, now);
-      if (held.replicas?.needsNewEpoch !== true) continue;
-      this.#close(shard, held, now);
-      this.#begin(shard, held.claimId, now);
     }
   }
 

@@ -25,6 +25,9 @@ export class Keepers {
   addresses: readonly string[];
   readonly #parts: KeepersParts;
   #cancel: (() => void) | undefined;
+  /** False while the keepers are those of the previous holder. */
+  #areOwn = false;
+  #hasLostOne = false;
 
   constructor(parts: KeepersParts, shard: number) {
     const { directory, mesh } = parts.context;
@@ -55,11 +58,20 @@ export class Keepers {
     const isSettled = lost === undefined && !this.addresses.some(isBypassed);
     if (isSettled || side.prevails([mesh.membership.address, ...reachable])) {
       this.stop();
+      this.#hasLostOne ||= this.#areOwn && lost !== undefined;
+      this.#areOwn = true;
       this.addresses = reachable;
       return true;
     }
     if (lost !== undefined && !this.isChanging) this.#confirmWithout(lost, now);
     return false;
+  }
+
+  /** Whether this holder has given up one of its own backups without an answer, since the last call. */
+  takeLoss(): boolean {
+    const hasLostOne = this.#hasLostOne;
+    this.#hasLostOne = false;
+    return hasLostOne;
   }
 
   stop(): void {
@@ -98,8 +110,10 @@ export class Keepers {
       if (!isRepeated && now - beganAtMs > LEASE_WAIT_MS)
         return this.#confirmWithout(lost, now, true);
       this.#cancel = undefined;
-      if (context.side.goesOn && this.#prevailsWithout(lost))
+      if (context.side.goesOn && this.#prevailsWithout(lost)) {
+        this.#hasLostOne ||= this.#areOwn;
         this.addresses = this.addresses.filter((address) => address !== lost);
+      }
       onDue();
       context.wake();
     };

@@ -4,7 +4,7 @@ import type { LocalCopy } from "../backup/local-copies.js";
 import type { StoreContext } from "../context/store-context.js";
 import { isServed, type Listing } from "../directory/store-directory.js";
 import type { LatestCopies } from "../recovery/latest-copies.js";
-import { covers } from "./epochs.js";
+import { covers, wasAdoptedBeside } from "./epochs.js";
 import type { Replica } from "./replica.js";
 
 interface MergedParts {
@@ -12,6 +12,13 @@ interface MergedParts {
   readonly local: LocalCopy;
   readonly latestCopies: LatestCopies;
   isSilent(address: string): boolean;
+}
+
+interface FormerHolder {
+  readonly address: string;
+  readonly holderEpoch: number;
+  /** The round in which it adopted this member's copy. */
+  readonly round: number;
 }
 
 /** Create it before the holder adopts its own copy, which changes that copy's listing. */
@@ -30,7 +37,7 @@ export class MergedCopies {
    */
   readonly #predecessor: Listing | undefined;
   /** The former holder whose in-sync backup this member was, if any. */
-  readonly #backedUp: { readonly address: string; readonly holderEpoch: number } | undefined;
+  readonly #backedUp: FormerHolder | undefined;
   #hasSuccessorsCopy = false;
 
   constructor(parts: MergedParts) {
@@ -43,8 +50,9 @@ export class MergedCopies {
       .map((address) => directory.copiesOf(shard).get(address))
       .find(isServed);
     if (local.listed?.state === "current") this.#merged.add(local.listed);
-    if (local.isCurrent && local.channel !== undefined)
-      this.#backedUp = { address: local.channel.address, holderEpoch: local.holderEpoch };
+    const { isCurrent, channel, holderEpoch, round = 0 } = local;
+    if (isCurrent && channel !== undefined)
+      this.#backedUp = { address: channel.address, holderEpoch, round };
   }
 
   get hasCurrent(): boolean {
@@ -58,6 +66,10 @@ export class MergedCopies {
   get wasReplaced(): boolean {
     const { local, latestCopies } = this.#parts;
     return this.#hasSuccessorsCopy || latestCopies.isReplaced(local.copy.shard, local.holderEpoch);
+  }
+
+  onNewEpoch(): void {
+    this.#hasSuccessorsCopy = false;
   }
 
   add(listing: Listing | undefined): void {
@@ -95,7 +107,8 @@ export class MergedCopies {
     const { side, directory } = context;
     const former = this.#backedUp;
     const hasGoneOnAlone = local.isCurrent && !side.ignoresSplits;
-    if (hasGoneOnAlone && former?.holderEpoch === listing.holderEpoch) {
+    const isOfFormer = former?.holderEpoch === listing.holderEpoch;
+    if (hasGoneOnAlone && isOfFormer && wasAdoptedBeside(listing, former.round)) {
       const { address } = former;
       if (side.isSilent(address) || directory.copiesOf(local.copy.shard).has(address)) return true;
     }

@@ -71,10 +71,10 @@ export class Replica {
    * Records the latest registry entry that describes this copy of the shard. Returns true if the entry shows that
    * another holder has taken control of the copy since the previous entry.
    */
-  onListing(listing: Listing | undefined, ownEpoch: number): boolean {
+  onListing(listing: Listing | undefined, isOwn: boolean): boolean {
     const hasChanged = listing?.holderEpoch !== this.#listedEpoch;
     this.#listedEpoch = listing?.holderEpoch;
-    if (listing?.holderEpoch === ownEpoch) return false;
+    if (isOwn) return false;
     this.formerListing = listing;
     return hasChanged && listing !== undefined;
   }

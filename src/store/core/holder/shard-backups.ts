@@ -106,6 +106,12 @@ export class ShardBackups {
     this.#redirectWrites(false);
   }
 
+  /** Like {@link dropAll}. Only a copy that is adopted after `round` can become a backup again. */
+  dropUpTo(round: number): void {
+    this.dropAll();
+    this.#latestRound = round;
+  }
+
   /**
    * Removes all backups, and rolls back the unacknowledged writes. A backup that has already stored those writes drops
    * them at its next resync.

@@ -10,12 +10,11 @@ import { assert } from "../../../base/core/assert.js";
 import type { LocalCopies } from "../backup/local-copies.js";
 import type { Channel } from "../channels/channel.js";
 import type { StoreContext } from "../context/store-context.js";
-import { newId } from "../context/store-context.js";
 import { Merge } from "../copy/merge.js";
 import { winningCopy } from "../copy/winning-copy.js";
 import type { PageFrame, RefusalFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
-import { nextEpoch } from "./epochs.js";
+import { Tenure } from "./epochs.js";
 import { Keepers } from "./keepers.js";
 import { MergedCopies } from "./merged-copies.js";
 import { Replica } from "./replica.js";
@@ -58,18 +57,15 @@ export type ReplicaFrame = SummaryFrame | RefusalFrame | PageFrame;
 export class ShardReplicas {
   /** Whether the holder may run calls to this shard. */
   isServing = false;
-  /** Whether the shard must be closed and opened again, in a new epoch, before it serves. */
-  needsNewEpoch = false;
   readonly keepers: Keepers;
   /** The members that have been chosen as this shard's backups. Undefined until the first choice is made. */
   #chosen: readonly string[] | undefined;
   readonly #parts: ReplicasParts;
   readonly #shard: number;
-  readonly #holderEpoch: number;
+  readonly #tenure: Tenure;
   readonly #replicas = new Map<string, Replica>();
   readonly #backups: ShardBackups;
   readonly #merged: MergedCopies;
-  #latestRound: number;
   readonly #opening: ShardOpening;
   /** The number of merges that the journal has not yet synced, and that a power cut could therefore undo. */
   #unsyncedMerges = 0;
@@ -78,17 +74,13 @@ export class ShardReplicas {
     const { context, copies, local, jobs, onDue } = parts;
     this.#parts = parts;
     this.#shard = local.copy.shard;
-    this.#holderEpoch = nextEpoch(context, this.#shard);
-    this.#latestRound = newId(context);
+    this.#tenure = new Tenure(context, this.#shard);
     this.#backups = new ShardBackups(local.copy, jobs, onDue);
     this.#opening = new ShardOpening(parts);
     this.keepers = new Keepers(parts, this.#shard);
     this.#merged = new MergedCopies(parts);
-    copies.adopt(
-      local,
-      { holderEpoch: this.#holderEpoch, round: undefined, channel: undefined },
-      now,
-    );
+    const holderEpoch = this.#tenure.epoch;
+    copies.adopt(local, { holderEpoch, round: undefined, channel: undefined }, now);
   }
 
   /** Whether every other member with a copy is either an in-sync backup, or has been told to drop its copy. */
@@ -188,25 +180,43 @@ export class ShardReplicas {
     const wasCurrent = local.isCurrent || this.#merged.hasCurrent;
     const isGateOpen = needed.every(isUnpulledJournal) && this.#opening.passesGate(wasCurrent, now);
     this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
-    this.#reviewServing(isGateOpen && needed.length === 0, now);
+    const mayServe = this.#reviewServing(isGateOpen && needed.length === 0, now);
 
     this.#chooseBackups(chosen, now);
+    if (this.#renumber(mayServe, now)) return this.update(now);
     if (this.isServing) for (const replica of chosen) this.#resync(replica, now);
     if (!this.#mayRelease(chosen)) return;
     for (const replica of all) if (!chosen.includes(replica)) this.#release(replica);
   }
 
-  #reviewServing(isMerged: boolean, now: number): void {
-    const { local, context } = this.#parts;
+  /** Returns whether the shard has the data to serve. A holder that was replaced also needs a new epoch. */
+  #reviewServing(isMerged: boolean, now: number): boolean {
+    const { local } = this.#parts;
     const { isOld, isComplete } = local.copy.versions;
     const mayServe = this.#opening.review(isMerged, now);
     this.isServing = mayServe && !this.#merged.wasReplaced;
-    this.needsNewEpoch = mayServe && !this.isServing && context.side.goesOn;
     if (!this.isServing && this.#backups.isMissing) this.#rollBackPending();
-    if (!this.isServing) return;
+    if (!this.isServing) return mayServe;
     // Resync the backups, because they do not yet know that the old copy was accepted or emptied.
     if (isOld) for (const replica of this.#replicas.values()) this.#backups.restartResync(replica);
     if (!local.isCurrent) this.#beginServing(isComplete, now);
+    return true;
+  }
+
+  /**
+   * Begins a new epoch after a replacement, or a later run of rounds after the loss of a keeper. Returns true if it has.
+   * The backups are then adopted again, so that they list the new numbers before they get another write.
+   */
+  #renumber(mayServe: boolean, now: number): boolean {
+    const { context, copies, local } = this.#parts;
+    if (mayServe && this.#merged.wasReplaced && context.side.goesOn) {
+      this.#merged.onNewEpoch();
+      local.holderEpoch = this.#tenure.renew();
+      copies.announce(local, now);
+    } else if (this.keepers.takeLoss()) this.#tenure.onKeeperLost();
+    else return false;
+    this.#backups.dropUpTo(this.#tenure.nextRound());
+    return true;
   }
 
   #chooseBackups(chosen: readonly Replica[], now: number): void {
@@ -327,7 +337,8 @@ export class ShardReplicas {
     for (const address of needed) this.#add(address, now);
     for (const replica of this.#replicas.values()) {
       const { address, stage, channel } = replica;
-      const wasAdoptedByAnotherHolder = replica.onListing(listings.get(address), this.#holderEpoch);
+      const listing = listings.get(address);
+      const wasAdoptedByAnotherHolder = replica.onListing(listing, this.#tenure.isOwn(listing));
       const hasSameLink = channel === channelTo(address);
       const awaitsRelease = (stage.name === "adopting" || stage.name === "merged") && hasSameLink;
       if (wasAdoptedByAnotherHolder) this.#expectNewerWrites(replica);
@@ -371,12 +382,11 @@ export class ShardReplicas {
 
   #adopt(replica: Replica, now: number): void {
     if (replica.stage.name !== "unadopted" || replica.channel === undefined) return;
-    this.#latestRound += 1;
     replica.adopt({
       kind: "adopt",
       shard: this.#shard,
-      round: this.#latestRound,
-      holderEpoch: this.#holderEpoch,
+      round: this.#tenure.nextRound(),
+      holderEpoch: this.#tenure.epoch,
       missing: this.#parts.context.missing.list(now),
     });
   }
