@@ -81,6 +81,11 @@ export class ChannelDirectory {
     return this.#registry.core.ownersOf(SUBSCRIPTION_TABLES.topics, inboxOf(address)).has(address);
   }
 
+  /** Whether the member has failed, and its subscriptions are still remembered. */
+  isAbsent(address: string): boolean {
+    return this.#absences.has(address);
+  }
+
   /** The number of a channel's subscriptions at failed members that get a message if they return soon. */
   awaitedCount(channel: string): number {
     let total = 0;

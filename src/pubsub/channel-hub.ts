@@ -93,7 +93,7 @@ export class ChannelHub {
 
   /** Excludes these members from {@link relay}. They are agents, which get the messages from the Redis primary. */
   leaveOut(addresses: readonly string[]): void {
-    this.#sender.leftOut = new Set(addresses.map(inboxOf));
+    this.#sender.leftOut.set(addresses);
   }
 
   /** Sends a message to the other members that subscribe to it. It is encoded only if there are any. */

@@ -3,6 +3,7 @@
 // a slow member delays only the messages addressed to it.
 
 import { GossipError, stopped } from "../base/core/errors.js";
+import { AgentInboxes } from "./agent-inboxes.js";
 import { type ChannelDirectory, inboxOf } from "./channel-directory.js";
 import type { ChannelMessage } from "./channel-messages.js";
 import { InboxWriter, MESSAGE_OVERHEAD_BYTES } from "./inbox-writer.js";
@@ -29,8 +30,7 @@ const MAX_UNREAD_MS = 100;
 const MAX_HELD_FOR_INPUT = 256;
 
 export class ChannelSender {
-  /** The inboxes to which nothing is sent, because their members get this peer's messages from the Redis primary. */
-  leftOut: ReadonlySet<string> = new Set();
+  readonly leftOut: AgentInboxes;
   readonly #context: PubSubContext;
   readonly #directory: ChannelDirectory;
   readonly #writer: InboxWriter;
@@ -47,6 +47,7 @@ export class ChannelSender {
   constructor(context: PubSubContext, directory: ChannelDirectory) {
     this.#context = context;
     this.#directory = directory;
+    this.leftOut = new AgentInboxes(directory);
     this.#writer = new InboxWriter(context);
     context.topics.publisher.beforeRelease.add(() => this.#handOver());
   }

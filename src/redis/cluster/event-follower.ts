@@ -104,7 +104,7 @@ export class EventFollower {
       this.#moveTo(id, Number(after));
       for (const [index, entry] of entries.entries())
         this.onEntry(id, Number(after) + 1 + index, entry);
-      goal = Math.min(goal, Number(end));
+      if (id !== "") goal = Math.min(goal, Number(end));
     }
   }
 

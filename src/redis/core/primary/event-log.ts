@@ -14,7 +14,6 @@ import type { Value } from "../data/value.js";
 import { pack, uint32At, uint32Text, unpack } from "../packing.js";
 
 const LOG_KEY = "events";
-const UNKNOWN_FOLLOWERS = "";
 /** An unconfirmed entry is kept for this long, unless the log would exceed its size. */
 const KEPT_SECONDS = 30;
 const MAX_BYTES = 32 * 1_048_576;
@@ -23,12 +22,6 @@ const FETCHED_BYTES = 1_048_576;
 /** A follower confirms its position after this many bytes of entries, and the log is trimmed as often. */
 export const CONFIRMED_BYTES = 256 * 1_024;
 
-/** The number of the last entry that a follower has confirmed, and when it did so. */
-interface Confirmation {
-  readonly last: number;
-  readonly atMs: number;
-}
-
 export class EventLog {
   /** The bytes of the log, which do not count against `maxBytes`. */
   bytes: number;
@@ -36,17 +29,22 @@ export class EventLog {
   dueAtMs: number;
   readonly #keyspace: Keyspace;
   readonly #maxBytes: number;
-  readonly #followers = new Map<string, Confirmation>();
+  /** For each follower, the number of the last entry that it has confirmed. */
+  readonly #followers = new Map<string, number>();
   #trimAtBytes = 0;
-  /** Whether followers may have reported only to an earlier primary. The first follower creates the log. */
-  #hasUnknownFollowers: boolean;
+  /**
+   * Until this entry is dropped, a follower that has reported only to an earlier primary can still catch up. It is 0 if
+   * there was no such follower, because the first follower creates the log.
+   */
+  readonly #unknownUntil: number;
 
   constructor(keyspace: Keyspace, storeBytes: number) {
     this.#keyspace = keyspace;
     this.#maxBytes = Math.min(MAX_BYTES, storeBytes / 4);
     this.bytes = 0;
-    this.#hasUnknownFollowers = this.#value !== undefined;
-    this.dueAtMs = this.#hasUnknownFollowers ? 0 : Infinity;
+    const value = this.#value;
+    this.#unknownUntil = value === undefined ? 0 : positionOf(value)[1] + value.size;
+    this.dueAtMs = value === undefined ? Infinity : 0;
   }
 
   /** Returns the log, which it creates if necessary. Only a batch that may write can call it. */
@@ -76,7 +74,7 @@ export class EventLog {
     const end = first + (value?.size ?? 0) - 1;
     const isContinued = knownId === id && last >= first - 1 && last <= end;
     const after = isContinued ? last : end;
-    this.#followers.set(follower, { last: after, atMs: this.#keyspace.nowMs });
+    this.#followers.set(follower, after);
     const found = [id, String(end), String(after)];
     let bytes = 0;
     for (const item of value?.sequence(0).from(after + 1 - first) ?? []) {
@@ -91,7 +89,10 @@ export class EventLog {
     this.#followers.delete(follower);
   }
 
-  /** Drops the confirmed and the old entries. A log that is too large loses an eighth more than it must, but never its last entry. */
+  /**
+   * Drops the confirmed and the old entries. A log that is too large loses an eighth more than it must, but never its
+   * last entry.
+   */
   trim(): void {
     const value = this.#value;
     this.dueAtMs = Infinity;
@@ -100,7 +101,7 @@ export class EventLog {
     const { nowMs } = this.#keyspace;
     let excess = entries.bytes > this.#maxBytes ? entries.bytes - 0.875 * this.#maxBytes : 0;
     const [id, first] = positionOf(value);
-    const confirmed = this.#lastConfirmed();
+    const confirmed = this.#lastConfirmed(first);
     let count = 0;
     for (const item of entries.from(0)) {
       const isOld = uint32At(item, 0) + KEPT_SECONDS < nowMs / 1_000;
@@ -118,14 +119,15 @@ export class EventLog {
     if (entries.size > 0) this.dueAtMs = nowMs + 2_000;
   }
 
-  /** Returns the number of the last entry that every follower has, and forgets the followers that are long silent. */
-  #lastConfirmed(): number {
-    const { nowMs } = this.#keyspace;
-    if (this.#hasUnknownFollowers) this.#followers.set(UNKNOWN_FOLLOWERS, { last: 0, atMs: nowMs });
-    this.#hasUnknownFollowers = false;
-    for (const [follower, { atMs }] of this.#followers)
-      if (nowMs - atMs > 1_000 * KEPT_SECONDS) this.#followers.delete(follower);
-    return Math.min(...Array.from(this.#followers.values(), ({ last }) => last));
+  /**
+   * Returns the number of the last entry that every follower has. A follower that has missed a dropped entry cannot
+   * catch up, so it no longer counts.
+   */
+  #lastConfirmed(first: number): number {
+    for (const [follower, last] of this.#followers)
+      if (last < first - 1) this.#followers.delete(follower);
+    const lastUnknown = first <= this.#unknownUntil ? 0 : Infinity;
+    return Math.min(lastUnknown, ...this.#followers.values());
   }
 
   get #value(): Value | undefined {
