@@ -4,12 +4,13 @@
 import { MAX_TIMER_MS } from "../../base/platform-timers.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { Lane, PrimaryLink } from "../cluster/primary-link.js";
-import { BLOCKED, decodeUnit, encodeUnit, UNIT } from "../core/batch-format.js";
+import { BLOCKED, decodeUnit, encodeUnit, HELD, UNIT } from "../core/batch-format.js";
 import { detached, packOne, unpack, unpackOne } from "../core/packing.js";
 import { type ErrorReply, encodeReply, NULL_ARRAY, type Reply } from "../core/replies.js";
 
 /** The queue accepts no further command at this many entries or bytes, which also limits the size of a batch. */
 const FULL = { entries: 1_024, bytes: 256 * 1_024 };
+const HELD_RETRY_MS = 1;
 
 interface Entry {
   /** The encoded unit, or an empty text if the agent has answered the command itself. */
@@ -156,6 +157,7 @@ export class CommandQueue implements Lane {
   onReplies(replies: readonly string[]): void {
     const last = replies.at(-1);
     this.#sentCount = 0;
+    if (last === HELD) return this.#hold(replies.slice(0, -1));
     if (last?.[0] !== BLOCKED) {
       this.#complete(replies);
       return this.#proceed();
@@ -194,6 +196,13 @@ export class CommandQueue implements Lane {
 
   #proceed(): void {
     if (!this.isEmpty) this.#services.link.schedule(this);
+    this.#owner.onProgress();
+  }
+
+  #hold(replies: readonly string[]): void {
+    const { environment, link } = this.#services;
+    this.#complete(replies);
+    environment.setTimer(() => link.schedule(this), HELD_RETRY_MS);
     this.#owner.onProgress();
   }
 

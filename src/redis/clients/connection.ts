@@ -16,6 +16,8 @@ const MAX_UNSENT_BYTES = 1_048_576;
 const JOINED_BYTES = 65_536;
 /** How far the input is read ahead of the commands. */
 const READ_AHEAD_BYTES = 256 * 1_024;
+/** After its last reply, a connection is closed once the client has fallen silent, or at the latest after `maxMs`. */
+const AFTER_END = { silentMs: 1_000, maxMs: 5_000 };
 
 export interface ConnectionHost {
   /** Reports a change of the memory that a connection holds. The host may then close any connection. */
@@ -227,11 +229,18 @@ export class Connection implements ClientOutput {
     this.#flush();
     this.#client.end();
     // Keep reading, because closing a socket with unread input would reset it, and lose the last replies.
-    if (socket.writable)
-      socket.end(() => socket.setTimeout(1_000, () => socket.destroy())).resume();
+    if (socket.writable) socket.end(() => this.#destroySoon()).resume();
     if (!socket.destroyed) return this.#countBytes();
     this.#stage = "ended";
     this.#countBytes();
     this.#host.onEnded(this);
+  }
+
+  #destroySoon(): void {
+    const socket = this.#socket;
+    if (socket.destroyed) return;
+    const destroy = (): void => void socket.destroy();
+    socket.setTimeout(AFTER_END.silentMs, destroy);
+    socket.once("close", this.#client.services.environment.setTimer(destroy, AFTER_END.maxMs));
   }
 }

@@ -23,8 +23,8 @@ const ESCAPES: Readonly<Record<string, string>> = {
   "\b": "\\b",
 };
 
-/** The task names the fetching agent. The answer is false if lines were dropped. */
-const LINES: Question<string, string[] | false> = { name: "monitor" };
+/** The task names the fetching agent, and says whether it wants the lines so far. The answer is false if lines were dropped. */
+const LINES: Question<{ runId: string; isFirst: boolean }, string[] | false> = { name: "monitor" };
 
 export interface MonitorOutput {
   push(frame: string): void;
@@ -43,14 +43,18 @@ export class Monitors {
   readonly #nowMicros: () => number;
   readonly #outputs = new Set<MonitorOutput>();
   readonly #collections = new Map<string, Collection>();
-  /** The promise of the first fetch. Undefined while this agent is not fetching. */
-  #started: Promise<void> | undefined;
+  /** The new monitors, which wait until the next fetch has taken the commands from before their time. */
+  readonly #joining: (() => void)[] = [];
+  #isFetching = false;
 
   constructor(roster: AgentRoster, clock: Clock, nowMicros: () => number) {
     this.#roster = roster;
     this.#clock = clock;
     this.#nowMicros = nowMicros;
-    roster.handle(LINES, (runId) => this.#take(runId));
+    roster.handle(LINES, ({ runId, isFirst }) => {
+      if (isFirst) this.#collections.delete(runId);
+      return this.#take(runId);
+    });
   }
 
   has(output: MonitorOutput): boolean {
@@ -59,8 +63,9 @@ export class Monitors {
 
   /** Resolves when all agents collect their commands. */
   async add(output: MonitorOutput): Promise<void> {
-    this.#started ??= this.#fetch();
-    await this.#started;
+    const joined = new Promise<void>((resolve) => this.#joining.push(resolve));
+    if (!this.#isFetching) void this.#fetch();
+    await joined;
     this.#outputs.add(output);
   }
 
@@ -100,7 +105,10 @@ export class Monitors {
   }
 
   async #fetch(): Promise<void> {
-    const answers = await this.#roster.ask(LINES, this.#roster.runId);
+    this.#isFetching = true;
+    const joining = this.#joining.splice(0);
+    const isFirst = this.#outputs.size === 0;
+    const answers = await this.#roster.ask(LINES, { runId: this.#roster.runId, isFirst });
     const text = answers
       .flatMap((lines) => lines || [])
       .sort()
@@ -109,10 +117,11 @@ export class Monitors {
     for (const output of this.#outputs)
       if (answers.includes(false)) output.destroy();
       else if (text !== "") output.push(text);
+    for (const resolve of joining) resolve();
     this.#clock.setTimer(
       () => {
-        if (this.#outputs.size > 0) void this.#fetch();
-        else this.#started = undefined;
+        if (this.#outputs.size + this.#joining.length > 0) void this.#fetch();
+        else this.#isFetching = false;
       },
       text.length < LINE_BYTES ? FETCH_MS : 0,
     );

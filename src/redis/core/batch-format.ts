@@ -28,6 +28,8 @@ export const UNIT = {
   follow: "f",
   /** Optionally, new flags for keyspace notifications. The reply is the flags. */
   notifications: "n",
+  /** Optionally, some new `Thresholds` as JSON. The reply has all of them. */
+  thresholds: "e",
   /** The reply is `KeyspaceFigures` as JSON. */
   figures: "s",
   /** The name of an operation in `primary/whole-keys.ts`, and its words. The reply is its packed fields. */
@@ -38,6 +40,9 @@ export type UnitKind = (typeof UNIT)[keyof typeof UNIT];
 
 /** Begins the reply to a command that must wait. The packed timeout follows, and then any words for the retry. */
 export const BLOCKED = "\0";
+
+/** The reply to a unit that has not run, because a woken client comes first. The agent sends the unit again. */
+export const HELD = "\x01";
 
 /** The first character of a signal from the primary. */
 export const SIGNAL = {

@@ -49,3 +49,34 @@ test("generated scripts do not displace a script that is run by its digest", asy
   for (const index of range(40)) await client.call("EVAL", `return ${index} --${comment}`, 0);
   expect(await client.call("EVALSHA", sha, 0)).toBe(":1");
 });
+
+test("the thresholds of CONFIG SET change encodings and approximate trims at every agent", async () => {
+  const { client, connect } = await startRedisServers(2);
+  const other = await connect(1);
+  await other.pipeline(["CONFIG SET zset-max-ziplist-entries 1 stream-node-max-entries 2"]);
+  await client.pipeline(["ZADD z 1 a 2 b", ...range(5).map(() => "XADD s * a b")]);
+  expect(
+    await client.pipeline([
+      "CONFIG GET zset-max-listpack-e*",
+      "OBJECT ENCODING z",
+      "XTRIM s MAXLEN ~ 2",
+    ]),
+  ).toEqual([["*", "$zset-max-listpack-entries", "$1"], "$skiplist", ":2"]);
+});
+
+test("CONFIG SET accepts a fixed setting's present value, and otherwise changes nothing", async () => {
+  const { client } = await startRedisServers(1);
+  expect(
+    await client.pipeline([
+      "CONFIG SET maxmemory-policy noeviction",
+      "CONFIG SET list-compress-depth 1 maxmemory-policy allkeys-lru",
+      "CONFIG SET list-compress-depth -1",
+      "CONFIG GET list-compress-depth",
+    ]),
+  ).toEqual([
+    "+OK",
+    expect.stringContaining("refuses CONFIG SET of maxmemory-policy"),
+    expect.stringContaining("refuses"),
+    ["*", "$list-compress-depth", "$0"],
+  ]);
+});

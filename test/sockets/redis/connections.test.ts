@@ -1,3 +1,4 @@
+import { createConnection } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { pubSubClient } from "../../../src/adapters/pubsub.js";
 import { CommandQueue } from "../../../src/redis/clients/command-queue.js";
@@ -38,6 +39,17 @@ test("a damaged frame closes its connection after the earlier replies, and nothi
   const replies = [await client.next(), await client.next(), await client.next()];
   expect(replies).toEqual([":1", "-ERR Protocol error: invalid bulk length", undefined]);
   expect(await (await connect()).call("GET", "a")).toBe("$1");
+});
+
+test("a client that goes on writing after a protocol error is disconnected", {
+  tags: "slow",
+}, async () => {
+  const { addresses } = await startRedisServers(1);
+  const [host, port] = addresses[0].split(":");
+  const socket = createConnection({ host, port, allowHalfOpen: true }).on("error", () => {});
+  const timer = setInterval(() => socket.write("*x\r\n"), 50);
+  onTestFinished(() => clearInterval(timer));
+  await expect.poll(() => socket.destroyed, { timeout: 15_000 }).toBe(true);
 });
 
 test("commands that a client has sent still run after it has closed its side", async () => {
@@ -158,6 +170,40 @@ test("a client that disconnects while it is blocked takes no item", async () => 
   ]);
 });
 
+test.each([
+  [["BLPOP a 0"], ["RPUSH a x", "LLEN a"], ":0"],
+  [["BLPOP a 0"], ["RPUSH a x", "DBSIZE"], ":0"],
+  [["BLPOP a 0"], ["RPUSH a x", "MULTI", "LPOP a", "EXEC"], ["*", "_$"]],
+  [["BLPOP a 0"], ["RPUSH a x", "WATCH a", "MULTI", "EXEC"], ["*"]],
+  [["BLPOP a 0", "BLPOP a 0"], ["RPUSH a x y z", "LLEN a"], ":1"],
+  [["BLMOVE a b LEFT LEFT 0"], ["RPUSH a x", "LLEN b"], ":1"],
+  [["BZPOPMIN a 0"], ["ZADD a 1 x", "DEL a"], ":0"],
+  [["XREAD BLOCK 0 STREAMS a $"], ["XADD a 1 f x", "DEL a"], ":1"],
+])(
+  "the clients that wait in %j are served before the last command of %j",
+  async (waits, commands, last) => {
+    const { client, connect } = await startRedisServers(2);
+    const workers = await Promise.all(waits.map((_, index) => connect(1 - index)));
+    const served = Promise.all(workers.map((worker, index) => worker.pipeline([waits[index]])));
+    await eventually(async () =>
+      expect(await client.call("INFO", "clients")).toContain(`blocked_clients:${waits.length}`),
+    );
+    expect((await client.pipeline(commands)).at(-1)).toEqual(last);
+    expect(await served).toHaveLength(waits.length);
+  },
+);
+
+test("a woken client whose agent does not retry delays a command only for a moment", async () => {
+  const { client, connect } = await startRedisServers(2);
+  (await connect(1)).write("BLPOP a 0\r\n");
+  await eventually(async () =>
+    expect(await client.call("INFO", "clients")).toContain("blocked_clients:1"),
+  );
+  const wake = vi.spyOn(CommandQueue.prototype, "wake").mockImplementation(() => {});
+  onTestFinished(() => wake.mockRestore());
+  expect(await client.pipeline(["RPUSH a x", "LPOP a"])).toEqual([":1", "$x"]);
+});
+
 test("CLIENT LIST, CLIENT KILL and INFO cover all agents", async () => {
   const { client, connect } = await startRedisServers(2);
   const worker = await connect(1);
@@ -208,8 +254,12 @@ test("a connection that is drained during the retry of its BLPOP gets the item a
   onTestFinished(() => void vi.restoreAllMocks());
   const [worker, progress] = [await connect(), vi.spyOn(Connection.prototype, "onProgress")];
   worker.write("BLPOP jobs 0\r\n");
-  await eventually(() => expect(progress).toHaveBeenCalled());
-  const [connection] = progress.mock.contexts;
+  await eventually(async () =>
+    expect(await client.call("INFO", "clients")).toContain("blocked_clients:1"),
+  );
+  const connection = progress.mock.contexts.find(({ address }) =>
+    address.endsWith(`:${worker.socket.localPort}`),
+  );
   const { take } = CommandQueue.prototype;
   vi.spyOn(CommandQueue.prototype, "take").mockImplementation(function () {
     if (this.isBlocked) connection.drain();

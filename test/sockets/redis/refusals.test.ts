@@ -2,6 +2,9 @@
 
 import { expect, test } from "vitest";
 import { Figures } from "../../../src/redis/cluster/figures.js";
+import { BLOCKED } from "../../../src/redis/core/batch-format.js";
+import { pack, unpack } from "../../../src/redis/core/packing.js";
+import { BatchRun } from "../../../src/redis/core/primary/batch-run.js";
 import { Refusal } from "../../../src/redis/core/replies.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
 import { startRedisServers } from "../../support/redis/servers.js";
@@ -73,6 +76,19 @@ test("a stopped script harms neither the commands around it nor those of other c
     [":1", REFUSED, ":2"],
     [":1", ":2"],
   ]);
+});
+
+test("a stopped script's refusal goes to its own client, although the next attempt runs more commands before it", () => {
+  const batch = new BatchRun(pack([pack(["1", "pop", "get"]), pack(["2", "script"])]), "agent");
+  const failure = new Refusal("a script", "mend it");
+  batch.restart(0);
+  batch.add(BLOCKED, true);
+  expect(batch.next()).toBe("script");
+  batch.fail(failure);
+  batch.restart(0);
+  for (let unit = batch.next(); unit !== undefined; unit = batch.next())
+    batch.add(batch.failure ? "refused" : unit, false);
+  expect(unpack(batch.answer()).map((lane) => unpack(lane))).toEqual([["pop", "get"], ["refused"]]);
 });
 
 test("a transaction with a refused command changes nothing, and publishes nothing", async () => {

@@ -59,6 +59,15 @@ test("MONITOR shows the commands of every agent and of scripts, and no password"
   ]);
 });
 
+test("a second MONITOR shows no command from before its start", async () => {
+  const { client, connect } = await startRedisServers(1);
+  const second = await connect();
+  await client.call("MONITOR");
+  await second.pipeline(["ECHO before", "MONITOR"]);
+  await (await connect()).call("ECHO", "after");
+  expect(await second.next()).toContain('"after"');
+});
+
 test("SLOWLOG names a slow command and its client at every agent, until it is reset", async () => {
   const { client, connect } = await startRedisServers(2);
   const other = await connect(1);

@@ -7,22 +7,23 @@ import type { Value } from "../data/value.js";
 import { LIMITS } from "../limits.js";
 import { doubleOf, indexOf, integerIn, integerOf, MAX_INTEGER } from "../numbers.js";
 import { fail, failSyntax, flatten, pairsOf, Refusal, type Reply } from "../replies.js";
-import { Blocked } from "./command.js";
+import { Blocked, type Wait } from "./command.js";
 import type { Session } from "./session.js";
 
-/** The limits up to which Redis 7.0 uses its compact encodings by default. */
-export const COMPACT = { hash: 512, zset: 128, set: 512, itemBytes: 64, stringBytes: 44 } as const;
-
 /** Whether Redis would keep a new value with this content in a listpack or an intset. */
-export function isCompact(value: Value, type: "hash" | "set" | "zset"): boolean {
+export function isCompact(db: Session, value: Value, type: "hash" | "set" | "zset"): boolean {
+  const { thresholds } = db.host;
   const map = new NameMap(value);
-  if (map.size > COMPACT[type]) return false;
+  const limit =
+    type === "set" ? "set-max-intset-entries" : (`${type}-max-listpack-entries` as const);
+  if (map.size > thresholds[limit]) return false;
   for (let index = 0; index < map.size; index += 1) {
     const [name, text] = map.at(index);
     const fits =
       type === "set"
         ? integerIn(name) !== undefined
-        : Math.max(name.length, text.length) <= COMPACT.itemBytes;
+        : Math.max(name.length, type === "hash" ? text.length : 0) <=
+          thresholds[`${type}-max-listpack-value`];
     if (!fits) return false;
   }
   return true;
@@ -83,7 +84,7 @@ export function scanCollection(
   const matches = patternTest(match);
   const map = new NameMap(value);
   // As in Redis, a compact collection is returned in one step.
-  const isWhole = start === 0 && (map.size <= count || isCompact(value, type));
+  const isWhole = start === 0 && (map.size <= count || isCompact(db, value, type));
   const { cursor, entries } = isWhole
     ? { cursor: 0, entries: map.entries() }
     : map.scan(start, count);
@@ -142,11 +143,11 @@ export function timeoutOf(text: string): number {
   return timeoutMs < 0 || timeoutMs >= 2 ** 63 ? fail("timeout is negative") : Math.abs(timeoutMs);
 }
 
-/** Passes the first of the keys that has items to `pop`, or blocks. `atOnce` is explained at `Wait`. */
+/** Passes the first of the keys that has items to `pop`, or blocks. */
 export function popOrBlock(
   db: Session,
   type: "list" | "zset",
-  wait: { readonly keys: readonly string[]; readonly timeoutMs: number; readonly atOnce?: Reply },
+  wait: Omit<Wait, "line" | "supply">,
   pop: (value: Value) => Reply,
 ): Reply | Blocked {
   for (const key of wait.keys) {

@@ -53,6 +53,8 @@ function advance(db: Session, steps: Steps<Reply>): Reply | Paused<Reply> {
 
 export interface Wait {
   readonly keys: readonly string[];
+  /** The key to which the command moves its item. */
+  readonly target?: string;
   /** 0 means for ever. When it has passed, the client gets a null array. */
   readonly timeoutMs: number;
   /**

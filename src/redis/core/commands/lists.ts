@@ -102,7 +102,8 @@ function moveNow(db: Session, [sourceKey, targetKey]: Args, from: End, to: End):
 }
 
 function moveOrBlock(db: Session, args: Args, from: End, to: End): Reply | Blocked {
-  const wait = { keys: [args[0]], timeoutMs: timeoutOf(args.at(-1) as string), atOnce: null };
+  const timeoutMs = timeoutOf(args.at(-1) as string);
+  const wait = { keys: [args[0]], target: args[1], timeoutMs, atOnce: null };
   return popOrBlock(db, "list", wait, (source) => move(db, source, args[1], from, to));
 }
 

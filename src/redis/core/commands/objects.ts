@@ -5,23 +5,25 @@ import { lengthOf, textOf } from "../data/text.js";
 import type { Value } from "../data/value.js";
 import { indexOf, integerIn } from "../numbers.js";
 import { fail, failSyntax, pairsOf, type Reply } from "../replies.js";
-import { COMPACT, isCompact } from "./collections.js";
+import { isCompact } from "./collections.js";
 import { type Command, type Commands, read } from "./command.js";
+import type { Session } from "./session.js";
 
+const MAX_EMBEDDED_BYTES = 44;
 const NO_FREQUENCY =
   "An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching between " +
   "policies at runtime LRU and LFU data will take some time to adjust.";
 
 /** Returns the encoding that Redis would choose for a new value with this content. */
-function encodingOf(value: Value): string {
+function encodingOf(value: Value, db: Session): string {
   const { type } = value;
   if (type === "list") return "quicklist";
   if (type === "stream") return "stream";
   if (type === "string") {
-    if (lengthOf(value) > COMPACT.stringBytes) return "raw";
+    if (lengthOf(value) > MAX_EMBEDDED_BYTES) return "raw";
     return integerIn(textOf(value)) === undefined ? "embstr" : "int";
   }
-  if (isCompact(value, type)) return type === "set" ? "intset" : "listpack";
+  if (isCompact(db, value, type)) return type === "set" ? "intset" : "listpack";
   return type === "zset" ? "skiplist" : "hashtable";
 }
 
@@ -33,10 +35,10 @@ export function storedBytesOf({ address, text, sequences }: Value): number {
   return bytes;
 }
 
-function describing(arity: number, describe: (value: Value) => Reply): Command {
-  return read(arity, ({ keyspace, database }, [key]) => {
-    const value = keyspace.peek(database, key);
-    return value === undefined ? null : describe(value);
+function describing(arity: number, describe: (value: Value, db: Session) => Reply): Command {
+  return read(arity, (db, [key]) => {
+    const value = db.keyspace.peek(db.database, key);
+    return value === undefined ? null : describe(value, db);
   });
 }
 

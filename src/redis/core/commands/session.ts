@@ -7,6 +7,7 @@ import type { Value } from "../data/value.js";
 import { ErrorReply, type Protocol, type Reply } from "../replies.js";
 import type { ScriptCall, ScriptEngine } from "../script-engine.js";
 import type { Paused } from "../steps.js";
+import type { Thresholds } from "../thresholds.js";
 
 /** The classes of keyspace notifications: `generic`, or the type whose command it is. */
 export type EventClass = Type | "generic" | "expired" | "evicted" | "new";
@@ -23,6 +24,7 @@ export interface NamedCommand {
 export interface SessionHost {
   readonly keyspace: Keyspace;
   readonly random: Random;
+  readonly thresholds: Thresholds;
   notify(eventClass: EventClass, event: string, database: number, key: string): void;
   /** The number of clients that have waited longer than the running command's client, for this key in this line. */
   waitersAhead(database: number, key: string, line: string): number;

@@ -5,7 +5,8 @@ import type { Value } from "../data/value.js";
 import { countOf, type Integer, integerIn } from "../numbers.js";
 import { fail, failSyntax, type Reply } from "../replies.js";
 import { each, mapped, type Steps } from "../steps.js";
-import { COMPACT, positiveOf, sample, scanCollection, signedCountOf } from "./collections.js";
+import { DEFAULT_THRESHOLDS } from "../thresholds.js";
+import { positiveOf, sample, scanCollection, signedCountOf } from "./collections.js";
 import { type Args, type Command, type Commands, grow, inSteps, read, write } from "./command.js";
 import { mapAt, removeNames } from "./hashes.js";
 import type { Session } from "./session.js";
@@ -15,7 +16,7 @@ type Operation = (sets: readonly (NameMap | undefined)[]) => Steps<string[]>;
 
 /** Redis keeps a small set of integers in rising order, and applications rely on that. */
 export function ordered(members: string[]): string[] {
-  if (members.length > COMPACT.set) return members;
+  if (members.length > DEFAULT_THRESHOLDS["set-max-intset-entries"]) return members;
   const integers: Integer[] = [];
   for (const member of members) {
     const integer = integerIn(member);

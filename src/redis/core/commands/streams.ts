@@ -80,7 +80,8 @@ function checkOptions({ threshold, isApproximate, limit }: Options, isAdd: boole
 
 /** Returns the number of removed entries. */
 function trim(db: Session, stream: Stream, options: Options): number {
-  const { threshold, isApproximate, limit = DEFAULT_TRIM_LIMIT } = options;
+  const nodeEntries = db.host.thresholds["stream-node-max-entries"];
+  const { threshold, isApproximate, limit = 100 * nodeEntries || DEFAULT_TRIM_LIMIT } = options;
   if (threshold === undefined) return 0;
   const { entries, size } = stream;
   let count = typeof threshold === "number" ? size - threshold : entries.rankOf(threshold);
@@ -118,7 +119,7 @@ function xadd(db: Session, args: Args): Reply {
   if (found === undefined && !options.mayCreate) return null;
   const id = newIdOf(given, found?.lastId ?? MIN_ID, db.nowMs);
   const stream = found ?? new Stream(db.create(args[0], "stream"));
-  stream.append(id, fields);
+  stream.append(id, fields, db.host.thresholds["stream-node-max-entries"]);
   db.changed(stream.value, "xadd");
   trim(db, stream, options);
   return idText(id);

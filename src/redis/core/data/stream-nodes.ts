@@ -9,8 +9,8 @@ import { integerIn } from "../numbers.js";
 import { uint32At, uint32Text } from "../packing.js";
 import { HALF_BYTES, halfAt, ID_BYTES } from "./stream-id.js";
 
-/** Redis's default limits of a node. */
-const NODE = { entries: 100, bytes: 4_096 };
+/** Redis's default for `stream-node-max-bytes`. */
+const NODE_BYTES = 4_096;
 /** The listpack's own bytes, the node's two counters, and the end of its list of fields. */
 const EMPTY_NODE_BYTES = 13;
 const FLAGS_BYTES = 2;
@@ -21,9 +21,14 @@ const INTEGER_BITS = [13, 16, 24, 32];
 
 /**
  * Returns the summary of the last node after an entry is added. The summary begins with `id` if the entry starts a new
- * node.
+ * node. A `maxEntries` of 0 means no limit.
  */
-export function lastNodeAfter(node: string, id: string, words: readonly string[]): string {
+export function lastNodeAfter(
+  node: string,
+  id: string,
+  words: readonly string[],
+  maxEntries: number,
+): string {
   const fieldCount = words.length / 2;
   let [hash, length, valueBytes] = [0, 0, 0];
   let fieldBytes = integerBytes(fieldCount);
@@ -34,7 +39,7 @@ export function lastNodeAfter(node: string, id: string, words: readonly string[]
     fieldBytes += textBytes(field);
     valueBytes += textBytes(value);
   }
-  const last = hasRoom(node, length)
+  const last = hasRoom(node, length, maxEntries || Infinity)
     ? node
     : id + uint32Text(hash) + uint32Text(0) + uint32Text(EMPTY_NODE_BYTES + fieldBytes);
   const distanceBytes = (at: number): number =>
@@ -53,9 +58,9 @@ export function lastNodeAfter(node: string, id: string, words: readonly string[]
   );
 }
 
-function hasRoom(node: string, length: number): boolean {
+function hasRoom(node: string, length: number, maxEntries: number): boolean {
   if (node === "") return false;
-  return uint32At(node, COUNT_AT) < NODE.entries && uint32At(node, BYTES_AT) + length < NODE.bytes;
+  return uint32At(node, COUNT_AT) < maxEntries && uint32At(node, BYTES_AT) + length < NODE_BYTES;
 }
 
 /** Each element of a listpack is followed by its length, which these sizes include. */

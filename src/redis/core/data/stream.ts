@@ -81,9 +81,9 @@ export class Stream {
     this.value.text = lastId + maxDeletedId + halfOf(entriesAdded) + this.#lastNode;
   }
 
-  append(id: string, fields: readonly string[]): void {
+  append(id: string, fields: readonly string[], nodeEntries: number): void {
     const added = stepped(this.#header.slice(ADDED_AT, LAST_NODE_AT), 1) ?? MIN_HALF;
-    const node = lastNodeAfter(this.#lastNode, id, fields);
+    const node = lastNodeAfter(this.#lastNode, id, fields, nodeEntries);
     if (this.size > 0 && node.startsWith(id)) this.#nodeStarts.push(id);
     this.entries.push(id + pack(fields));
     this.value.text = id + this.maxDeletedId + added + node;

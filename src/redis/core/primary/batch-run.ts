@@ -22,9 +22,8 @@ export class BatchRun {
   #replies: string[] = [];
   #lane = 0;
   #position = 1;
-  /** The maximum number of units that the next attempt answers. The last of them is answered with `#failure`. */
-  #limit = Infinity;
-  #failure: ErrorReply | undefined;
+  /** The unit that has stopped an earlier attempt. It is named by its place, because lanes can end elsewhere in each attempt. */
+  #stop: { lane: number; position: number; failure: ErrorReply } | undefined;
 
   constructor(request: string, from: string) {
     this.from = from;
@@ -39,7 +38,8 @@ export class BatchRun {
 
   /** The reply that takes the next unit's place, because that unit has stopped an earlier attempt. */
   get failure(): ErrorReply | undefined {
-    return this.index === this.#limit - 1 ? this.#failure : undefined;
+    const stop = this.#stop;
+    return stop?.lane === this.#lane && stop.position === this.#position ? stop.failure : undefined;
   }
 
   restart(endMicros: number): void {
@@ -54,24 +54,24 @@ export class BatchRun {
 
   /** Returns the next unit, until {@link add} has its reply. */
   next(): string | undefined {
-    if (this.index >= this.#limit) return undefined;
     while (this.#position >= (this.#lanes[this.#lane]?.length ?? Infinity)) this.#endLane();
+    if (this.#lane > (this.#stop?.lane ?? Infinity)) return undefined;
     return this.#lanes[this.#lane]?.[this.#position];
   }
 
   /** With `endsLane`, the lane's later units do not run. */
   add(reply: string, endsLane: boolean): void {
+    const isLast = endsLane || this.failure !== undefined;
     this.#replies[this.#lane] += packOne(reply);
     this.replyBytes += reply.length;
     this.index += 1;
     this.#position += 1;
-    if (endsLane) this.#endLane();
+    if (isLast) this.#endLane();
   }
 
   /** The next attempt answers the running unit with `failure`, and ends there. */
   fail(failure: ErrorReply): void {
-    this.#limit = this.index + 1;
-    this.#failure = failure;
+    this.#stop = { lane: this.#lane, position: this.#position, failure };
   }
 
   /** Answers each lane's first unit with `failure`, and runs nothing. */

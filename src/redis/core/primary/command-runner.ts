@@ -29,6 +29,7 @@ import {
 } from "../replies.js";
 import type { ScriptEngine } from "../script-engine.js";
 import { Paused, type Steps } from "../steps.js";
+import { DEFAULT_THRESHOLDS, type Thresholds } from "../thresholds.js";
 import { EventLog } from "./event-log.js";
 import { evict } from "./eviction.js";
 import { Expiries } from "./expiries.js";
@@ -43,6 +44,8 @@ import type { Watches } from "./watches.js";
  * and then the new flags.
  */
 const FLAGS_KEY = "notifications";
+/** The hidden key for the thresholds of CONFIG SET, as JSON. */
+const THRESHOLDS_KEY = "thresholds";
 
 /** A long command, transaction or script pauses after this time, so that the agent keeps answering its members. */
 const TURN_MICROS = 50_000;
@@ -64,6 +67,7 @@ export class CommandRunner implements SessionHost {
   events = "";
   scriptsMayPause = false;
   notificationFlags: string;
+  thresholds: Thresholds;
   readonly #view: AtomicView;
   readonly #host: PrimaryHost;
   readonly #waiters: Waiters;
@@ -113,6 +117,8 @@ export class CommandRunner implements SessionHost {
     // A change of the agents' setting overrides an earlier CONFIG SET, as a restart of Redis would.
     const [setting, flags = ""] = unpack(keyspace.peek(HIDDEN_DATABASE, FLAGS_KEY)?.text ?? "");
     this.notificationFlags = setting === host.notificationFlags ? flags : host.notificationFlags;
+    const thresholds = keyspace.peek(HIDDEN_DATABASE, THRESHOLDS_KEY)?.text ?? "{}";
+    this.thresholds = { ...DEFAULT_THRESHOLDS, ...JSON.parse(thresholds) };
   }
 
   get sweepCursor(): number | undefined {
@@ -198,6 +204,13 @@ export class CommandRunner implements SessionHost {
     const value = this.keyspace.create(HIDDEN_DATABASE, FLAGS_KEY, "string");
     value.text = pack([this.#host.notificationFlags, flags]);
     this.notificationFlags = flags;
+  }
+
+  setThresholds(changes: Partial<Thresholds>): void {
+    this.thresholds = { ...this.thresholds, ...changes };
+    this.keyspace.create(HIDDEN_DATABASE, THRESHOLDS_KEY, "string").text = JSON.stringify(
+      this.thresholds,
+    );
   }
 
   isFull(): boolean {

@@ -4,7 +4,7 @@
 // with a refusal in that unit's place.
 
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
-import { BLOCKED, decodeUnit, SIGNAL, UNIT, type Unit } from "../batch-format.js";
+import { BLOCKED, decodeUnit, HELD, SIGNAL, UNIT, type Unit } from "../batch-format.js";
 import { Blocked } from "../commands/command.js";
 import { nameOf, PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
 import { LIMITS } from "../limits.js";
@@ -16,9 +16,10 @@ import { BatchRun } from "./batch-run.js";
 import { CommandRunner } from "./command-runner.js";
 import { keyspaceFiguresOf } from "./keyspace-figures.js";
 import type { PrimaryHost } from "./primary-host.js";
-import { Waiters } from "./waiters.js";
+import { type Waiter, Waiters } from "./waiters.js";
 import { Watches } from "./watches.js";
 import { WHOLE_KEY_OPERATIONS, type WholeKeyOperation } from "./whole-keys.js";
+import { mayBeHeld } from "./woken-waiters.js";
 
 /** A batch begins no further unit after this time, or with this many bytes of replies or events. */
 const BATCH = { micros: 20_000, bytes: 1_048_576 };
@@ -88,11 +89,12 @@ export class Primary {
     batch.restart(runner.nowMicros + BATCH.micros);
     if (this.#view.isWrite && batch.mayMaintain) runner.maintain();
     runner.scriptsMayPause = batch.scriptsMayPause;
-    yield* this.#runUnits(batch);
+    const woken: Waiter[] = [];
+    yield* this.#runUnits(batch, woken);
     keyspace.handledBytes = 0;
     this.#agents.update(keyspace.nowMs);
     // Looking at a key can expire it, which adds an event.
-    const woken = this.#waiters.wake(runner.session);
+    this.#waiters.wake(runner.session, woken);
     this.#sendEvents();
     keyspace.save();
     this.#agents.wake(woken);
@@ -101,7 +103,7 @@ export class Primary {
     keyspace.trim();
   }
 
-  *#runUnits(batch: BatchRun): Generator<void> {
+  *#runUnits(batch: BatchRun, woken: Waiter[]): Generator<void> {
     const runner = this.#runner;
     for (let text = batch.next(); text !== undefined; text = batch.next()) {
       runner.readClock();
@@ -110,6 +112,13 @@ export class Primary {
       if (runner.flushing.isRunning || (isSpent && batch.index > 0)) return;
       // A waiter keeps its command's words, which must not keep the whole request alive.
       const unit = decodeUnit(MAY_BLOCK.test(text) ? detached(text) : text);
+      if (mayBeHeld(unit)) {
+        this.#waiters.wake(runner.session, woken);
+        if (this.#waiters.woken.holds(batch.ticket, unit, runner.nowMicros)) {
+          batch.add(HELD, true);
+          continue;
+        }
+      }
       batch.isInUnit = true;
       const reply = batch.failure
         ? encodeReply(batch.failure, 2)
@@ -167,6 +176,9 @@ export class Primary {
       case UNIT.notifications:
         if (first !== undefined) runner.setNotificationFlags(first);
         return asText(runner.notificationFlags);
+      case UNIT.thresholds:
+        if (first !== undefined) runner.setThresholds(JSON.parse(first));
+        return asText(JSON.stringify(runner.thresholds));
       case UNIT.wholeKey: {
         const operate = WHOLE_KEY_OPERATIONS[first as WholeKeyOperation];
         const fields = caught(() => operate(runner.session, words.slice(1)));
@@ -190,7 +202,8 @@ export class Primary {
   }
 
   #block({ ticket, from }: BatchRun, { database }: Unit, { wait }: Blocked): string {
-    this.#waiters.add({ ticket: detached(ticket), agent: from, database, wait });
+    const arrivedMicros = this.#runner.nowMicros;
+    this.#waiters.add({ ticket: detached(ticket), agent: from, database, wait, arrivedMicros });
     return BLOCKED + pack([String(wait.timeoutMs)]) + pack(wait.retry ?? []);
   }
 

@@ -8,6 +8,7 @@ import type { Session } from "../commands/session.js";
 import type { Address } from "../data/value.js";
 import { detached } from "../packing.js";
 import { nameOf } from "./watches.js";
+import { WokenWaiters } from "./woken-waiters.js";
 
 /** An agent that does not retry a woken client within this time is skipped, because it may be paused or dead. */
 const RETRY_MS = 250;
@@ -22,6 +23,7 @@ export interface Waiter {
   readonly agent: string;
   readonly database: number;
   readonly wait: Wait;
+  readonly arrivedMicros: number;
 }
 
 /** The waiters for one key. */
@@ -32,14 +34,13 @@ interface Queue {
 }
 
 export class Waiters {
+  readonly woken = new WokenWaiters();
   readonly #byTicket = new Map<string, Waiter>();
   readonly #queues = new Map<string, Queue>();
   readonly #changed = new Set<Queue>();
-  /** The time at which each waiter was woken, if it has not retried yet. The earliest comes first. */
-  readonly #woken = new Map<Waiter, number>();
 
   get dueAtMs(): number {
-    for (const atMs of this.#woken.values()) return atMs + RETRY_MS;
+    for (const atMs of this.woken.times.values()) return atMs + RETRY_MS;
     return Infinity;
   }
 
@@ -47,7 +48,7 @@ export class Waiters {
   add(waiter: Waiter): void {
     const known = this.#byTicket.get(waiter.ticket);
     if (known !== undefined) {
-      if (this.#woken.delete(known)) this.#markChanged(known);
+      if (this.woken.delete(known)) this.#markChanged(known);
       return;
     }
     const { ticket, database, wait } = waiter;
@@ -64,7 +65,7 @@ export class Waiters {
     const waiter = this.#byTicket.get(ticket);
     if (waiter === undefined) return;
     this.#byTicket.delete(ticket);
-    this.#woken.delete(waiter);
+    this.woken.delete(waiter);
     this.#markChanged(waiter);
     const { database, wait } = waiter;
     for (const key of wait.keys) {
@@ -83,7 +84,7 @@ export class Waiters {
 
   /** Returns the agents that have not retried a woken client in time. */
   lateAgents(nowMs: number): Set<string> {
-    const late = [...this.#woken].filter(([, atMs]) => atMs + RETRY_MS <= nowMs);
+    const late = [...this.woken.times].filter(([, atMs]) => atMs + RETRY_MS <= nowMs);
     return new Set(late.map(([{ agent }]) => agent));
   }
 
@@ -104,23 +105,22 @@ export class Waiters {
     if (queue !== undefined) this.#changed.add(queue);
   }
 
-  /** Returns the waiters that the changes since the last call have woken. */
-  wake(db: Session): Waiter[] {
-    const woken: Waiter[] = [];
+  /** Adds to `woken` the waiters that the changes since the last call have woken. */
+  wake(db: Session, woken: Waiter[]): void {
+    if (this.#changed.size === 0) return;
     for (const { database, key, lines } of this.#changed) {
       db.database = database;
       for (const [line, waiters] of lines) {
         for (const waiter of line === undefined
           ? servable(db, key, waiters)
           : firstOf(db, key, waiters)) {
-          if (this.#woken.has(waiter)) continue;
-          this.#woken.set(waiter, db.nowMs);
+          if (this.woken.times.has(waiter)) continue;
+          this.woken.add(waiter, db.nowMs);
           woken.push(waiter);
         }
       }
     }
     this.#changed.clear();
-    return woken;
   }
 
   #markChanged({ database, wait }: Waiter): void {
