@@ -104,6 +104,16 @@ function redis.error_reply(...)
   local text = (...):gsub('^%-', '')
   return { err = (text:find(' ', 1, true) and text or 'ERR ' .. text):gsub('[\\r\\n]+$', '') }
 end
+function redis.status_reply(...)
+  if select('#', ...) ~= 1 or type((...)) ~= 'string' then return { err = 'ERR wrong number or type of arguments' } end
+  return { ok = (...) }
+end
+function redis.log(...)
+  if select('#', ...) < 2 then error({ err = 'ERR redis.log() requires two arguments or more.' }) end
+  local level = tonumber((...))
+  if not level then error({ err = 'ERR First argument must be a number (log level).' }) end
+  if level <= -1 or level >= 4 then error({ err = 'ERR Invalid debug level.' }) end
+end
 function redis.replicate_commands() return true end
 function redis.set_repl() end
 function redis.acl_check_cmd() return true end
@@ -112,7 +122,8 @@ function redis.debug() end
 local sha1hex = redis.sha1hex
 function redis.sha1hex(...)
   if select('#', ...) ~= 1 then error({ err = 'ERR wrong number of arguments' }) end
-  return (sha1hex(...))
+  local kind = type((...))
+  return (sha1hex((kind == 'string' or kind == 'number') and (...) or ''))
 end
 redis.REPL_NONE, redis.REPL_AOF, redis.REPL_SLAVE, redis.REPL_REPLICA, redis.REPL_ALL = 0, 1, 2, 2, 3
 redis.REDIS_VERSION, redis.REDIS_VERSION_NUM = '7.0.15', 0x07000f

@@ -80,3 +80,13 @@ test("CONFIG SET accepts a fixed setting's present value, and otherwise changes 
     ["*", "$list-compress-depth", "$0"],
   ]);
 });
+
+test.each([
+  ["return redis.status_reply(1)", /^-ERR wrong number or type of arguments$/],
+  ["redis.log(4, 'a')", /^-ERR Invalid debug level/],
+  ["return redis.log(redis.LOG_WARNING, {}, nil)", /^_/],
+  ["return redis.sha1hex(redis.call('GET', 'absent'))", /^\$da39a3ee/],
+])("the script `%s` gets Redis's reply", async (source, reply) => {
+  const { client } = await startRedisServers(1);
+  expect(await client.call("EVAL", source, 0)).toMatch(reply);
+});
