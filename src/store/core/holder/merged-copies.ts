@@ -83,9 +83,9 @@ export class MergedCopies {
 
   /**
    * Whether calls to the shard must wait until this holder has merged the given member's copy, which may have newer
-   * writes. An unresponsive member's copy is not awaited if the local copy is already current, or if a copy that is at
-   * least as recent has been merged. A blocked member's copy is not awaited if the previous holder handed the shard
-   * over and its copy has been merged.
+   * writes. An unresponsive member's copy is not awaited if this holder has served and was not replaced, or if a copy
+   * that is at least as recent has been merged. A blocked member's copy is not awaited if the previous holder handed the
+   * shard over and its copy has been merged.
    */
   mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
     if (!mayHaveNewerWrites) return false;
@@ -94,7 +94,8 @@ export class MergedCopies {
     if (hasSucceeded && context.directory.excluded.has(address)) return false;
     const isCovered =
       formerListing !== undefined && [...this.#merged].some((each) => covers(each, formerListing));
-    return !(isSilent(address) && (local.isCurrent || isCovered));
+    const isLatest = local.isCurrent && !this.wasReplaced;
+    return !(isSilent(address) && (isLatest || isCovered));
   }
 
   /**
