@@ -47,6 +47,8 @@ test("in production beyond loopback, options from code need seeds or a dataDir t
 test("beyond loopback, a peer without keys does not start, unless it ignores the check", async () => {
   const options = { address: "0.0.0.0:0", advertiseAddress: "127.0.0.1:0" };
   await expect(startPeer(options)).rejects.toThrow(/GOSSIP_KEYS.*GOSSIP_IGNORE_CHECKS=no-keys/);
+  vi.stubEnv("GOSSIP_IGNORE_CHECKS", "no-seeds");
+  await expect(startPeer(options)).rejects.toThrow("GOSSIP_KEYS");
   await startPeer({ ...options, keys: [Buffer.alloc(32, 7).toString("base64")] });
   allowNoKeys();
   await startPeer(options);

@@ -341,6 +341,13 @@ test("a nested run and a one-off run share the replica's keys", async () => {
   for (const each of [oneOff, nested]) expect(await each.exit()).toMatchObject({ code: 7 });
 });
 
+test("a one-off run does not start a failed program again, even without a data directory", async () => {
+  const setup = await soleReplica();
+  await started(setup);
+  const oneOff = await started(setup, [...GOSSIP, "run", "--one-off", "--", ...PROGRAM]);
+  await expect(oneOff.ask("exit 7")).rejects.toThrow("ended with 7");
+});
+
 test("a one-off run without settings is refused, because it could join another project", async () => {
   const { code, stderr } = await gossip(["run", "--one-off", "--", ...PROGRAM]);
   expect([code, stderr]).toEqual([2, expect.stringContaining("GOSSIP_DEV=true")]);

@@ -179,6 +179,15 @@ test("a session save without a touch neither extends the session nor undoes a co
   expect(await secondsLeft()).toBeUndefined();
 });
 
+test("without a backing store, the request that created a session does not undo its logout with a second save", async () => {
+  const { here, there, run } = await replicas({ idleMs: 0 });
+  const created = new session.Session({ sessionID: "new" }, dataOf(MINUTE_MS));
+  await run(here.set("new", created));
+  await run(there.destroy("new"));
+  await run(here.set("new", created));
+  expect(await run(here.get("new"))).toBeNull();
+});
+
 test("the session store extends a session at the end of a request, even if that request has already saved the session", async () => {
   const { run, load, secondsLeft } = await replicas();
   const loaded = await load();

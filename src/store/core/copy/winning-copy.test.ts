@@ -54,6 +54,14 @@ test.each([
     { a: "0", b: "-2", c: "2" },
   ],
   [
+    "the copy that was written last wins whole if each copy has a term of its own",
+    () => [
+      copyOf([SHARED, [8, 20, { a: "-1", b: "1" }]]),
+      copyOf([SHARED, [9, 30, { b: "-2", c: "2" }]]),
+    ],
+    { a: "0", b: "-2", c: "2" },
+  ],
+  [
     "a later delete wins without a tombstone",
     () => [copyOf([SHARED]), copyOf([SHARED, [7, 20, { a: undefined }]])],
     { b: "0", c: "0" },

@@ -17,8 +17,11 @@ function openedEmpty(agoMs: number, wasLost = false) {
  * Builds the announcement that a member publishes in the registry about its own journal and the journals that it waits
  * for. The fields are in wire order.
  */
-function fields(id: number, { hasLostTwo = false, awaited = [], givenUp = [] } = {}) {
-  return [id, hasLostTwo, awaited, givenUp, [], false, []];
+function fields(
+  id: number,
+  { hasLostTwo = false, awaited = [], givenUp = [], seenFailing = [] } = {},
+) {
+  return [id, hasLostTwo, awaited, givenUp, [], false, seenFailing];
 }
 
 /**
@@ -242,6 +245,17 @@ describe("in a running cluster", () => {
     expect(member.announced.at(-1)).toEqual(fields(1, { hasLostTwo: true, awaited: [2, 3] }));
     member.hear(fields(2));
     expect(member.verdictOn(RUNNING)).toBe("open");
+  });
+
+  test.each([
+    ["opens if the only missing member was seen to fail", [2, 3], [3], "open"],
+    ["waits if the only missing member was not seen to fail", [2, 3], [], "wait"],
+    ["waits if two members are missing, and one was seen to fail", [2, 3, 4], [3], "wait"],
+    ["waits if two members are missing, and both were seen to fail", [2, 3, 4], [3, 4], "wait"],
+  ])("a restarted member's shard %s", (_, roster, seenFailing, verdict) => {
+    const member = new Member().begin(1, roster);
+    member.hear(fields(2, { seenFailing }));
+    expect(member.verdictOn(FROM_DISK)).toBe(verdict);
   });
 
   test("shards stay open after one member with a journal fails, even if other members then leave, change journal id, or fail without a journal", () => {

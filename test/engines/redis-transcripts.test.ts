@@ -1,0 +1,11 @@
+import { expect, test } from "vitest";
+import { startBroker } from "../../bench/messages/brokers.js";
+import { connectTo } from "../support/redis/servers.js";
+import { replay, TRANSCRIPTS } from "../support/redis/transcripts.js";
+
+test.each(TRANSCRIPTS)("the transcript of %s has a real Redis's replies", async (_, lines) => {
+  const { server, address } = await startBroker("redis");
+  await using _server = server;
+  const client = await connectTo(address);
+  expect(await replay(lines, (words) => client.call(...words))).toEqual(lines);
+});
