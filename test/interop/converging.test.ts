@@ -15,7 +15,7 @@ const mixes = [
 ];
 
 forEachFailureDetection(() => {
-  testEach(firstQuick(mixes, 2))(
+  testEach(firstQuick(mixes))(
     "$originals legacy peers and $ours non-legacy peers list each other, and see name changes from both kinds of peer",
     async (mix) => {
       const cluster = await MixedCluster.start(mix);

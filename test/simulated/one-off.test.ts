@@ -11,6 +11,7 @@ import { Peer } from "../../src/peer/peer.js";
 import { FailedMembers } from "../../src/shards/failed-members.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { RecordingLogger } from "../support/recording-logger.js";
+import { testEach } from "../support/test-sets.js";
 import { settle } from "./support/settle.js";
 
 /** Host 0 runs a replica, host 1 its seed, and host 2 the scripts. */
@@ -122,11 +123,13 @@ function withOneOffs(replicaCount: number, oneOffCount = 1) {
   return { sim, replica, oneOffs, others, beside: [sim.peer(0), ...oneOffs], listedBy };
 }
 
-test.each([
-  [4, 1],
-  [4, 3],
-  [16, 1],
-])(
+testEach({
+  quick: [
+    [4, 1],
+    [4, 3],
+  ],
+  slow: [[16, 1]],
+})(
   "one of %i replicas, cut off with %i one-off peers, keeps listing the other replicas until the isolation timeout",
   (replicaCount, oneOffCount) => {
     const { sim, replica, oneOffs, others, beside, listedBy } = withOneOffs(

@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { testEach } from "../../support/test-sets.js";
 import { range, startAgents } from "./agents.js";
 
 const otherThan = (sim, member) => sim.running.filter((each) => each !== member);
@@ -261,26 +262,31 @@ test("deleted, expired and flushed keys leave no record behind", async () => {
   expect(bytes()).toBeLessThan(1_000);
 });
 
-test("a journal that is truncated at any byte restores only whole transactions", async () => {
-  const { sim, run, connect, restart } = await startAgents(1, { peerOptions: { dataDir: "disk" } });
-  const member = sim.peer(0);
-  const journalOf = (disk) => [...disk.files].findLast(([name]) => name.endsWith(".journal"))[1];
-  await run(connect().call("MSET a 0 b 0"));
-  const start = Buffer.concat(journalOf(member.files).chunks).length;
-  for (const _ of range(2)) await run(connect().call("MULTI", "INCR a", "DECR b", "EXEC"));
-  sim.crash(member);
-  const full = member.files.clone();
-  const whole = Buffer.concat(journalOf(full).chunks);
-  const seen = new Set();
-  for (let length = start; length <= whole.length; length += 1) {
-    member.files = full.clone();
-    journalOf(member.files).chunks.splice(0, Infinity, whole.subarray(0, length));
-    await run(restart(member));
-    seen.add(String(await run(connect().call("MGET a b"))));
+testEach({ quick: [10], slow: [1] })(
+  "a truncated journal restores only whole transactions (steps of %i bytes)",
+  async (step) => {
+    const { sim, run, connect, restart } = await startAgents(1, {
+      peerOptions: { dataDir: "disk" },
+    });
+    const member = sim.peer(0);
+    const journalOf = (disk) => [...disk.files].findLast(([name]) => name.endsWith(".journal"))[1];
+    await run(connect().call("MSET a 0 b 0"));
+    const start = Buffer.concat(journalOf(member.files).chunks).length;
+    for (const _ of range(2)) await run(connect().call("MULTI", "INCR a", "DECR b", "EXEC"));
     sim.crash(member);
-  }
-  expect([...seen]).toEqual(["*,$0,$0", "*,$1,$-1", "*,$2,$-2"]);
-});
+    const full = member.files.clone();
+    const whole = Buffer.concat(journalOf(full).chunks);
+    const seen = new Set();
+    for (let length = start; length < whole.length + step; length += step) {
+      member.files = full.clone();
+      journalOf(member.files).chunks.splice(0, Infinity, whole.subarray(0, length));
+      await run(restart(member));
+      seen.add(String(await run(connect().call("MGET a b"))));
+      sim.crash(member);
+    }
+    expect([...seen]).toEqual(["*,$0,$0", "*,$1,$-1", "*,$2,$-2"]);
+  },
+);
 
 test("PING fails on the smaller side of a split, and works again after the heal", async () => {
   const { sim, run, connect, primary } = await startAgents(3);

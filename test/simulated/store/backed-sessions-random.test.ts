@@ -155,7 +155,7 @@ async function play(seed) {
   }
 }
 
-testEach(firstQuick(range(SEEDS), 3))(
+testEach(firstQuick(range(SEEDS)))(
   "under random requests, the session store serves no stale reads and ends up consistent with its unreliable backing database (seed %i)",
   play,
 );

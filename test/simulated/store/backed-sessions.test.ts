@@ -4,6 +4,7 @@ import session from "express-session";
 import { expect, test } from "vitest";
 import { sessionStore } from "../../../src/adapters/express-session.js";
 import { Simulator } from "../../../src/simulator/index.js";
+import { withFewShards } from "../support/few-shards.js";
 import { settle } from "../support/settle.js";
 import { HOUR_MS, sessionWith, TIMEOUT_MS, withLogin } from "./backed-replicas.js";
 import { range } from "./cluster.js";
@@ -363,7 +364,7 @@ test("a session that was reloaded and saved during a split is not replaced by th
     destroy: (id, done) => done(null, void rows.delete(id)),
   };
   const [near, , , far] = sim.peers.map(({ peer }) =>
-    sessionStore(peer, { backing, whenFull: "evict", onError() {} }),
+    sessionStore(withFewShards(peer), { backing, whenFull: "evict", onError() {} }),
   );
   const forAll = (call) => settle(sim, Promise.all(range(100).map((id) => call(`user ${id}`))));
   await forAll((id) => near.set(id, sessionWith({ user: "ada" })));

@@ -2,6 +2,7 @@
 
 import { expect, test, vi } from "vitest";
 import { Simulator } from "../../../src/simulator/index.js";
+import { testEach } from "../../support/test-sets.js";
 import { settle } from "../support/settle.js";
 import { range, SHARDS } from "./cluster.js";
 
@@ -47,7 +48,7 @@ test.each([
   },
 );
 
-test.each([1, 3])(
+testEach({ quick: [1], slow: [3] })(
   "%i holder(s) that all shut down wait until a successor serves their shards",
   async (count) => {
     const { sim, olds, next, start, keptCount } = await holders(count);

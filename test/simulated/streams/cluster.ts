@@ -3,12 +3,15 @@
 import { resumableStreams } from "gossip/streams";
 import { Simulator } from "../../../src/simulator/index.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
+import { withFewShards } from "../support/few-shards.js";
 import { settle } from "../support/settle.js";
 
 export async function start({ seed = 1, peers = 3, limits, optionsOf = () => ({}) } = {}) {
   const logger = new RecordingLogger();
   const sim = new Simulator({ seed, peers, start: "converged", options: { logger, limits } });
-  const all = sim.peers.map(({ peer }, index) => resumableStreams(peer, optionsOf(index)));
+  const all = sim.peers.map(({ peer }, index) =>
+    resumableStreams(withFewShards(peer), optionsOf(index)),
+  );
   const run = (promise) => settle(sim, Promise.resolve(promise));
   await run(Promise.all(all.map((streams) => streams.ready())));
   /** A producer of numbered tokens. */

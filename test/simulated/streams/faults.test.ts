@@ -4,13 +4,14 @@ import { resumableStreams } from "gossip/streams";
 import { expect } from "vitest";
 import { seededRandom } from "../../support/seeded-random.js";
 import { firstQuick, testEach } from "../../support/test-sets.js";
+import { withFewShards } from "../support/few-shards.js";
 import { readAll, start, tokens } from "./cluster.js";
 
 const SEEDS = Array.from({ length: 30 }, (_, index) => index + 1);
 const PEERS = 4;
 const LENGTH = 40;
 
-testEach(firstQuick(SEEDS, 2))(
+testEach(firstQuick(SEEDS))(
   "with seed %i, every reader gets a prefix of the produced chunks, and gets an error unless it has them all",
   async (seed) => {
     const { sim, all, counting } = await start({ seed, peers: PEERS });
@@ -20,7 +21,7 @@ testEach(firstQuick(SEEDS, 2))(
     const restart = (index) => {
       const seeds = sim.peers.map(({ address }) => address);
       sim.restart(sim.peer(index), { seeds });
-      all[index] = resumableStreams(sim.peer(index).peer);
+      all[index] = resumableStreams(withFewShards(sim.peer(index).peer));
     };
     const faults = [
       (victim) => [() => sim.crash(sim.peer(victim)), () => restart(victim)],
