@@ -20,7 +20,7 @@ import type { Services } from "./commands/agent-command.js";
 import { answerClientQuestions } from "./commands/clients.js";
 import { COMMANDS, CONTAINERS } from "./commands/command-table.js";
 import { answerInfoQuestions } from "./commands/info.js";
-import { answerMessageQuestions } from "./commands/messages.js";
+import { answerMessageQuestions, countNames } from "./commands/messages.js";
 import { REDIS_STORE, SIGNAL, UNIT } from "./core/batch-format.js";
 import { totalsIn } from "./core/data/keyspace.js";
 import { expandedFlags } from "./core/notification-flags.js";
@@ -106,7 +106,9 @@ export class AgentServices implements Services {
       for (const queue of this.blocked) queue.wake();
       if (this.channels.hasSubscribers) this.follower.catchUpSoon();
     });
-    this.clusterFigures = new ClusterFigures(this.link, this.roster, environment);
+    this.clusterFigures = new ClusterFigures(this.link, this.roster, environment, () =>
+      countNames(this),
+    );
     this.follower = new EventFollower({
       link: this.link,
       environment,

@@ -5,6 +5,7 @@ import type { Environment } from "../../transport/host/environment.js";
 import { type KeyspaceFigures, UNIT } from "../core/batch-format.js";
 import { type AgentRoster, QUICK_TIMEOUT_MS, type Question } from "./agent-roster.js";
 import type { PrimaryLink } from "./primary-link.js";
+import { SharedRuns } from "./shared-runs.js";
 import type { Counts } from "./traffic.js";
 
 /** Clients send INFO when they connect. While no primary answers, they get the last known figures after this time. */
@@ -33,6 +34,10 @@ export const FIGURES: Question<null, AgentFigures> = { name: "figures" };
 export class ClusterFigures {
   /** The most bytes that this agent has seen the keyspace take. */
   peakBytes = 0;
+  /** Most clients send INFO when they connect, and thousands connect at once in a deploy. So they share the queries. */
+  readonly all = new SharedRuns(() => this.#ofAll());
+  /** The number of names with subscribers, for each kind of subscription. */
+  readonly nameCounts: SharedRuns<number[]>;
   readonly #link: PrimaryLink;
   readonly #roster: AgentRoster;
   readonly #environment: Environment;
@@ -49,7 +54,13 @@ export class ClusterFigures {
     scriptBytes: 0,
   };
 
-  constructor(link: PrimaryLink, roster: AgentRoster, environment: Environment) {
+  constructor(
+    link: PrimaryLink,
+    roster: AgentRoster,
+    environment: Environment,
+    countNames: () => Promise<number[]>,
+  ) {
+    this.nameCounts = new SharedRuns(countNames);
     this.#link = link;
     this.#roster = roster;
     this.#environment = environment;
@@ -62,7 +73,7 @@ export class ClusterFigures {
     return this.#known;
   }
 
-  async ofAll(): Promise<AllFigures> {
+  async #ofAll(): Promise<AllFigures> {
     const refreshed = new Promise<void>((resolve) => {
       const cancel = this.#environment.setTimer(resolve, PRIMARY_WAIT_MS);
       void this.ofKeyspace()
@@ -76,7 +87,7 @@ export class ClusterFigures {
     const agents = await this.#roster.ask(FIGURES, null, QUICK_TIMEOUT_MS);
     await refreshed;
     // Ask again if CONFIG RESETSTAT ran meanwhile, because the answers may be from before the reset.
-    if (resetCount !== this.#resetCount) return this.ofAll();
+    if (resetCount !== this.#resetCount) return this.#ofAll();
     for (const agent of agents) this.#addGrowthOf(agent);
     const counts = { ...this.#totals };
     for (const { shares, peaks } of agents) {

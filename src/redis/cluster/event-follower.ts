@@ -9,6 +9,7 @@ import { unpack } from "../core/packing.js";
 import { SILENT_AGENT_MS } from "../core/primary/agents.js";
 import { CONFIRMED_BYTES } from "../core/primary/event-log.js";
 import type { PrimaryLink } from "./primary-link.js";
+import { SharedRuns } from "./shared-runs.js";
 
 const RETRY_MS = 1_000;
 
@@ -27,8 +28,14 @@ export class EventFollower {
   #position: { id: string; last: number } | undefined;
   /** The bytes of the entries that were delivered since the primary was last told the position. */
   #unconfirmedBytes = 0;
-  #running: Promise<unknown> = Promise.resolve();
-  #next: Promise<void> | undefined;
+  readonly #fetches = new SharedRuns(() => {
+    const fetched = this.#fetchAll();
+    fetched.then(
+      () => this.keepAlive(),
+      () => this.#catchUpAfter(RETRY_MS),
+    );
+    return fetched;
+  });
   #cancelTimer: (() => void) | undefined;
   #isStopped = false;
 
@@ -38,17 +45,7 @@ export class EventFollower {
 
   /** Resolves when all entries from before the call have been delivered. It rejects with an `ErrorReply`. */
   catchUp(): Promise<void> {
-    if (this.#next !== undefined) return this.#next;
-    const next = this.#running.then(() => {
-      this.#next = undefined;
-      return this.#fetchAll();
-    });
-    this.#next = next;
-    this.#running = next.then(
-      () => this.keepAlive(),
-      () => this.#catchUpAfter(RETRY_MS),
-    );
-    return next;
+    return this.#fetches.join();
   }
 
   catchUpSoon(): void {

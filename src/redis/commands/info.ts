@@ -4,8 +4,7 @@ import { machine, release, totalmem, type } from "node:os";
 import { VERSION } from "../../gen/version.js";
 import type { Client } from "../clients/client.js";
 import type { Words } from "../clients/services.js";
-import { QUICK_TIMEOUT_MS, type Question } from "../cluster/agent-roster.js";
-import { KINDS } from "../cluster/channels.js";
+import type { Question } from "../cluster/agent-roster.js";
 import { type AllFigures, FIGURES } from "../cluster/cluster-figures.js";
 import type { Counts } from "../cluster/traffic.js";
 import { LIMITS } from "../core/limits.js";
@@ -13,7 +12,6 @@ import type { Reply } from "../core/replies.js";
 import type { Services } from "./agent-command.js";
 import { REDIS_VERSION } from "./connection.js";
 import { UNUSED_FIELDS } from "./info-unused-fields.js";
-import { namesOf } from "./messages.js";
 
 export const POLICIES: Readonly<Record<string, string>> = {
   refuse: "noeviction",
@@ -117,9 +115,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
   },
   Persistence: (_, { services }) => ({ aof_enabled: Number(services.hasDisk) }),
   async Stats({ counts }, { services }) {
-    const [channels, patterns, sharded] = await Promise.all(
-      KINDS.map((kind) => namesOf(services, kind, QUICK_TIMEOUT_MS)),
-    );
+    const [channels, patterns, sharded] = await services.clusterFigures.nameCounts.join();
     return {
       total_connections_received: counts["connections"],
       total_commands_processed: counts["commands"],
@@ -134,9 +130,9 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       evicted_clients: counts["evictedClients"],
       keyspace_hits: counts["hits"],
       keyspace_misses: counts["misses"],
-      pubsub_channels: channels?.length,
-      pubsub_patterns: patterns?.length,
-      pubsubshard_channels: sharded?.length,
+      pubsub_channels: channels,
+      pubsub_patterns: patterns,
+      pubsubshard_channels: sharded,
       total_error_replies: countsOf("errors", counts).reduce((sum, [, count]) => sum + count, 0),
       total_reads_processed: counts["reads"],
       total_writes_processed: counts["writes"],
@@ -180,7 +176,7 @@ export async function info(client: Client, names: Words): Promise<Reply> {
   const isWanted = (title: string): boolean =>
     [title.toLowerCase(), "all", "everything"].some((name) => wanted.has(name)) ||
     (!NOT_BY_DEFAULT.includes(title) && (wanted.size === 0 || wanted.has("default")));
-  const figures = await client.services.clusterFigures.ofAll();
+  const figures = await client.services.clusterFigures.all.join();
   const texts = Object.entries(SECTIONS)
     .filter(([title]) => isWanted(title))
     .map(async ([title, section]) => {

@@ -2,8 +2,8 @@
 
 import type { Client } from "../clients/client.js";
 import type { Words } from "../clients/services.js";
-import type { Question } from "../cluster/agent-roster.js";
-import type { Kind } from "../cluster/channels.js";
+import { QUICK_TIMEOUT_MS, type Question } from "../cluster/agent-roster.js";
+import { KINDS, type Kind } from "../cluster/channels.js";
 import { UNIT } from "../core/batch-format.js";
 import { patternTest } from "../core/commands/collections.js";
 import { fail, NOTHING, type Reply } from "../core/replies.js";
@@ -47,7 +47,14 @@ function unsubscribing(kind: Kind): Command {
   });
 }
 
-export async function namesOf(
+/** Counts the names that have subscribers, for each of `KINDS`. It leaves out the agents that do not answer at once. */
+export function countNames(services: Services): Promise<number[]> {
+  return Promise.all(
+    KINDS.map(async (kind) => (await namesOf(services, kind, QUICK_TIMEOUT_MS)).length),
+  );
+}
+
+async function namesOf(
   { roster, channels }: Services,
   kind: Kind,
   timeoutMs?: number,

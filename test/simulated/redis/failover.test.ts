@@ -86,6 +86,14 @@ test("nothing is popped for a client whose agent has died, and the next client g
   expect(await run(popped, 1_000)).toEqual([["*", "$jobs", "$a"]]);
 });
 
+test("the clients that send INFO at once share their requests to the other agents", async () => {
+  const { sim, run, connect, servicesOf } = await startAgents(3);
+  const ask = vi.spyOn(servicesOf(sim.peer(0)).roster, "ask");
+  const replies = await run(Promise.all(range(100).map(() => connect().call("INFO"))));
+  expect(replies.filter(([text]) => text.includes("connected_clients:100"))).toHaveLength(100);
+  expect(ask.mock.calls.length).toBeLessThan(10);
+});
+
 test("a blocked client sends nothing while it waits, and gets a null at its timeout", async () => {
   const { sim, run, connect } = await startAgents(2);
   const callCount = () => sim.peer(1).peer.storeStats()[0].calls.durations.count;
