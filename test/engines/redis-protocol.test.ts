@@ -66,6 +66,9 @@ function comparable([given], reply) {
   // Only Redis's large sorted sets keep the sign of a score of -0.
   if (/^(b?z|eval)/.test(name) && name !== "zscan")
     return mapLeaves(plain, (leaf) => leaf.replace(/^([$,])-0$/, (_, mark) => `${mark}0`));
+  // If an XADD's sequence number overflows, Redis 7.0 chooses between two error texts by a stale errno.
+  if (name === "xadd" && /^-err (elements are too large|.* equal or smaller)/.test(plain))
+    return "-err the id is too small";
   if (/^x(info|pending)$/.test(name)) return withoutTimes(plain);
   if (/^(keys|smembers|s(inter|union|diff)|hkeys|hvals)$/.test(name)) return sorted(plain);
   if (name === "hgetall") return sorted(plain, 2);
