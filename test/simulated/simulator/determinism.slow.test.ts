@@ -132,7 +132,7 @@ describe("trace hashes", () => {
         "60a3a71c82c1021b after 3939 steps, suspicion: seed 2",
         "2fe5a501cbd5547b after 10687 steps, suspicion: seed 3",
         "c4aff949651d2ea7 after 138518 steps, suspicion: seed 17",
-        "40406edeb1225524 after 35416 steps, suspicion: seed 119",
+        "ca868e7bd14c3f6d after 35439 steps, suspicion: seed 119",
         "8eaec7c0a8e5d30a after 13314 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3973 steps, immediate: seed 2",
