@@ -101,8 +101,8 @@ export class CommandMaker {
     const one = () => this.#forKey(key, type);
     // Two changes abort a transaction at an agent, but not in Redis: that of a watched stream's groups, and the growth
     // of a watched string by a BITFIELD whose write fails.
-    const beforeExec = () =>
-      type === "stream" ? [] : withoutWaits(one()).filter((words) => !words.includes("FAIL"));
+    const cannotFail = (words) => !words.some((word) => /^fail$/i.test(word));
+    const beforeExec = () => (type === "stream" ? [] : withoutWaits(one()).filter(cannotFail));
     const dice = this.#random();
     if (dice < 0.01 && type in FILLS) return [FILLS[type](key, this.#items())];
     if (dice < 0.55) return this.#repeat(8, () => withoutWaits(one()));
