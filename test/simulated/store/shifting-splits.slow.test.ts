@@ -9,7 +9,17 @@ import { range } from "./cluster.js";
 
 const KEYS = range(6).map((index) => `k${index}`);
 /** These seeds split the members while a backup moves or is replaced. `SPLIT_SEEDS` sets the number of further seeds. */
-const SEEDS = new Set([87, 139, 184, 232, 379, 476, 543, 602, ...range(Number(process.env["SPLIT_SEEDS"] ?? 15))]);
+const SEEDS = new Set([
+  87,
+  139,
+  184,
+  232,
+  379,
+  476,
+  543,
+  602,
+  ...range(Number(process.env["SPLIT_SEEDS"] ?? 15)),
+]);
 
 function start(seed, random) {
   const count = 2 + Math.floor(random() * 6);
