@@ -5,7 +5,8 @@
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { SIGNAL } from "../batch-format.js";
 import { packOne } from "../packing.js";
-import type { Waiter, Waiters } from "./waiters.js";
+import type { Waiter } from "./waiter.js";
+import type { Waiters } from "./waiters.js";
 
 /** An agent with waiters or subscribers sends a batch at least three times in this time. */
 export const SILENT_AGENT_MS = 15_000;

@@ -3,10 +3,10 @@
 //
 // This state is not replicated. An agent sends its blocked commands again when the primary has changed.
 
-import type { Wait } from "../commands/command.js";
 import type { Session } from "../commands/session.js";
 import type { Address } from "../data/value.js";
 import { detached } from "../packing.js";
+import type { Waiter } from "./waiter.js";
 import { nameOf } from "./watches.js";
 import { WokenWaiters } from "./woken-waiters.js";
 
@@ -17,14 +17,6 @@ const RETRY_MS = 250;
  * order of arrival. From this number on, clients of all agents are woken together, because taking turns would be slow.
  */
 const MANY_ITEMS = 16;
-
-export interface Waiter {
-  readonly ticket: string;
-  readonly agent: string;
-  readonly database: number;
-  readonly wait: Wait;
-  readonly arrivedMicros: number;
-}
 
 /** The waiters for one key. */
 interface Queue {

@@ -5,7 +5,7 @@
 
 import { UNIT, type Unit } from "../batch-format.js";
 import { detached, unpack } from "../packing.js";
-import type { Waiter } from "./waiters.js";
+import type { Waiter } from "./waiter.js";
 import { nameOf } from "./watches.js";
 
 /**
