@@ -27,7 +27,7 @@ const NAME_BYTES = 15;
  * A copy with more records is always sent in full. Both members compare the hashes in one step, and would stall for so
  * long that the holder replaced its backup.
  */
-const MAX_NAMED_RECORDS = 50_000;
+export const MAX_NAMED_RECORDS = 50_000;
 /** The maximum time by which a value may expire earlier in one copy of a shard than in another. */
 export const EXPIRY_LAG_MS = 5_000;
 

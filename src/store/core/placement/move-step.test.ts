@@ -21,6 +21,7 @@ function stepOf({ plan, backups = "b", inSync = "b", whole = inSync, mayCopy = t
     own: all[0],
     copies: new Map(sitesOf(`h${whole}`).map((site) => [site, "whole"])),
     backups: sitesOf(backups),
+    isInFullTransfer: traits.isInFullTransfer ?? false,
     isInSync: ({ address }) => inSync.includes(address),
     mayCopy: () => mayCopy,
   };
@@ -93,6 +94,11 @@ test.each([
     "a shard with no backup in sync chooses a member that has a complete copy as its backup",
     { plan: "hx", inSync: "", whole: "y" },
     "y",
+  ],
+  [
+    "the transfer of a large shard to its first backup continues when a member with an earlier copy returns",
+    { plan: "hy", inSync: "", whole: "y", isInFullTransfer: true },
+    "b",
   ],
   [
     "a shard with no backup in sync keeps the backup that is already receiving a copy, although another backup is planned",

@@ -11,6 +11,8 @@ export interface Progress {
   readonly copies: ShardState["copies"];
   /** The members to which the shard's writes are replicated. */
   readonly backups: readonly Site[];
+  /** Whether a transfer is running, and the shard is so large that a member with an earlier copy would need all of it. */
+  readonly isInFullTransfer: boolean;
   isInSync(site: Site): boolean;
   /**
    * Whether the limit on concurrent shard transfers allows another transfer now. A shard without a backup is not
@@ -55,14 +57,15 @@ export function nextStep(plan: ShardPlan, progress: Progress): Step {
  */
 function firstBackup(
   plan: ShardPlan,
-  { own, copies, backups }: Progress,
+  { own, copies, backups, isInFullTransfer }: Progress,
   kept: readonly Site[],
 ): Site[] {
   const planned = [...plan.sites.filter((site) => site === plan.holder), ...plan.sites];
   const whole = [...backups, ...planned, ...copies.keys()].filter(
     (site) => copies.get(site) === "whole",
   );
-  const answering = [...whole, ...kept, ...planned].filter(({ isSilent }) => !isSilent);
+  const receiving = isInFullTransfer ? kept.filter(canFinish) : [];
+  const answering = [...receiving, ...whole, ...kept, ...planned].filter((site) => !site.isSilent);
   return [...answering, ...planned].filter((site) => site !== own).slice(0, 1);
 }
 
