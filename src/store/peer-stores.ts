@@ -50,7 +50,7 @@ export class PeerStores implements Feature {
 
   /** Descriptions of current problems that need an operator's attention. */
   get warnings(): string[] {
-    return [...this.members.values()].flatMap(({ warnings }) => warnings);
+    return this.table.used.flatMap(({ warnings }) => warnings);
   }
 
   /**
@@ -67,9 +67,8 @@ export class PeerStores implements Feature {
     const beganAtMs = environment.now();
     const wait: SuccessorWait = { over, backedStores, waiting: new Set() };
     this.#successorWait = wait;
-    const members = [...this.members.values()];
     const endedAtMs = await Promise.all(
-      members.map((member) => awaitSuccessor(member, this.#context, wait, extraMs)),
+      this.table.used.map((member) => awaitSuccessor(member, this.#context, wait, extraMs)),
     );
     return environment.now() - Math.max(beganAtMs, ...endedAtMs);
   }

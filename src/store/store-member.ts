@@ -57,9 +57,10 @@ export class StoreMember implements StoreState {
   readonly side: SplitSide;
   /**
    * This member's role in the store. A `holder` may hold shards. A `caller` only makes calls. An `heir` is a member
-   * whose application has not opened the store: it only keeps shard copies until a holder takes them over.
+   * whose application has not opened the store: it only keeps shard copies until a holder takes them over. A
+   * `retired` member has held a store that is no longer used.
    */
-  role: "heir" | "caller" | "holder" = "heir";
+  role: "heir" | "caller" | "holder" | "retired" = "heir";
   stage: StoreState["stage"] = "running";
   opening: StoreState["opening"] = "with-peer";
   readonly #context: MemberContext;
@@ -306,6 +307,19 @@ export class StoreMember implements StoreState {
     if (this.#host === undefined) return;
     this.#context.registry.delete(HOLDERS_TABLE, this.name);
     await this.#host.retire();
+  }
+
+  /**
+   * Ends this member's part in a store that is no longer used, so that no statistics, check or shutdown counts that
+   * store. Resolves when its files may be removed.
+   */
+  async retire(): Promise<void> {
+    this.role = "retired";
+    this.#context.shards.splits.called.delete(this.directory.group);
+    await this.#loading;
+    if (this.stage === "stopped") return;
+    this.#disk?.endJournal();
+    void this.handOver();
   }
 
   /**

@@ -35,7 +35,7 @@ export interface StoreStats {
 /** Returns the statistics of every store that has a holder, or in which this member takes part. */
 export function storeStatsOf(table: StoreTable): StoreStats[] {
   const { registry } = table.context;
-  const own = [...table.members.values()].filter(hasShare).map(({ name }) => name);
+  const own = table.used.filter(hasShare).map(({ name }) => name);
   const names = new Set([...registry.core.keys(HOLDERS_TABLE), ...own]);
   return [...names].sort().map((name) => {
     const member = table.members.get(name);
@@ -55,8 +55,8 @@ export function storeStatsOf(table: StoreTable): StoreStats[] {
 }
 
 /** Returns this member's answer to `STORES_QUESTION`. */
-export function sharesOf({ members, context }: StoreTable): object[] {
-  return Array.from(members.values(), (member) => ({
+export function sharesOf({ used, context }: StoreTable): object[] {
+  return used.map((member) => ({
     name: shownStoreName(member.name),
     ...shareOf(member),
     memoryLimit: context.guard.describeLimit(member.core.shortage),

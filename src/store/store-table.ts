@@ -32,6 +32,10 @@ export class StoreTable {
     });
   }
 
+  get used(): StoreMember[] {
+    return [...this.members.values()].filter(({ role }) => role !== "retired");
+  }
+
   add(name: string, shardCount?: number): StoreMember {
     const directory = this.directoryOf(name);
     const count = isAtomicName(name) ? 1 : (shardCount ?? this.shardCountOf(directory));

@@ -26,6 +26,16 @@ test.each(samplesOf("stopped-redis", "crashed-redis"))(
   },
 );
 
+test("after the keys of release 0.11.0 have moved, their old store is no longer listed", async () => {
+  const dataDir = testFolder();
+  cpSync(samplesOf("stopped-redis")[0].folder, dataDir, { recursive: true });
+  const { admin, client } = await startRedis("--data-dir", dataDir);
+  await checkRedisKeys(client);
+  const listed = async () =>
+    JSON.parse((await gossip(["stores", "--json", "--admin", admin])).stdout);
+  await expect.poll(listed).toMatchObject({ stores: [{ name: "redis", shards: 1 }] });
+});
+
 test.each(samplesOf("exported-redis"))(
   "the $kind of $release is imported with all its keys and expiry times",
   async ({ folder }) => {

@@ -43,7 +43,10 @@ export class Upgrade {
   async run(signal: AbortSignal | undefined): Promise<void> {
     const files = await this.#ownFiles;
     if (files.length === 0 && !this.#hasOldStore) return;
-    if (await this.#isDone()) return await this.#removeFiles(files);
+    if (await this.#isDone()) {
+      await this.#retireOldStore();
+      return await this.#removeFiles(files);
+    }
     const { whenFull } = this.#options;
     const store = this.#peer.store(REDIS_STORE, {
       ...this.#options,
@@ -58,6 +61,13 @@ export class Upgrade {
         );
       });
     }
+    // If the clear fails, the old keys only take memory until the agents restart.
+    const retire = (): Promise<void> => this.#retireOldStore();
+    void store.clear().then(retire, retire);
+  }
+
+  async #retireOldStore(): Promise<void> {
+    await this.#peer.runtime.features.stores.members.get(REDIS_STORE)?.retire();
   }
 
   get #hasOldStore(): boolean {
@@ -84,7 +94,6 @@ export class Upgrade {
       { keys: count },
       `redis: moved ${count} keys of release 0.11.0 to the primary`,
     );
-    await store.clear();
   }
 
   async #copy(store: Store, signal: AbortSignal | undefined): Promise<number> {
