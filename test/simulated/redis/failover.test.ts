@@ -74,6 +74,14 @@ test("blocked clients are served in their order of arrival, across agents and af
   expect(await run(popped[2], 500)).toEqual([["*", "$jobs", "$c"]]);
 });
 
+test("a transaction pops its own item, although another client is blocked on the list", async () => {
+  const { sim, run, connect } = await startAgents(1);
+  void connect().call("BLPOP jobs 0");
+  await sim.runForAsync(50);
+  const replies = await run(connect().call("MULTI", "RPUSH jobs a", "BLPOP jobs 0", "EXEC"));
+  expect(replies.at(-1)).toEqual(["*", ":1", ["*", "$jobs", "$a"]]);
+});
+
 test("nothing is popped for a client whose agent has died, and the next client gets the item", async () => {
   const { sim, run, connect, primary } = await startAgents(3);
   const [dying, staying] = otherThan(sim, primary());
