@@ -33,6 +33,7 @@ test("in production, a peer without seeds or a dataDir does not start, unless it
   await start({ GOSSIP_SEEDS: "", NODE_ENV: "test" });
   await start({ GOSSIP_SEEDS: "" }, { dataDir: testFolder() });
   await start({ GOSSIP_SEEDS: "" }, { seeds: ["127.0.0.1:1"] });
+  await start({ GOSSIP_SEEDS: "" }, { cluster: "shop", seeds: [() => ["127.0.0.1:1"]] });
   await start({ GOSSIP_SEEDS: "", GOSSIP_IGNORE_CHECKS: "no-keys, no-seeds" });
 });
 

@@ -171,6 +171,20 @@ test("a subscriber that was cut off for a minute gets a message from the last se
   expect([subscriber.pushed, subscriber.isClosed]).toEqual([["news 1"], false]);
 });
 
+test("sharded and ordinary channels of one name keep their messages apart", async () => {
+  const { sim, run, connect } = await startAgents(1);
+  const subscribers = [connect(), connect(), connect()];
+  for (const [index, command] of ["SUBSCRIBE news", "PSUBSCRIBE n*", "SSUBSCRIBE news"].entries())
+    await run(subscribers[index].call(command));
+  await run(connect().call("SPUBLISH news sharded", "PUBLISH news ordinary"));
+  await sim.runForAsync(50);
+  expect(subscribers.map(({ pushed }) => pushed)).toEqual([
+    ["news ordinary"],
+    ["n* news ordinary"],
+    ["news sharded"],
+  ]);
+});
+
 test("the primary frees the messages that all subscribers have", async () => {
   const { sim, run, connect, primary, bytes } = await startAgents(3);
   const subscribers = sim.peers.map((member) => connect(member));

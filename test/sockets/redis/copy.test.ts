@@ -42,6 +42,15 @@ test("a copy has every type, lifetime and database, also for collections of seve
   expect(await to.pipeline(reads)).toEqual(await from.pipeline(reads));
 });
 
+test("with --overwrite, a collection replaces that of the target", async () => {
+  const both = [await startRedisServers(1), await startRedisServers(1)];
+  await both[0].client.pipeline(["RPUSH list new"]);
+  await both[1].client.pipeline(["RPUSH list old"]);
+  const urls = both.map(({ addresses }) => `redis://${addresses[0]}`);
+  expect(await gossip(["redis", "copy", ...urls, "--overwrite"])).toMatchObject({ code: 0 });
+  expect(await both[1].client.pipeline(["LRANGE list 0 -1"])).toEqual([["*", "$new"]]);
+});
+
 test("a copied stream has its counters, groups and consumers, and the delivery counts and idle times of its pending entries", async () => {
   const [from, to] = await copied([
     ...[1, 2, 3].map((time) => `XADD s ${time}-0 item ${time}`),
