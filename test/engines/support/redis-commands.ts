@@ -61,6 +61,15 @@ const FILLS = {
   list: (key, items) => ["RPUSH", key, ...items],
   zset: (key, items) => ["ZADD", key, ...items.flatMap((item, at) => [String((at % 7) - 2), item])],
 };
+/** A write that answers rightly but changes the wrong items shows only when the whole value is read. */
+const WHOLE_READS = {
+  string: (key) => ["GET", key],
+  hash: (key) => ["HGETALL", key],
+  set: (key) => ["SMEMBERS", key],
+  list: (key) => ["LRANGE", key, "0", "-1"],
+  zset: (key) => ["ZRANGE", key, "0", "-1", "WITHSCORES"],
+  stream: (key) => ["XRANGE", key, "-", "+"],
+};
 
 /** These commands are not run in scripts, because their replies are random or unordered, or depend on the time. */
 const UNSTABLE =
@@ -105,7 +114,7 @@ export class CommandMaker {
     const beforeExec = () => (type === "stream" ? [] : withoutWaits(one()).filter(cannotFail));
     const dice = this.#random();
     if (dice < 0.01 && type in FILLS) return [FILLS[type](key, this.#items())];
-    if (dice < 0.55) return this.#repeat(8, () => withoutWaits(one()));
+    if (dice < 0.55) return [...this.#repeat(8, () => withoutWaits(one())), WHOLE_READS[type](key)];
     if (dice < 0.7) return this.#script(key, type);
     if (dice < 0.82) return this.#transaction(() => this.#pick([one, () => this.#any()])());
     if (dice < 0.9)

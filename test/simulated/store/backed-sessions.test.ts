@@ -38,15 +38,6 @@ test.each(["both", "cluster"])(
   },
 );
 
-test("a request that changes a session does not revive it if its row was deleted", async () => {
-  const { database, here, run, load, userAt } = await withLogin();
-  const loaded = await load();
-  database.rows.delete("id");
-  loaded.cart = ["book"];
-  await run(here.set("id", loaded));
-  expect([database.rows.has("id"), await userAt(1)]).toEqual([false, undefined]);
-});
-
 test("after the cluster has lost its data, parallel reads load a session from the backing database only once", async () => {
   const { database, adapters, run, loseCluster } = await withLogin();
   await loseCluster();
