@@ -39,8 +39,6 @@ export default {
     "systemd-analyze",
     "ip",
     "umount",
-    "mkfifo",
-    "go",
     "dpkg-query",
     "faketime",
     "nsenter",

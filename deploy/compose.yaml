@@ -34,7 +34,7 @@ services:
     build:
       context: ..
       dockerfile_inline: |
-        FROM docker.io/library/node:24-slim
+        FROM docker.io/library/node:26-slim
         WORKDIR /app
         COPY . .
         RUN npm ci --ignore-scripts && npm run build

@@ -28,7 +28,7 @@ function run(program: string, ...args: readonly string[]): void {
 for (const folder of [".cache", WINEPREFIX]) mkdirSync(folder, { recursive: true });
 if (!existsSync(NODE)) {
   const source = ["--platform=win-64", "--override-channels", "--channel=conda-forge"];
-  run("micromamba", "create", "--yes", "--quiet", "--prefix", NODE_FOLDER, ...source, "nodejs=22");
+  run("micromamba", "create", "--yes", "--quiet", "--prefix", NODE_FOLDER, ...source, "nodejs=26");
 }
 // Node.js refuses Windows 7, which is Wine's default.
 run("wine", "winecfg", "-v", "win10");

@@ -27,7 +27,7 @@ const WORKER = "peer/worker/worker-main";
 
 const FOR_NODE: BuildOptions = {
   platform: "node",
-  target: "node20",
+  target: "node26",
   external: INSTALLED,
   mainFields: ["module", "main"],
   // Without the `paths` of tsconfig.json.

@@ -1,4 +1,4 @@
-// CommonJS copies of the built modules, for loaders that cannot require an ES module: Jest, and Node before 20.19.
+// CommonJS copies of the built modules, for loaders that cannot require an ES module, such as Jest.
 // Where `require` can, the conditions `module-sync` and `module` give it the ES module, so each class exists once.
 
 import { basename, dirname, resolve } from "node:path";

@@ -2,7 +2,7 @@
 // nothing throws.
 
 import { create, toBinary } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { GossipService, type PeerData, PeerDataSchema } from "../../test/gen/gossip_pb.js";
 import { DEFAULT_LIMITS } from "../base/core/limits.js";
@@ -68,8 +68,8 @@ test("the legacy protocol's gRPC method paths match the service in gossip.proto,
 });
 
 describe("every record survives a round trip", () => {
-  test("a legacy record survives a round trip when it is decoded from the middle of a larger buffer", () => {
-    fc.assert(
+  test("a legacy record survives a round trip when it is decoded from the middle of a larger buffer", async () => {
+    await fc.assert(
       fc.property(records, fc.uint8Array(), fc.uint8Array(), (record, before, after) => {
         const bytes = encodeRecord(record);
         const buffer = Buffer.concat([before, bytes, after]);
@@ -272,7 +272,7 @@ describe("invalid protobuf is dropped", () => {
     expect(rejections).toEqual([{ reason: "undecodable", count: 1, example: expect.any(String) }]);
   });
 
-  test("decoding arbitrary bytes as a legacy record never throws, and never yields a record with a field out of range", () => {
+  test("decoding arbitrary bytes as a legacy record never throws, and never yields a record with a field out of range", async () => {
     const almost = fc.tuple(records, fc.nat(), fc.nat({ max: 255 })).map(([record, at, byte]) => {
       const bytes = encodeRecord(record);
       bytes[at % bytes.length] = byte;
@@ -281,7 +281,7 @@ describe("invalid protobuf is dropped", () => {
     const cut = fc
       .tuple(records, fc.nat())
       .map(([record, length]) => encodeRecord(record).subarray(0, length % 30));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), almost, cut), (bytes) => {
         const { record, rejections } = decode(bytes);
         // Ignore `metadata-too-large` rejections. For those, the decoder drops only the oversized unknown fields, and

@@ -1,7 +1,7 @@
 // Tests that the caching codec gives the same results as the uncached functions, even with cache collisions, and that
 // it rejects bad input every time.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../base/core/limits.js";
 import type { PeerRecord } from "../base/core/members/record.js";
@@ -28,9 +28,9 @@ const records = fc.record({
   name: fc.oneof(fc.constantFrom("a", "b"), fc.constant("a".repeat(300))),
 });
 
-test("a list of legacy records is unchanged by repeated encoding and decoding through the record cache", () => {
+test("a list of legacy records is unchanged by repeated encoding and decoding through the record cache", async () => {
   const codec = new LegacyRecordCache(DEFAULT_LIMITS);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(records), (list) => {
       const messages = codec.encode(list);
       expect(messages).toEqual(list.map(encodeRecord));
@@ -41,10 +41,10 @@ test("a list of legacy records is unchanged by repeated encoding and decoding th
   );
 });
 
-test("arbitrary messages decode to the same legacy records and rejections with and without the record cache", () => {
+test("arbitrary messages decode to the same legacy records and rejections with and without the record cache", async () => {
   const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   const good = records.map(encodeRecord);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.uint8Array({ maxLength: 10 }), good)), (messages) => {
       const rejections = new RejectionCounter();
       const plain = messages

@@ -124,7 +124,7 @@ export function readJournal(file: Buffer, cluster: string): JournalReading {
   const follows = file.subarray(JOURNAL_HEADER.length, start);
   const chunks: Buffer[] = [];
   let readBytes = start;
-  for (let at = start; at + 4 <= file.length; ) {
+  for (let at = start; at + 4 <= file.length;) {
     const end = at + 4 + file.readUInt32LE(at);
     if (end > at + 4) chunks.push(file.subarray(at + 4, end));
     else {

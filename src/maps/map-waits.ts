@@ -168,7 +168,7 @@ export class MapWaits {
 
   async #fetch(id: MapId, task: Task): Promise<void> {
     const { join } = this.#context;
-    for (let attempt = 1; ; ) {
+    for (let attempt = 1; ;) {
       const held = this.#holds(id);
       const hadJoined = join.hasJoined();
       const heads = await this.#askAll(task, id, []);

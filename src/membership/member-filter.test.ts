@@ -1,7 +1,7 @@
 // Tests that text filters select the same members as their equivalent functions, and that syntax errors report their
 // position.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { memberDetail } from "../../test/support/member-detail.js";
 import { GossipError } from "../base/core/errors.js";
@@ -79,7 +79,7 @@ describe("a member filter given as text", () => {
     expect(() => predicateOf(where)).toThrow(message);
   });
 
-  test("any text used as a member filter is either parsed or refused with a GossipError", () => {
+  test("any text used as a member filter is either parsed or refused with a GossipError", async () => {
     const words = fc.constantFrom(
       "role",
       "=",
@@ -98,7 +98,7 @@ describe("a member filter given as text", () => {
       fc.string(),
       fc.array(words, { maxLength: 40 }).map((all) => all.join(" ")),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         try {
           expect(typeof predicateOf(text)(API)).toBe("boolean");
@@ -109,7 +109,7 @@ describe("a member filter given as text", () => {
     );
   });
 
-  test("a member filter given as text selects the same members as the equivalent function", () => {
+  test("a member filter given as text selects the same members as the equivalent function", async () => {
     interface Written {
       readonly text: string;
       readonly isPicked: (member: FilteredMember) => boolean;
@@ -139,7 +139,7 @@ describe("a member filter given as text", () => {
         })),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(written, ({ text, isPicked }) => {
         expect(MEMBERS.map(predicateOf(text))).toEqual(MEMBERS.map(isPicked));
       }),

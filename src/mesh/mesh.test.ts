@@ -145,13 +145,14 @@ test("the mesh postpones repeated updates of its services to the end of the even
   const mesh = new Mesh(LEGACY_BASE, environment, DEFAULT_LIMITS);
   const service = { update: vi.fn() };
   mesh.add(service);
-  for (let count = 0; count < 10; count += 1) await mesh.run(() => {});
+  const runInTurn = async (call) => mesh.run(call);
+  for (let count = 0; count < 10; count += 1) await runInTurn(() => {});
   expect(service.update).toHaveBeenCalledTimes(1);
   await vi.waitFor(() => expect(service.update).toHaveBeenCalledTimes(2));
 
   const call = vi.fn();
-  await mesh.run(() => {});
-  await mesh.run(() => mesh.context.later(call));
+  await runInTurn(() => {});
+  await runInTurn(() => mesh.context.later(call));
   expect(call).toHaveBeenCalled();
 });
 

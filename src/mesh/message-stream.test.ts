@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ByteWriter } from "../base/protobuf/byte-writer.js";
 import { MAX_MESSAGE_STREAM_BYTES, MessageInbox, MessageOutbox } from "./message-stream.js";
@@ -6,9 +6,9 @@ import { MAX_MESSAGE_STREAM_BYTES, MessageInbox, MessageOutbox } from "./message
 const AS_BYTES = { write: (writer, bytes) => writer.fields(bytes), heldBytes: () => 0 };
 
 describe("messages over a link", () => {
-  test("messages sent over a link arrive unchanged, whatever the size of the chunks that the stream is split into", () => {
+  test("messages sent over a link arrive unchanged, whatever the size of the chunks that the stream is split into", async () => {
     const messages = fc.array(fc.uint8Array({ minLength: 1, maxLength: 300 }), { maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(messages, fc.integer({ min: 1, max: 400 }), (sent, pieceBytes) => {
         const outbox = new MessageOutbox(AS_BYTES);
         const inbox = new MessageInbox();

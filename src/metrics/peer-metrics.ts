@@ -1,6 +1,6 @@
 // Exposes a peer's statistics to Prometheus. Nothing is counted here: each value is read from the peer at scrape time.
 
-import { Counter, Gauge, Histogram, Registry } from "prom-client";
+import { Counter, Gauge, Histogram, Registry } from "@prometheus-io/client";
 import { GossipError } from "../base/core/errors.js";
 import type { HistogramFigures } from "../base/core/histogram.js";
 import { knownOptions } from "../base/input/call-options.js";
@@ -21,9 +21,9 @@ export interface MetricSources {
 }
 
 /**
- * Returns a prom-client registry with the peer's metrics. `await registry.metrics()` returns the text that Prometheus
- * scrapes, including a help text for each metric. Each call creates a separate registry, so several peers in one
- * process do not share metrics.
+ * Returns a registry of `@prometheus-io/client` with the peer's metrics. `await registry.metrics()` returns the text
+ * that Prometheus scrapes, including a help text for each metric. Each call creates a separate registry, so several
+ * peers in one process do not share metrics.
  */
 export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const registry = new Registry();
@@ -148,7 +148,7 @@ class ReadHistogram extends Histogram {
   }
 
   /**
-   * The method that a prom-client registry calls for every output format. The library's `get()` is also built on it.
+   * The method that a registry calls for every output format. The library's `get()` is also built on it.
    */
   async getForPromString() {
     const values = this.#read().flatMap((sample) => this.#seriesOf(sample));

@@ -1,7 +1,7 @@
-// The default prom-client metrics of a Node.js process: CPU, memory and garbage collection. The process has a single
+// The default metrics of a Node.js process: CPU, memory and garbage collection. The process has a single
 // registry for them, because their collectors run for as long as the process does.
 
-import { collectDefaultMetrics, Registry } from "prom-client";
+import { collectDefaultMetrics, Registry } from "@prometheus-io/client";
 
 /**
  * Default gauges that we remove, because the `_total` in their names makes them look like counters. Each is only the

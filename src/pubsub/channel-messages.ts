@@ -74,7 +74,7 @@ export function encodeMessage(givenChannel: unknown, givenValue: unknown): Chann
 export function decodeMessages({ buffer, byteOffset, length }: Uint8Array): ChannelMessage[] {
   const parcel = Buffer.from(buffer, byteOffset, length);
   const messages: ChannelMessage[] = [];
-  for (let start = 0; start + HEAD_BYTES <= length; ) {
+  for (let start = 0; start + HEAD_BYTES <= length;) {
     const valueStart = start + HEAD_BYTES + parcel.readUInt32LE(start);
     const end = valueStart + parcel.readUInt32LE(start + 4);
     if (end > length) break;

@@ -1,7 +1,7 @@
 // The hand-written message codec must agree with the generated one, in both directions.
 
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { MessageSchema, type PayloadSchema } from "../../test/gen/gossip/v1/gossip_pb.js";
 import { encodeMessage, wholeCodec } from "../../test/support/mesh-core.js";
@@ -122,8 +122,8 @@ function requestTo(...addresses: readonly string[]) {
 }
 
 describe("the codec for request messages", () => {
-  test("the hand-written codec encodes request messages to the same bytes as the generated protobuf code, and decodes those bytes", () => {
-    fc.assert(
+  test("the hand-written codec encodes request messages to the same bytes as the generated protobuf code, and decodes those bytes", async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         const bytes = encodeMessage(message);
         expect(Buffer.from(bytes)).toEqual(Buffer.from(theirs(message)));
@@ -132,8 +132,8 @@ describe("the codec for request messages", () => {
     );
   });
 
-  test("the request decoder never throws on arbitrary bytes: it either accepts valid protobuf or reports a rejection reason", () => {
-    fc.assert(
+  test("the request decoder never throws on arbitrary bytes: it either accepts valid protobuf or reports a rejection reason", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const { message, reasons } = decode(bytes);
         if (message !== undefined) expect(() => fromBinary(MessageSchema, bytes)).not.toThrow();

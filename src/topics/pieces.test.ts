@@ -1,10 +1,10 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Assembly, piecesOf } from "./pieces.js";
 
-test("several messages that were split into pieces are reassembled from those pieces in any order", () => {
+test("several messages that were split into pieces are reassembled from those pieces in any order", async () => {
   const messages = fc.array(fc.uint8Array({ maxLength: 100 }), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(messages, fc.integer({ min: 9, max: 40 }), fc.nat(), (given, maxBytes, salt) => {
       const pieces = given.flatMap((bytes, id) => piecesOf(bytes, id, maxBytes));
       for (const piece of pieces) expect(piece.length).toBeLessThanOrEqual(maxBytes);

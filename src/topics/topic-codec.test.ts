@@ -1,7 +1,7 @@
 // The hand-written topic codec must agree with the generated one, in both directions.
 
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { MessageSchema } from "../../test/gen/gossip/v1/gossip_pb.js";
 import { runOf } from "../../test/support/lone-messages-core.js";
@@ -152,8 +152,8 @@ function theirKind(frame: TopicFrame): TheirKind {
   }
 }
 
-it("the hand-written topic codec and the generated protobuf code decode each other's topic frames", () => {
-  fc.assert(
+it("the hand-written topic codec and the generated protobuf code decode each other's topic frames", async () => {
+  await fc.assert(
     fc.property(frames, (frame) => {
       const bytes = new Uint8Array(encodeMessage(frame));
       const theirs = create(MessageSchema, { kind: theirKind(frame) });

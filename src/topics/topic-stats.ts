@@ -185,7 +185,7 @@ function tailOf({ id, log }: HeldLog, now: number): { clock: number; message: Re
   const tail: ReturnType<typeof tailOf> = [];
   for (const batch of log.from(Math.max(log.retainedFirst(now), log.head - LATEST_MESSAGES + 1))) {
     const ageMs = Math.max(0, now - batch.publishedAtMs);
-    for (const reader = new BatchReader(batch); reader.advance(); ) {
+    for (const reader = new BatchReader(batch); reader.advance();) {
       const { clock, sequence, encoding, payload: data } = reader;
       tail.push({
         clock,

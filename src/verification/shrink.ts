@@ -74,7 +74,7 @@ class Shrinking {
   }
 
   async dropPeers(): Promise<void> {
-    for (let step = Math.ceil(this.smallest.peers / 2); step >= 1; ) {
+    for (let step = Math.ceil(this.smallest.peers / 2); step >= 1;) {
       const peers = this.smallest.peers - step;
       if (peers >= FEWEST_PEERS && (await this.#fails({ peers }))) continue;
       if (step === 1) return;

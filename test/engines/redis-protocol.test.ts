@@ -59,7 +59,7 @@ test.each([2, 3])(
     const [address, agents] = [await startRedis(), await ChangingAgents.start()];
     let pair = await connectBoth(agents, address, protocol);
     const maker = new CommandMaker(seededRandom(10 * SEED + protocol));
-    for (let [count, incidentAt] = [0, INCIDENT_COMMANDS]; count < COUNT; ) {
+    for (let [count, incidentAt] = [0, INCIDENT_COMMANDS]; count < COUNT;) {
       if (count > incidentAt) {
         for (const client of pair) client.socket.destroy();
         await agents.nextIncident();

@@ -17,7 +17,9 @@ const shipped = locked.filter(({ reference }) => references.includes(reference))
 test("the SBOM lists the bundled packages and runtime dependencies with their hashes, and omits development tools such as vitest", () => {
   expect(references).toEqual(expect.arrayContaining(bundledPackages()));
   const names = components.map(({ name }) => name);
-  expect(names).toEqual(expect.arrayContaining(["prom-client", "bintrees", "pino", "preact"]));
+  expect(names).toEqual(
+    expect.arrayContaining(["@prometheus-io/client", "bintrees", "pino", "preact"]),
+  );
   expect(names.filter((name) => ["vitest", "undici", "echarts"].includes(name))).toEqual([]);
   expect(components.filter(({ hashes = [] }) => hashes.length === 0)).toEqual([]);
 });
@@ -28,13 +30,9 @@ test("no dependency that ships to users has an install script, and the install s
   expect(scripted.filter(({ name }) => GOSSIP.allowScripts[name] !== false)).toEqual([]);
 });
 
-test("every shipped dependency supports the lowest Node versions that the package allows", () => {
-  // Skip lua-redis-wasm: we ship only its WebAssembly file, and its `engines` field applies to its JavaScript.
-  const scripts = shipped.filter(({ name }) => name !== "lua-redis-wasm");
-  for (const range of GOSSIP.engines.node.split("||")) {
-    const lowest = minVersion(range);
-    expect(scripts.filter(({ engines }) => !satisfies(lowest, engines?.node ?? "*"))).toEqual([]);
-  }
+test("every shipped dependency supports the lowest Node version that the package allows", () => {
+  const lowest = minVersion(GOSSIP.engines.node);
+  expect(shipped.filter(({ engines }) => !satisfies(lowest, engines?.node ?? "*"))).toEqual([]);
 });
 
 test("every runtime dependency in package.json has a caret range, so that an application can install patched versions", () => {

@@ -18,16 +18,12 @@ testEach({ quick: ["require"], slow: ["await import"] })(
   },
 );
 
-// `require` can load an ES module only from Node 20.19 and 22.12 on.
-test.runIf("require_module" in process.features)(
-  '`require("gossip")` and `import("gossip")` return the same Peer class',
-  () => {
-    const program =
-      'import("gossip").then(({ Peer }) => console.log(Peer === require("gossip").Peer))';
-    const argv = ["--input-type=commonjs", "--eval", program];
-    expect(execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" })).toContain("true");
-  },
-);
+test('`require("gossip")` and `import("gossip")` return the same Peer class', () => {
+  const program =
+    'import("gossip").then(({ Peer }) => console.log(Peer === require("gossip").Peer))';
+  const argv = ["--input-type=commonjs", "--eval", program];
+  expect(execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" })).toContain("true");
+});
 
 test("a bundler finds every file that `require` loads from the package, even if the bundler ignores the module-sync export condition", {
   tags: "slow",

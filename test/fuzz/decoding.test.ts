@@ -1,7 +1,7 @@
 // Fuzzes the frame decoder. For any input it must either return a frame that the membership state machine can process,
 // or count a rejection with a reason.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { RejectionCounter } from "../../src/base/core/rejection.js";
@@ -51,9 +51,9 @@ test(
 
 test(
   "the frame decoder either decodes the corrupted bytes of a membership frame or rejects them with a reason",
-  () => {
+  async () => {
     const drawn = fc.tuple(drawnFrame, drawnDamage);
-    checkProperty(500, drawn, ([frame, damages]) => {
+    await checkProperty(500, drawn, ([frame, damages]) => {
       const [codec] = CODECS;
       decodeAndProcess(damaged(codec?.encode(frame) ?? new Uint8Array(), damages));
     });
@@ -63,9 +63,9 @@ test(
 
 test(
   "the legacy protocol's decoder either decodes arbitrary bytes to a member record or rejects them with a reason",
-  () => {
+  async () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
-    checkProperty(
+    await checkProperty(
       1_000,
       fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 5 }),
       (messages) => {

@@ -1,7 +1,7 @@
 // fast-check generators for membership frames, and for corruptions of encoded bytes. The frames use a small set of
 // members and favour boundary values.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Frame } from "../../src/membership/core/links/frames.js";
 import type { LinkDetail } from "../../src/membership/core/links/link-details.js";
 import type { Comparison } from "../../src/membership/core/replication/exchange-frames.js";

@@ -2,7 +2,7 @@
 // from a working cluster. Purely random frames would be ignored, because they would never carry the ID that a shard's
 // current holder uses.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { RejectionCounter } from "../../src/base/core/rejection.js";
 import { sealed } from "../../src/base/system/sealed-file.js";
@@ -15,7 +15,7 @@ import { settle } from "../simulated/support/settle.js";
 import { limitMemory } from "../support/limited-memory.js";
 import { encodeMessage } from "../support/mesh-core.js";
 import { damaged, drawnDamage } from "./drawn-frames.js";
-import { checkProperty, checkPropertyAsync, FUZZ_BOUND_MS } from "./fuzz-run.js";
+import { checkProperty, checkSlowProperty, FUZZ_BOUND_MS } from "./fuzz-run.js";
 
 const SHARDS = 4;
 const KEYS = [..."abcdefgh"];
@@ -82,8 +82,8 @@ function changed(value, numbers, turn = { count: 0 }) {
 
 vi.setConfig({ testTimeout: FUZZ_BOUND_MS });
 
-test("a corrupted frame of the registry, a map or a store is either counted as rejected, or decodes to a frame that can be encoded again", () => {
-  checkProperty(3_000, fc.tuple(drawnFrame, drawnDamage), ([frame, damages]) => {
+test("a corrupted frame of the registry, a map or a store is either counted as rejected, or decodes to a frame that can be encoded again", async () => {
+  await checkProperty(3_000, fc.tuple(drawnFrame, drawnDamage), ([frame, damages]) => {
     const rejections = new RejectionCounter();
     const read = codec.decode(damaged(encodeMessage(frame, codec), damages), rejections);
     if (read === undefined) expect(rejections.take()).not.toEqual([]);
@@ -91,12 +91,12 @@ test("a corrupted frame of the registry, a map or a store is either counted as r
   });
 });
 
-test("a store or map file with a valid checksum but corrupt content is either read or rejected with a reason", () => {
+test("a store or map file with a valid checksum but corrupt content is either read or rejected with a reason", async () => {
   const pages = (type) =>
     fc.array(fc.constantFrom(...frames.flat().filter((f) => f.type === type)));
   const ofStores = fc.tuple(pages("store"), drawnNumbers).map(([all, n]) => changed(all, n));
   const drawn = fc.tuple(ofStores, pages("map-push"), drawnDamage);
-  checkProperty(1_000, drawn, ([ofStore, ofMaps, damages]) => {
+  await checkProperty(1_000, drawn, ([ofStore, ofMaps, damages]) => {
     const content = (some) =>
       damaged(Buffer.concat(some.map((f) => encodeMessage(f, codec).slice())), damages);
     try {
@@ -116,7 +116,7 @@ test("a store or map file with a valid checksum but corrupt content is either re
 
 test("forged and reordered frames for stores, maps and the registry crash no member, and the cluster still works after their sender dies", async () => {
   const steps = fc.array(fc.tuple(drawnFrame, drawnNumbers), { minLength: 60, maxLength: 120 });
-  await checkPropertyAsync(12, steps, async (drawn) => {
+  await checkSlowProperty(12, steps, async (drawn) => {
     const { sim, members, use } = await cluster();
     const [first, second, { peer: sender }] = members;
     const { mesh, features } = sender.runtime;

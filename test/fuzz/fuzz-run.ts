@@ -1,7 +1,7 @@
 // Sets the random seed and the duration of the fuzz tests. By default, a test checks a fixed number of inputs from a
 // fixed seed. `npm run fuzz` runs for minutes, with a new seed each time.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const MAX_INT = 2 ** 31 - 1;
 const { GOSSIP_FUZZ_SEED, GOSSIP_FUZZ_MINUTES } = process.env;
@@ -16,40 +16,32 @@ const FUZZ_MS =
 export const FUZZ_BOUND_MS = (FUZZ_MS ?? 0) + 120_000;
 
 /** The hint that shows how to reproduce a failure. */
-const FUZZ_AGAIN = `repeat it with: npm run fuzz -- --seed ${FUZZ_SEED}${
+const FUZZ_AGAIN = `a property has failed: repeat it with npm run fuzz -- --seed ${FUZZ_SEED}${
   FUZZ_MS === undefined ? "" : ` --minutes ${FUZZ_MS / 60_000}`
 }`;
 
 /**
- * Checks a property against generated inputs. On failure, throws the counterexample and the command that reproduces it.
+ * Checks a property against generated inputs. On failure, rejects with the counterexample and the command that
+ * reproduces it.
  */
-export function checkProperty<Drawn>(
+export async function checkProperty<Drawn>(
   runs: number,
   drawn: fc.Arbitrary<Drawn>,
-  holds: (drawn: Drawn) => void,
-): void {
-  fc.assert(fc.property(drawn, holds), parameters(runs));
-}
-
-/** Like `checkProperty`, but for asynchronous simulations. Failures are not shrunk, because that would take too long. */
-export function checkPropertyAsync<Drawn>(
-  runs: number,
-  drawn: fc.Arbitrary<Drawn>,
-  holds: (drawn: Drawn) => Promise<void>,
+  holds: (drawn: Drawn) => void | Promise<void>,
+  more: fc.Parameters<[Drawn]> = {},
 ): Promise<void> {
-  return fc.assert(fc.asyncProperty(drawn, holds), { ...parameters(runs), endOnFailure: true });
+  const length =
+    FUZZ_MS === undefined
+      ? { numRuns: runs }
+      : { numRuns: MAX_INT, plugins: [fc.interruptAfterTimeLimit(FUZZ_MS)] };
+  try {
+    await fc.assert(fc.property(drawn, holds), { seed: FUZZ_SEED, ...length, ...more });
+  } catch (error) {
+    throw new Error(FUZZ_AGAIN, { cause: error });
+  }
 }
 
-function parameters<Drawn>(runs: number): fc.Parameters<Drawn> {
-  return {
-    seed: FUZZ_SEED,
-    numRuns: FUZZ_MS === undefined ? runs : MAX_INT,
-    ...(FUZZ_MS === undefined ? {} : { interruptAfterTimeLimit: FUZZ_MS }),
-    reporter: (details) => {
-      if (!details.failed) return;
-      throw new Error(`${fc.defaultReportMessage(details)}\n${FUZZ_AGAIN}`, {
-        cause: details.errorInstance,
-      });
-    },
-  };
+/** Like `checkProperty`, but does not shrink a failure, because that would take too long. */
+export function checkSlowProperty(runs: number, drawn, holds): Promise<void> {
+  return checkProperty(runs, drawn, holds, { endOnFailure: true });
 }

@@ -1,7 +1,7 @@
 // Fuzzes the membership state machine with contradictory frames in any order. A member's record must never regress to
 // an older state, and other peers must never overwrite the receiving peer's own record.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
 import type { TableChange } from "../../src/membership/core/table/membership-table.js";
@@ -31,9 +31,9 @@ function expectNoneLost({ before, after }: TableChange): void {
 
 test(
   "a member's record never regresses to an older state, whatever frames the peer receives",
-  () => {
+  async () => {
     const drawn = fc.array(drawnStep, { minLength: 1, maxLength: 40 });
-    checkProperty(100, drawn, (steps) => {
+    await checkProperty(100, drawn, (steps) => {
       const lone = new LoneNode({ address: US, onTableChange: expectNoneLost });
       const peers = OTHERS.slice(0, 5).map((address) => lone.meets(address));
       for (const step of steps) {

@@ -403,7 +403,7 @@ async function readMessages(stream: http2.ServerHttp2Stream): Promise<Uint8Array
   for await (const chunk of stream) chunks.push(chunk);
   const bytes = Buffer.concat(chunks);
   const messages: Uint8Array[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     if (bytes[at] !== 0) throw new Error("compressed messages are not supported");
     const end = at + 5 + bytes.readUInt32BE(at + 1);
     if (end > bytes.length) throw new Error("a message is cut short");

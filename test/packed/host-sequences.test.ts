@@ -9,7 +9,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { promisify } from "node:util";
 import { MemoryStore } from "express-rate-limit";
 import session from "express-session";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sessionStore } from "gossip/express-session";
 import { keyvStore } from "gossip/keyv";
 import {
@@ -58,7 +58,8 @@ async function compare(newStores, choices: Record<string, unknown[]>, call): Pro
     name,
     fc.constantFrom(...values),
   ]);
-  for (const step of fc.sample(fc.record(Object.fromEntries(fields)), { seed: 1, numRuns: 500 })) {
+  const steps = await fc.sample(fc.record(Object.fromEntries(fields)), { seed: 1, numRuns: 500 });
+  for (const step of steps) {
     vi.advanceTimersByTime(wallClockMs() - Date.now());
     const expected = await call(own, step);
     const onResult = vi.fn();

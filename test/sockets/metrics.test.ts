@@ -2,8 +2,8 @@
 // exist.
 
 import { readFileSync } from "node:fs";
+import { collectDefaultMetrics, Registry } from "@prometheus-io/client";
 import { peerMetrics, registerPeerMetrics } from "gossip/metrics";
-import { collectDefaultMetrics, Registry } from "prom-client";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { processMetrics } from "../../src/metrics/process-metrics.js";
@@ -128,7 +128,7 @@ describe("a metrics scrape", () => {
     expect(text).toMatch(/^process_cpu_seconds_total [\d.e-]+$/m);
   });
 
-  test("the registry from peerMetrics() can be merged with prom-client's default metrics", async () => {
+  test("the registry from peerMetrics() can be merged with the client's default metrics", async () => {
     const defaults = new Registry();
     collectDefaultMetrics({ register: defaults });
     const text = await Registry.merge([peerMetrics(await startPeer()), defaults]).metrics();

@@ -1,7 +1,7 @@
 // Member records of the native protocol for tests: simple builders, and fast-check generators that draw from few values
 // so that ties are common.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Random } from "../../src/base/core/random.js";
 import {
   deadRecord,

@@ -12,13 +12,7 @@ export type KeyField = `meta.${string}`;
 
 /** A field that can be a column beside the member's name. */
 export type ColumnField =
-  | "status"
-  | "phase"
-  | "metadata"
-  | "roundTrip"
-  | "known"
-  | "changed"
-  | KeyField;
+  "status" | "phase" | "metadata" | "roundTrip" | "known" | "changed" | KeyField;
 
 /** A field with few enough values to offer them as filters. */
 export type ChoiceField = "status" | "phase" | KeyField;

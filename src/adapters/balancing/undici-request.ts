@@ -9,8 +9,18 @@ import type { Backend } from "./backends.js";
 import type { TrialCalls } from "./trial-calls.js";
 
 type Options = undici.Dispatcher.DispatchOptions;
-type Handler = undici.Dispatcher.DispatchHandler;
+type Handler = undici.Dispatcher.DispatchHandler & OlderCallbacks;
 type Controller = undici.Dispatcher.DispatchController;
+
+/** The older handler interface, which undici 8 no longer declares. */
+interface OlderCallbacks {
+  onConnect?(abort: (reason?: Error) => void, ...rest: unknown[]): void;
+  onUpgrade?(...received: unknown[]): void;
+  onHeaders?(status: number, headers: unknown, resume: () => void, text: string): boolean;
+  onData?(chunk: unknown): boolean;
+  onComplete?(trailers: unknown): void;
+  onError?(error: Error): void;
+}
 
 /** HTTP statuses that count as a failure of the server. Any other status is attributed to the request itself. */
 const FAILURES: ReadonlySet<number> = new Set([500, 502, 503, 504]);
@@ -30,13 +40,13 @@ const CALLERS_CODES: ReadonlySet<string | undefined> = new Set([
  * undici's wrapper that converts a handler from the older callback interface (`onConnect`, `onHeaders`) to the newer
  * interface. It exists only in undici 8, which does not accept the older interface without it.
  */
-const WRAPPER = Reflect.get(undici, "Dispatcher1Wrapper") as
+const WRAPPER = Reflect.get<object, string>(undici, "Dispatcher1Wrapper") as
   | { wrapHandler(handler: Handler): Handler }
   | undefined;
 
 /**
  * On undici 8, wraps a handler that has the older callback interface (`onConnect`, `onHeaders`), and disables HTTP/2
- * for its request. The global `fetch` of Node 24 and earlier uses that interface and does not support HTTP/2.
+ * for its request. The `fetch` of undici 7 uses that interface and does not support HTTP/2.
  */
 export function supportedHandler(options: Options, handler: Handler): [Options, Handler] {
   if (WRAPPER === undefined || handler.onRequestStart !== undefined) return [options, handler];

@@ -52,11 +52,10 @@ export function nextPeer(
  * the peer's shutdown, and intercepts `process.exit` to detect that the server has closed.
  */
 function shutDownWithServer(peer: Promise<Peer>, options: ShutdownOptions): void {
+  const onInterrupt: unknown[] = process.listeners("SIGINT");
   const cleanUp = process
     .listeners("SIGTERM")
-    .find(
-      (listener) => listener.name === "cleanup" && process.listeners("SIGINT").includes(listener),
-    );
+    .find((listener) => listener.name === "cleanup" && onInterrupt.includes(listener));
   if (cleanUp === undefined) {
     // The signal listener of Next.js was not found. Warn about that only under Next.js's own server, recognised by its
     // process title. A custom server handles the signals itself.

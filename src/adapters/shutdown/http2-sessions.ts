@@ -1,4 +1,4 @@
-// Tracks the sessions of a `node:http2` server. Before Node 24, the server's own `close` leaves them open.
+// Tracks the sessions of a `node:http2` server, so that a shutdown can tell requests from long-lived streams.
 
 import type { Http2Server, ServerHttp2Session, ServerHttp2Stream } from "node:http2";
 import { isLongLivedStream } from "./lasting-connections.js";

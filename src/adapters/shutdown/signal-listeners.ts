@@ -35,7 +35,8 @@ export class SignalListeners {
       this.#defaultInterrupt.listener,
       holders.listener,
     ];
-    return process.listeners(signal).filter((listener) => !own.includes(listener));
+    const all = process.listeners(signal) as NodeJS.SignalsListener[];
+    return all.filter((listener) => !own.includes(listener));
   }
 
   /**

@@ -60,7 +60,7 @@ export class StreamSet {
   async #claim(id: string, head: Head): Promise<boolean> {
     const { store } = this.#context;
     if (this.#shared.own.find(this.#keyOf(id))?.isRunning) return false;
-    for (let version = 0; !(await store.claim(id, head, version)); ) {
+    for (let version = 0; !(await store.claim(id, head, version));) {
       const earlier = await store.headOf(id);
       if (earlier && (earlier.kept || (await this.#control(earlier, false)) !== "unknown"))
         return false;

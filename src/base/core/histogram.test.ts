@@ -1,6 +1,6 @@
 // Tests the bucket counts, the snapshots and the merging of duration histograms.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Histogram, mergeHistograms } from "./histogram.js";
 
@@ -23,9 +23,9 @@ test("a snapshot of a histogram does not change when more durations are added", 
   expect(before.counts.every((count) => count === 0)).toBe(true);
 });
 
-test("merging two histograms gives the same result as recording all their durations in one histogram", () => {
+test("merging two histograms gives the same result as recording all their durations in one histogram", async () => {
   const durations = fc.array(fc.integer({ min: 0, max: 20_000 }));
-  fc.assert(
+  await fc.assert(
     fc.property(durations, durations, (some, others) => {
       const [one, other, all] = [new Histogram(), new Histogram(), new Histogram()];
       for (const duration of some) one.add(duration);

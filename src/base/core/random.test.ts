@@ -1,7 +1,7 @@
 // Tests the uniform choice of an index, and backoff with jitter, which keeps peers that failed together from retrying
 // together.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../../test/support/seeded-random.js";
 import { backoffMs, randomIndex } from "./random.js";
@@ -54,13 +54,13 @@ describe("the backoff delay", () => {
     expect(Math.max(...waits)).toBeGreaterThan(4_750);
   });
 
-  test("the backoff delay is at most maxMs, and at least half of the smaller of baseMs and maxMs", () => {
+  test("the backoff delay is at most maxMs, and at least half of the smaller of baseMs and maxMs", async () => {
     const ranges = fc.record({
       baseMs: fc.integer({ min: 1, max: 10_000 }),
       maxMs: fc.nat(100_000),
     });
     const chances = fc.double({ min: 0, max: ALMOST_ONE, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1 }), ranges, chances, (attempt, any, chance) => {
         const waitMs = backoffMs(attempt, any, () => chance);
         expect(waitMs).toBeLessThanOrEqual(any.maxMs);

@@ -65,7 +65,7 @@ export class NativeFields {
    */
   each(tag: number, visit: (reader: ByteReader, end: number) => boolean): void {
     const reader = this.#reader;
-    for (let next = this.#start; next < this.#end; ) {
+    for (let next = this.#start; next < this.#end;) {
       reader.position = next;
       const found = reader.number();
       if (found === tag) {

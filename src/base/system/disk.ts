@@ -72,7 +72,7 @@ export function realDisk(dir: string): Disk {
       const descriptor = openSync(pathOf(name), O_WRONLY | O_CREAT | O_EXCL, FILE_MODE);
       return {
         append(bytes) {
-          for (let at = 0; at < bytes.length; ) at += writeSync(descriptor, bytes, at);
+          for (let at = 0; at < bytes.length;) at += writeSync(descriptor, bytes, at);
         },
         close: () => closeSync(descriptor),
       };

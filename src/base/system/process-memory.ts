@@ -4,9 +4,6 @@ import type { HeapUse, Memory, MemoryPage } from "../core/memory.js";
 import { heapUse } from "./heap-use.js";
 import { ownLimit, sharedLimits } from "./memory-limits.js";
 
-/** A resizable ArrayBuffer, which is part of ES2024 and available in Node.js 20. */
-type ResizableBuffer = ArrayBuffer & { resize(bytes: number): void };
-
 const NO_LIMIT: HeapUse = { usedBytes: 0, youngBytes: 0, semiSpaceBytes: 0, limitBytes: Infinity };
 
 class Page implements MemoryPage {
@@ -44,10 +41,7 @@ export const PROCESS_MEMORY: Memory = {
   // Use a resizable buffer, because shrinking it returns its memory to the operating system at once. A normal buffer is
   // freed only by garbage collection, and malloc then keeps the memory.
   allocate(bytes) {
-    const buffer: ResizableBuffer = Reflect.construct(ArrayBuffer, [
-      bytes,
-      { maxByteLength: bytes },
-    ]);
+    const buffer = new ArrayBuffer(bytes, { maxByteLength: bytes });
     return new Page(buffer, () => buffer.resize(0));
   },
   // Bun's heap has no limit of its own.

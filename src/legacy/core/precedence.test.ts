@@ -1,7 +1,7 @@
 // Tests which of two records about one peer takes precedence. It checks every pair of cases against a table, and the
 // algebraic properties that make the arrival order of records irrelevant.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Claim, comparePrecedence, mergeClaims } from "./precedence.js";
 
@@ -80,8 +80,8 @@ describe("a table of legacy member records in ascending order of precedence", ()
 });
 
 describe("the precedence order", () => {
-  test("two legacy records about one peer have equal precedence only if the records and their sources are equal", () => {
-    fc.assert(
+  test("two legacy records about one peer have equal precedence only if the records and their sources are equal", async () => {
+    await fc.assert(
       fc.property(claims, claims, (a, b) => {
         const order = comparePrecedence(a, b);
         expect(order).not.toBeNaN();
@@ -93,8 +93,8 @@ describe("the precedence order", () => {
 });
 
 describe("merging legacy member records", () => {
-  test("merging legacy member records is idempotent", () => {
-    fc.assert(
+  test("merging legacy member records is idempotent", async () => {
+    await fc.assert(
       fc.property(claims, claims, (a, b) => {
         expect(mergeClaims(a, a)).toEqual(a);
         const merged = mergeClaims(a, b);
@@ -103,13 +103,13 @@ describe("merging legacy member records", () => {
     );
   });
 
-  test("merging legacy member records gives the same result in any order of arrival", () => {
+  test("merging legacy member records gives the same result in any order of arrival", async () => {
     const shuffled = fc
       .array(claims, { minLength: 1, maxLength: 8 })
       .chain((list) =>
         fc.tuple(fc.constant(list), fc.shuffledSubarray(list, { minLength: list.length })),
       );
-    fc.assert(
+    await fc.assert(
       fc.property(shuffled, ([list, reordered]) => {
         expect(reordered.reduce(mergeClaims)).toEqual(list.reduce(mergeClaims));
       }),

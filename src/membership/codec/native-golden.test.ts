@@ -2,7 +2,7 @@
 // and ours must decode those bytes to the same frame.
 
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   FrameSchema,
@@ -356,8 +356,8 @@ test("the gRPC path of a link is /gossip.v1.Gossip/Link", () => {
 describe("every frame", () => {
   testEach({ quick: [300], slow: [1_000] })(
     "the hand-written codec encodes %i random frames to the same bytes as protobuf-es, and decodes those bytes to the same frames",
-    (numRuns) => {
-      fc.assert(
+    async (numRuns) => {
+      await fc.assert(
         fc.property(frames, (frame) => {
           const bytes = encode(frame);
           fc.pre(frame.type !== "records" || bytes.length < 1_000);
@@ -369,10 +369,10 @@ describe("every frame", () => {
     },
   );
 
-  test("random frames survive repeated encoding and decoding by one codec while its record cache fills up", () => {
+  test("random frames survive repeated encoding and decoding by one codec while its record cache fills up", async () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const rejections = new RejectionCounter();
-    fc.assert(
+    await fc.assert(
       fc.property(frames, (frame) => {
         for (let time = 0; time < 2; time += 1) {
           expect(codec.decode(codec.encode(frame), rejections)).toEqual(frame);
@@ -382,8 +382,8 @@ describe("every frame", () => {
     expect(rejections.take()).toEqual([]);
   });
 
-  test("a frame is decoded correctly from the middle of a larger buffer, as received from a socket", () => {
-    fc.assert(
+  test("a frame is decoded correctly from the middle of a larger buffer, as received from a socket", async () => {
+    await fc.assert(
       fc.property(frames, fc.uint8Array(), fc.uint8Array(), (frame, before, after) => {
         const bytes = encode(frame);
         const buffer = Buffer.concat([before, bytes, after]);
@@ -396,9 +396,9 @@ describe("every frame", () => {
     );
   });
 
-  test("the frame decoder ignores unknown fields from a later release", () => {
+  test("the frame decoder ignores unknown fields from a later release", async () => {
     const later = Buffer.from("f8070afa0703616263fd0701020304f9070102030405060708", "hex");
-    fc.assert(
+    await fc.assert(
       fc.property(frames, (frame) => {
         expect(decode(Buffer.concat([encode(frame), later]))).toEqual(frame);
         expect(decode(Buffer.concat([later, encode(frame)]))).toEqual(frame);

@@ -1,6 +1,6 @@
 // Tests that metadata with many keys is stored as bytes, and behaves like the Map from which it was built.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { MANY_KEYS, type MetadataEntry } from "../core/table/member-record.js";
 import { packed } from "./packed-metadata.js";
@@ -14,13 +14,13 @@ const keys = fc.oneof(
   fc.constantFrom("__proto__", "constructor"),
 );
 
-test("packed member metadata returns the same keys and values, in the same order, as the Map from which it was built", () => {
+test("packed member metadata returns the same keys and values, in the same order, as the Map from which it was built", async () => {
   const many = fc.uniqueArray(fc.tuple(keys, entries), {
     selector: ([key]) => key,
     minLength: MANY_KEYS,
     maxLength: 2 * MANY_KEYS,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(many, (list) => {
       const map = new Map(list);
       const held = packed(map);

@@ -30,8 +30,7 @@ interface DrivenCore<Input, Effect> {
 
 /** The effects that the cores of both the native and the legacy protocol emit. */
 type SharedEffect =
-  | SeedEffect
-  | Extract<NodeEffect, { type: "event" | "rejected" | "leave-ended" }>;
+  SeedEffect | Extract<NodeEffect, { type: "event" | "rejected" | "leave-ended" }>;
 
 /** The callbacks through which a protocol's driver reports events to the peer. */
 export interface EngineListener {

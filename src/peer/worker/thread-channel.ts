@@ -52,8 +52,7 @@ type Order = {
   readonly answer: "none" | "now" | "later";
 };
 type Report =
-  | { readonly type: "notices"; readonly calls: readonly Call[]; readonly bytes: number }
-  | Answer;
+  { readonly type: "notices"; readonly calls: readonly Call[]; readonly bytes: number } | Answer;
 
 /**
  * The message ports and shared memory that the worker thread needs for its end of the channel. The ports must be in the
@@ -160,7 +159,7 @@ export class ApplicationChannel<Calls extends Offer<Calls>> {
 
   #answerTo(id: number): Answer | undefined {
     const { shared } = this.handles;
-    for (let waits = 0; !this.isClosed && waits < ANSWER_WAITS; ) {
+    for (let waits = 0; !this.isClosed && waits < ANSWER_WAITS;) {
       const count = Atomics.load(shared, ANSWERS);
       const answer: Answer | undefined = receiveMessageOnPort(this.#answers)?.message;
       // An answer with a different id is a late answer to an earlier call that timed out, and is discarded.

@@ -91,7 +91,7 @@ export class EventFollower {
       this.#position = undefined;
       return void (await link.ask(UNIT.follow, []));
     }
-    for (let goal = Infinity; (this.#position?.last ?? -1) < goal; ) {
+    for (let goal = Infinity; (this.#position?.last ?? -1) < goal;) {
       const asked = this.#position;
       const words = asked === undefined ? ["0"] : [String(asked.last), asked.id];
       this.#unconfirmedBytes = 0;

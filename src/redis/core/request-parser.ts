@@ -165,7 +165,7 @@ function inlineWords(line: string): string[] {
   // Reject HTTP, because a web page could otherwise make a browser send commands in the body of a request.
   if (HTTP_REQUEST.test(line)) throw new ProtocolError("this port does not speak HTTP");
   const words: string[] = [];
-  for (INLINE_WORD.lastIndex = line.search(/\S/); INLINE_WORD.lastIndex < line.length; ) {
+  for (INLINE_WORD.lastIndex = line.search(/\S/); INLINE_WORD.lastIndex < line.length;) {
     const [match, plain, double = "", single = ""] = INLINE_WORD.exec(line) ?? [];
     if (match === undefined) throw new ProtocolError("unbalanced quotes in request");
     words.push(plain + unescaped(double) + single.replaceAll("\\'", "'"));

@@ -204,7 +204,7 @@ export class LuaEngine {
     // One conversion and some slices are much faster than a conversion for each word.
     const text = memory.toString("latin1", start, end);
     const words: string[] = [];
-    for (let at = 4; at < text.length; ) {
+    for (let at = 4; at < text.length;) {
       const length = memory.readUInt32LE(start + at);
       words.push(text.slice(at + 4, at + 4 + length));
       at += 4 + length;

@@ -40,7 +40,7 @@ export async function* searchKeys(redis: RedisKeys, search: KeySearch): AsyncGen
     throw new GossipError("INVALID_VALUE", `the type is unknown: use ${TYPES.join(", ")} or none`);
   for (const [database, count] of (await redis.counts()).entries()) {
     if (count === 0 || (search.database ?? database) !== database) continue;
-    for (let cursor = ""; cursor !== "0"; ) {
+    for (let cursor = ""; cursor !== "0";) {
       const [next = "0", ...found] = await redis.call("match", [cursor, search.pattern], database);
       yield pairsOf(found)
         .filter(([type]) => (search.type || type) === type)

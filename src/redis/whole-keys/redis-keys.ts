@@ -57,7 +57,7 @@ export class RedisKeys {
   /** Yields the shown keys that begin with the prefix. A failover can make it repeat some. */
   async *keys({ prefix = "" }: { readonly prefix?: string }): AsyncGenerator<string> {
     for (const [database, count] of (await this.counts()).entries()) {
-      for (let cursor = count > 0 ? "" : "0"; cursor !== "0"; ) {
+      for (let cursor = count > 0 ? "" : "0"; cursor !== "0";) {
         const [next = "0", ...keys] = await this.call("list", [cursor], database);
         yield* keys
           .map((key) => shownKey({ database, key }))
@@ -132,7 +132,7 @@ export class RedisKeys {
     const [type, version, expiry, state = ""] = first;
     if (type === undefined) return undefined;
     let items = first.slice(5);
-    for (let next = first[4] ?? "0"; next !== "0"; ) {
+    for (let next = first[4] ?? "0"; next !== "0";) {
       const piece = await this.call("read", [key, next], database);
       if (piece[1] !== version) return "changed";
       items = items.concat(piece.slice(5));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { encodeMessage, wholeCodec } from "../../../test/support/mesh-core.js";
 import { MessagesNet } from "../../../test/support/messages-net.js";
@@ -22,7 +22,7 @@ function claim(net, count, value) {
 
 const sentIn = (net) => net.frames.flatMap(({ changes = [] }) => changes);
 
-it("a list of registry changes survives packing, encoding, decoding and unpacking, with its order intact", () => {
+it("a list of registry changes survives packing, encoding, decoding and unpacking, with its order intact", async () => {
   const number = fc.constantFrom(
     "",
     " ",
@@ -39,7 +39,7 @@ it("a list of registry changes survives packing, encoding, decoding and unpackin
     key: fc.tuple(number, fc.constantFrom("", "s", "1 é")).map((parts) => parts.join("")),
     value: fc.constantFrom(undefined, "", "\0\xff"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { size: "medium" }), (changes) => {
       expect(unbundled(overTheWire(bundled(changes)))).toEqual(changes);
     }),

@@ -115,7 +115,7 @@ export class RecentSubscriptions {
       index.ownersOf(table, key).has(owner),
     );
     const head = { owner, generation, seq: unsent.at(-1)?.seq ?? 0 };
-    for (let offset = 0; offset < all.length; ) {
+    for (let offset = 0; offset < all.length;) {
       const changes = pageAt(all, offset, PAGE_BYTES, sizeOf);
       offset += changes.length;
       const hasMore = offset < all.length;

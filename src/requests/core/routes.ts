@@ -27,7 +27,7 @@ export function treesOf(targets: ReadonlySet<string>, ways: ReadonlyMap<string, 
 /** The subtrees directly below the root of a route. */
 export function treesBelow(route: readonly Hop[]): (readonly Hop[])[] {
   const trees: (readonly Hop[])[] = [];
-  for (let index = 1; index < route.length; ) {
+  for (let index = 1; index < route.length;) {
     const end = index + 1 + (route[index]?.below ?? 0);
     trees.push(route.slice(index, end));
     index = end;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { CallOutcome } from "../../membership/core/table/availability.js";
 import { DegradedMembers, withoutDegraded } from "./degraded-members.js";
@@ -37,9 +37,9 @@ test("DegradedMembers counts each caller once, ignores self-reports, and reports
   expect(["a:1", "b:1"].map((caller) => degraded.hasReportsOf(caller))).toEqual([false, true]);
 });
 
-test("whether a member is degraded does not depend on the order in which reports arrive", () => {
+test("whether a member is degraded does not depend on the order in which reports arrive", async () => {
   const signs = fc.array(fc.constantFrom("+", "-"), { minLength: 12, maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(signs, (all) => {
       const reversed = [...all.entries()].reverse();
       expect(reportedBy(reversed).has(SICK)).toBe(reportedBy(all.entries()).has(SICK));

@@ -1,7 +1,7 @@
 // Tests rendezvous hashing: all peers compute the same owner for a key, keys are spread evenly, and no key moves
 // unnecessarily.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { keyHashOf, OwnerSet } from "./owner-set.js";
 
@@ -56,13 +56,13 @@ test("a member's share of keys is proportional to its weight", () => {
   expect(owned(b) / owned(a)).toBeLessThan(2.15);
 });
 
-test("every key has an owner for any positive weights, unless the set is empty", () => {
+test("every key has an owner for any positive weights, unless the set is empty", async () => {
   expect(new OwnerSet([]).ownerOf(1)).toBeUndefined();
   const weights = fc.array(fc.double({ min: 0.001, max: 1_000, noNaN: true }), {
     minLength: 1,
     maxLength: 9,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(weights, fc.string(), (all, key) => {
       const set = new OwnerSet(all.map((weight, index) => ({ address: `${index}`, weight })));
       expect(set.ownerOf(keyHashOf(key))).toBeDefined();

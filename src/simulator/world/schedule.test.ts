@@ -1,6 +1,6 @@
 // Tests of the simulation's event schedule: events run in time order, and simultaneous events run in insertion order.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Schedule, type Scheduled } from "./schedule.js";
 
@@ -58,13 +58,13 @@ describe("a schedule", () => {
     expect(schedule.nextAtMs()).toBe(2);
   });
 
-  test("the simulation's schedule behaves like a sorted list under random sequences of add, take and cancel", () => {
+  test("the simulation's schedule behaves like a sorted list under random sequences of add, take and cancel", async () => {
     const operation = fc.oneof(
       { weight: 4, arbitrary: fc.record({ type: fc.constant("add"), atMs: fc.nat(20) }) },
       { weight: 2, arbitrary: fc.record({ type: fc.constant("take"), atMs: fc.nat(20) }) },
       { weight: 1, arbitrary: fc.record({ type: fc.constant("cancel"), atMs: fc.nat(50) }) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 200 }), (operations) => {
         const schedule = new Schedule();
         const added: Scheduled[] = [];

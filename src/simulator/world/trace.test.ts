@@ -1,6 +1,6 @@
 // Tests that the trace hash distinguishes different runs, and is the same on every machine.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Trace } from "./trace.js";
 
@@ -40,8 +40,8 @@ describe("a trace", () => {
     expect(hashOf([[1, 1, 0, 0]])).not.toBe(hashOf([[1 + 2 ** 32 / 1_000, 1, 0, 0]]));
   });
 
-  test("the hash of a simulation trace changes if a single number in one recorded step changes", () => {
-    fc.assert(
+  test("the hash of a simulation trace changes if a single number in one recorded step changes", async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { minLength: 1, maxLength: 20 }),
         fc.nat(),
@@ -57,8 +57,8 @@ describe("a trace", () => {
     );
   });
 
-  test("a simulation trace's hash distinguishes runs that differ in the order of two steps", () => {
-    fc.assert(
+  test("a simulation trace's hash distinguishes runs that differ in the order of two steps", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 10 }), step, step, (before, a, b) => {
         fc.pre(JSON.stringify(a) !== JSON.stringify(b));
         expect(hashOf([...before, a, b])).not.toBe(hashOf([...before, b, a]));

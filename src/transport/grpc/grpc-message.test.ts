@@ -1,5 +1,5 @@
 import { gzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { STATUS } from "../grpc-status.js";
 import { framed, isKnownEncoding, MessageReader } from "./grpc-message.js";
@@ -16,17 +16,17 @@ function reader() {
   return { reader: made, messages };
 }
 
-test("the gRPC message reader returns the same messages however the byte stream is split into chunks", () => {
+test("the gRPC message reader returns the same messages however the byte stream is split into chunks", async () => {
   const message = fc.uint8Array({ maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(message, { maxLength: 8 }),
-      fc.infiniteStream(fc.nat(40)),
+      fc.array(fc.nat(40), { minLength: 1 }),
       (sent, sizes) => {
         const bytes = framed(sent);
         const { reader: read, messages } = reader();
-        for (let begin = 0; begin < bytes.byteLength; ) {
-          const end = begin + 1 + (sizes.next().value as number);
+        for (let begin = 0, count = 0; begin < bytes.byteLength; count += 1) {
+          const end = begin + 1 + sizes[count % sizes.length];
           expect(read.push(bytes.subarray(begin, end))).toBeUndefined();
           begin = end;
         }

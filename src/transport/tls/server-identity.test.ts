@@ -3,7 +3,7 @@ import { expect, test, vi } from "vitest";
 import { TestAuthority } from "../../../test/support/certificates.js";
 import { identityFault } from "./server-identity.js";
 
-// Behaves as Node.js 22.23 does for IPv6 addresses.
+// Behaves as Node.js 26.3.1 does for IPv6 addresses.
 vi.mock("node:tls", () => ({ checkServerIdentity: () => new Error("not in the certificate") }));
 
 test("a server's IPv6 address matches its certificate even if Node.js does not find it there", async () => {

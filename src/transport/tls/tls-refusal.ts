@@ -137,7 +137,7 @@ export function endedByOther(): TlsDecision {
  * Describes a TLS error by its code. Node's own message for a TLS alert is unsuitable, because it includes OpenSSL's
  * file names and line numbers.
  */
-function describeError({ code, message }: NodeJS.ErrnoException): string {
+function describeError({ code, message }: Error & { code?: string | undefined }): string {
   const alert = /^ERR_SSL_(?:SSLV3|TLSV1|TLSV13)_ALERT_(\w+)$/.exec(code ?? "")?.[1];
   if (alert !== undefined) return `it says: ${alert.toLowerCase().replaceAll("_", " ")}`;
   return code ?? message;

@@ -77,7 +77,7 @@ export function findDeadEnd<State, Made extends Call<State>>(
   // Search in rounds. Each round allows an ordering to contain one more call whose outcome is unknown. Orderings with
   // fewer such calls are therefore cached first, and a later ordering can be pruned if it needs more of them to reach
   // the same state.
-  for (let round = [longest]; round.length > 0; ) {
+  for (let round = [longest]; round.length > 0;) {
     const nextRound: typeof round = [];
     for (let prefix = round.pop(); prefix !== undefined; prefix = round.pop()) {
       if (prefix.placedCount === requiredCount) return undefined;

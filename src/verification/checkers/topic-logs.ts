@@ -76,7 +76,7 @@ function firstDifference(log: TopicLog, other: TopicLog | undefined): number | u
 function messagesOf(log: TopicLog | undefined): Map<number, string> {
   const messages = new Map<number, string>();
   for (const batch of log?.from(1) ?? []) {
-    for (const message = new BatchReader(batch); message.advance(); ) {
+    for (const message = new BatchReader(batch); message.advance();) {
       const { sequence, clock, encoding, payload } = message;
       messages.set(sequence, `${clock} ${encoding} ${Buffer.from(payload).toString("latin1")}`);
     }

@@ -149,7 +149,7 @@ export function testLeaseStore(engine: () => Engine): void {
 
       // Repeat each injected fault until it hits while the singleton's function is running. On a busy machine, the
       // function may already have been stopped for another reason.
-      for (let token = 0; token === 0; ) {
+      for (let token = 0; token === 0;) {
         const paused = await settled();
         const resumed = paused.call("pauseRun");
         token = Number(await paused.lines.next());
@@ -162,7 +162,7 @@ export function testLeaseStore(engine: () => Engine): void {
           .flatMap(({ errors }) => errors)
           .filter((error) => error.includes("could not be renewed in time")).length;
       onTestFinished(() => server.resume());
-      for (let hasExpired = false; !hasExpired; ) {
+      for (let hasExpired = false; !hasExpired;) {
         await settled();
         const expiries = await countExpiries();
         server.hang();

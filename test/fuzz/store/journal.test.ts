@@ -2,22 +2,22 @@
 
 import { readFileSync } from "node:fs";
 import { crc32 } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SegmentReader } from "../../../src/store/disk/journal-format.js";
 import { JournalReplay } from "../../../src/store/disk/journal-replay.js";
 import { LoadedCopies } from "../../../src/store/disk/loaded-copies.js";
 import { StoreNet } from "../../support/store/net.js";
 import { damaged, drawnDamage } from "../drawn-frames.js";
-import { checkProperty, checkPropertyAsync, FUZZ_BOUND_MS } from "../fuzz-run.js";
+import { checkProperty, checkSlowProperty, FUZZ_BOUND_MS } from "../fuzz-run.js";
 
 const FILE = readFileSync(new URL("../../released/store-journal-1.bin", import.meta.url));
 const BLOCKS = [...new SegmentReader().add(FILE)];
 
 test("reading a corrupted store journal yields only blocks that were really written, whatever the read chunk size", {
   timeout: FUZZ_BOUND_MS,
-}, () => {
-  checkProperty(
+}, async () => {
+  await checkProperty(
     150,
     fc.tuple(drawnDamage, fc.integer({ min: 5, max: 5_000 })),
     ([damages, size]) => {
@@ -37,7 +37,7 @@ test(
   "a journal block with a valid checksum but corrupt content is either replayed or rejected with a reason",
   { timeout: FUZZ_BOUND_MS },
   () =>
-    checkPropertyAsync(
+    checkSlowProperty(
       300,
       fc.tuple(fc.constantFrom(...BLOCKS), drawnDamage),
       async ([block, damages]) => {

@@ -9,7 +9,7 @@ import {
   ScalarType,
 } from "@bufbuild/protobuf";
 import { Ajv2020 } from "ajv/dist/2020.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { answerSchemas } from "../../../scripts/answer-schemas.js";
 import { ANSWER_SHAPES, type AnswerShape } from "../../../src/agent/cli/output/answer-shapes.js";
@@ -71,13 +71,13 @@ function one({ message, enum: choices, scalar }: DescField): fc.Arbitrary<unknow
 
 test.each(SHAPES)(
   "the output of `gossip %s --json` matches its JSON schema",
-  (command, { schema, rows }) => {
+  async (command, { schema, rows }) => {
     const text = SCHEMAS.get(`${command.replaceAll(/[ -]+/g, "-")}.schema.json`) ?? "";
     const validate = new Ajv2020({ validateFormats: false, allowUnionTypes: true }).compile(
       JSON.parse(text),
     );
     if (rows !== undefined) expect(schema.fields.map(({ jsonName }) => jsonName)).toContain(rows);
-    fc.assert(
+    await fc.assert(
       fc.property(messages(schema), (message) => {
         const json: unknown = JSON.parse(JSON.stringify(plainJson(schema, message)));
         expect(validate(json), JSON.stringify([validate.errors, json])).toBe(true);

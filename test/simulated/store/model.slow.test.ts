@@ -2,7 +2,7 @@
 // more histories.
 
 import { ifError } from "node:assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   brokenInvariant,
@@ -177,7 +177,7 @@ class History {
    * wait for shard transfers to finish.
    */
   answer() {
-    for (let ticks = 0; this.calls.some(({ call }) => call.result === undefined); ) {
+    for (let ticks = 0; this.calls.some(({ call }) => call.result === undefined);) {
       if (this.net.deliver()) continue;
       this.net.skip(50);
       ticks += 1;
@@ -254,11 +254,11 @@ test.each([
   ["evicts", { maxBytes: 240_500, whenFull: "evict" }, stepsOf(PLAIN, ["none"])],
 ])(
   "a store that %s returns the same results as a reference model that never discards tombstones",
-  (_, rules, steps) => {
+  async (_, rules, steps) => {
     const holds = fc.property(fc.nat(999), steps, (seed, all) =>
       new History(rules, seed).play(all),
     );
-    fc.assert(holds, { seed: RUNS, numRuns: RUNS });
+    await fc.assert(holds, { seed: RUNS, numRuns: RUNS });
   },
   16_000 * RUNS,
 );

@@ -1,7 +1,7 @@
 // Tests a single resync, in which a shard's holder brings the backup's copy up to date. The frames pass through the
 // real encoder and decoder.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { hashText } from "../../../src/base/core/members/fingerprint.js";
 import { ByteReader } from "../../../src/base/protobuf/byte-reader.js";
@@ -184,7 +184,7 @@ test.each([
   ["packed values", true],
 ])(
   "a resync with %s makes the copies equal, with random writes before it and between its frames",
-  (_, isFull) => {
+  async (_, isFull) => {
     const twins = ["nxre91l", "389wjc4"];
     expect(hashText(twins[0], 1)).toBe(hashText(twins[1], 1));
     const keys = [...twins, "a", "b", "é", "😀", "k".repeat(512), "k".repeat(513)];
@@ -212,7 +212,7 @@ test.each([
       pair.expectEqual();
       expect(pair.pages.filter(({ isFirst }) => isFirst)).toHaveLength(1);
     });
-    fc.assert(holds, { seed: 1, numRuns: 200 });
+    await fc.assert(holds, { seed: 1, numRuns: 200 });
   },
 );
 

@@ -1,7 +1,7 @@
 // Checks that a member list that is too long for one response is returned completely across several pages.
 
 import { create } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { inParts } from "../../../src/agent/admin/cluster/member-parts.js";
 import { pickedBy } from "../../../src/agent/admin/cluster/member-query.js";
@@ -18,13 +18,13 @@ function listOf(sizes: readonly number[]) {
   return [memberDetail({ address: SELF, isSelf: true }), ...others];
 }
 
-test("paging a member list returns each member exactly once, and no page exceeds the size limit", () => {
+test("paging a member list returns each member exactly once, and no page exceeds the size limit", async () => {
   const sizes = fc.array(fc.nat(900), { maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.integer({ min: 2_000, max: 9_000 }), (given, maxBytes) => {
       const all = listOf(given);
       const seen: string[] = [];
-      for (let after = ""; ; ) {
+      for (let after = ""; ;) {
         const wanted = pickedBy(create(ListMembersRequestSchema, { after }), all);
         const [part = []] = inParts(wanted, maxBytes);
         const bytes = part.reduce((sum, { info }) => {

@@ -47,7 +47,7 @@ export function topicMethods(peer: Peer, slots: WatcherSlots, limits: AdminLimit
     const subscription = subscribeToAny(peer, request) as TopicSubscription;
     over.addEventListener("abort", () => subscription.end());
     const events: SubscribeResponse[] = [];
-    for (let bytes = 0; bytes < POLL_BATCH_BYTES; ) {
+    for (let bytes = 0; bytes < POLL_BATCH_BYTES;) {
       const next = await subscription.next();
       // End the subscription after the first event, so that the poll does not wait for more. The loop can still read
       // the events that are already queued.

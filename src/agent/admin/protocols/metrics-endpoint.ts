@@ -1,8 +1,8 @@
 // Serves the metrics of the peer and its process at `/metrics`, in the Prometheus text format.
 
+import { Registry } from "@prometheus-io/client";
 import { peerMetrics, processMetrics } from "gossip/internal/metrics.js";
 import { monotonicMs, type Peer } from "gossip/internal/peer.js";
-import { Registry } from "prom-client";
 import type { Responder } from "../http/http-handler.js";
 import type { AdminResponse } from "../http/http-messages.js";
 import { sendBody } from "../http/responses.js";

@@ -21,8 +21,7 @@ export type CheckedPeer = Pick<Peer, "address" | "info" | "updateInfo" | "setHea
 
 /** The outcome of one check. */
 export type CheckResult =
-  | { readonly type: "passing" }
-  | { readonly type: "failing"; readonly reason: string };
+  { readonly type: "passing" } | { readonly type: "failing"; readonly reason: string };
 
 /** Runs one check. Ends early, with any result, when the signal aborts. */
 export type Check = (signal: AbortSignal) => Promise<CheckResult>;

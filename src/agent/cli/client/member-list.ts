@@ -15,7 +15,7 @@ export async function listAll(
   const list = (after: string) =>
     ask(flags, (client, options) => client.listMembers({ ...request, after }, options));
   const all = await list("");
-  for (let { next } = all; next !== ""; ) {
+  for (let { next } = all; next !== "";) {
     const more = await list(next);
     all.members.push(...more.members);
     next = more.next;

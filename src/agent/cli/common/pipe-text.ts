@@ -28,7 +28,7 @@ export async function pipeText(
   try {
     const buffer = Buffer.alloc(maxBytes + 1);
     let length = 0;
-    for (let polls = 0, hadWriter = false; length <= maxBytes; ) {
+    for (let polls = 0, hadWriter = false; length <= maxBytes;) {
       const read = await pipe
         .read(buffer, length, buffer.length - length)
         .catch((error: unknown) => {

@@ -18,7 +18,7 @@ export async function* pagesOf<Item>(
   read: (start: string, count: number) => Promise<Page<Item>>,
 ): AsyncGenerator<Item[]> {
   let count = FIRST_ITEMS;
-  for (let start: string | undefined = first; start !== undefined; ) {
+  for (let start: string | undefined = first; start !== undefined;) {
     const { items, next }: Page<Item> = await read(start, count);
     yield items;
     count = Math.min(MAX_ITEMS, Math.ceil((count * PAGE_BYTES) / bytesOf(items)));

@@ -54,7 +54,7 @@ function indexIn(run: readonly string[], key: string): number {
 /** Binary search: returns the first index below `length` for which `test` is false, or `length` if there is none. */
 function countWhile(length: number, test: (index: number) => boolean): number {
   let low = 0;
-  for (let high = length; low < high; ) {
+  for (let high = length; low < high;) {
     const middle = (low + high) >>> 1;
     if (test(middle)) low = middle + 1;
     else high = middle;

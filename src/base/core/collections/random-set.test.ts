@@ -1,6 +1,6 @@
 // A RandomSet behaves as a set after any sequence of operations, and picks fairly.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../../test/support/seeded-random.js";
 import { RandomSet } from "./random-set.js";
@@ -22,12 +22,12 @@ test("RandomSet.pick returns each element about equally often, and never a delet
   }
 });
 
-test("a RandomSet has the same contents as a Set after random adds and deletes, and picks only elements that it contains", () => {
+test("a RandomSet has the same contents as a Set after random adds and deletes, and picks only elements that it contains", async () => {
   const steps = fc.record({
     type: fc.constantFrom("add", "delete"),
     item: fc.constantFrom("a", "b", "c", "d", "e"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(steps, { maxLength: 40 }), fc.nat(), (history, seed) => {
       const set = new RandomSet();
       const model = new Set<string>();
@@ -49,9 +49,9 @@ test("a RandomSet has the same contents as a Set after random adds and deletes, 
   );
 });
 
-test("RandomSet.pick can reach every remaining element after random adds and deletes", () => {
+test("RandomSet.pick can reach every remaining element after random adds and deletes", async () => {
   const items = fc.constantFrom("a", "b", "c", "d");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(items), fc.array(items), (added, deleted) => {
       const set = new RandomSet();
       for (const item of added) set.add(item);

@@ -1,7 +1,7 @@
 // A table of valid and invalid addresses, and a comparison with Node's own IP address parser.
 
 import { isIP } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   addressHint,
@@ -127,9 +127,9 @@ test.each(["127.0.0.1:0", "localhost:0", "[::1]:0"])(
   },
 );
 
-test("parseAddress parses random IPv4 and IPv6 addresses, and detects the same address family as Node's isIP", () => {
+test("parseAddress parses random IPv4 and IPv6 addresses, and detects the same address family as Node's isIP", async () => {
   const hosts = fc.oneof(fc.ipV4(), fc.ipV6());
-  fc.assert(
+  await fc.assert(
     fc.property(hosts, fc.integer({ min: 1, max: 65_535 }), (host, port) => {
       const parts = parseAddress(formatAddress(host, port));
       expect(parts).toEqual({ host, port, hostType: `ipv${isIP(host)}` });
@@ -139,12 +139,12 @@ test("parseAddress parses random IPv4 and IPv6 addresses, and detects the same a
 
 test("parseAddress and Node's isIP agree on which randomly mangled IP addresses are valid", {
   tags: "slow",
-}, () => {
+}, async () => {
   const parts = fc.constantFrom("0", "1", "10", "010", "00", "255", "256", "1000", "");
   const ipv4 = fc.array(parts, { minLength: 3, maxLength: 5 }).map((all) => all.join("."));
   const groups = fc.constantFrom("0", "1", "0001", "ffff", "12345", "", ":", "10.0.0.1", "10.0.1");
   const ipv6 = fc.array(groups, { minLength: 2, maxLength: 9 }).map((all) => all.join(":"));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(ipv4, ipv6), (host) => {
       expect(parseAddress(`[${host}]:1`) !== undefined).toBe(isIP(host) === 6);
       expect(parseAddress(`${host}:1`)?.hostType === "ipv4").toBe(isIP(host) === 4);
@@ -153,11 +153,11 @@ test("parseAddress and Node's isIP agree on which randomly mangled IP addresses 
   );
 });
 
-test("parseAddress never throws on random input, and any address that it accepts survives a format-and-parse round trip", () => {
+test("parseAddress never throws on random input, and any address that it accepts survives a format-and-parse round trip", async () => {
   const almost = fc
     .array(fc.constantFrom("[", "]", ":", "::", "%", ".", "-", "a", "f", "1", "65536", "\n", "é"))
     .map((parts) => parts.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string({ unit: "binary" }), almost), (address) => {
       const parts = parseAddress(address);
       if (parts === undefined) return;

@@ -1,6 +1,6 @@
 // A list's fingerprint does not depend on the order of additions and removals, and changes when any record does.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Fingerprint, RecordSum, sameFingerprint } from "./fingerprint.js";
 import type { PeerRecord } from "./record.js";
@@ -28,9 +28,9 @@ function textOf(list: readonly PeerRecord[]): string {
     .join();
 }
 
-test("two member lists have the same fingerprint exactly when they hold the same records, in any order", () => {
+test("two member lists have the same fingerprint exactly when they hold the same records, in any order", async () => {
   const lists = fc.array(records, { maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(lists, lists, (a, b) => {
       const areEqual = textOf(a) === textOf(b);
       expect(sameFingerprint(fingerprintOf(a), fingerprintOf(b))).toBe(areEqual);
@@ -40,8 +40,8 @@ test("two member lists have the same fingerprint exactly when they hold the same
   );
 });
 
-test("adding records to a member list and then removing them leaves the list's fingerprint unchanged", () => {
-  fc.assert(
+test("adding records to a member list and then removing them leaves the list's fingerprint unchanged", async () => {
+  await fc.assert(
     fc.property(fc.array(records), fc.array(records), (stay, go) => {
       const sum = new RecordSum();
       for (const record of go) sum.add(record);
@@ -52,8 +52,8 @@ test("adding records to a member list and then removing them leaves the list's f
   );
 });
 
-test("combining the hash sums of two member lists gives the fingerprint of the concatenated list", () => {
-  fc.assert(
+test("combining the hash sums of two member lists gives the fingerprint of the concatenated list", async () => {
+  await fc.assert(
     fc.property(fc.array(records), fc.array(records), (a, b) => {
       const [sum, other] = [new RecordSum(), new RecordSum()];
       for (const record of a) sum.add(record);

@@ -1,7 +1,7 @@
 // Tests a peer's own record: its initial version, and how the version is raised to refute claims. The version never
 // decreases, and a forged claim cannot push it to the int32 maximum.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS, type Limits } from "../limits.js";
 import { LEGACY_VERSION_END } from "./legacy-versions.js";
@@ -201,7 +201,7 @@ describe("when a legacy peer does not list this peer", () => {
   });
 });
 
-test("the version of a peer's own record never decreases, and records received from other peers never change its name", () => {
+test("the version of a peer's own record never decreases, and records received from other peers never change its name", async () => {
   const steps = fc.oneof(
     fc.record({ type: fc.constant("update" as const), name: fc.string({ maxLength: 3 }) }),
     fc.record({
@@ -213,7 +213,7 @@ test("the version of a peer's own record never decreases, and records received f
     fc.record({ type: fc.constant("unlisted" as const), afterMs: fc.nat(60_000) }),
   );
   const starts = fc.oneof(fc.nat(200), fc.nat(MAX_INT32));
-  fc.assert(
+  await fc.assert(
     fc.property(starts, fc.array(steps, { maxLength: 30 }), (start, history) => {
       const own = ownRecord(start);
       let name = "me";

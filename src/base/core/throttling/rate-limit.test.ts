@@ -1,7 +1,7 @@
 // Tests that the token bucket allows a burst and then a fixed rate, and that a token is available at the time that
 // `nextAtMs` returns.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { RateLimit } from "./rate-limit.js";
 
@@ -47,8 +47,8 @@ const histories = fc.record({
   ),
 });
 
-test("a token bucket never grants more tokens in an interval than one burst plus the rate times the interval's length", () => {
-  fc.assert(
+test("a token bucket never grants more tokens in an interval than one burst plus the rate times the interval's length", async () => {
+  await fc.assert(
     fc.property(histories, ({ perSecond, startMs, waitsMs }) => {
       const limit = new RateLimit(perSecond, startMs);
       const taken: { readonly atMs: number; readonly count: number }[] = [];
@@ -70,8 +70,8 @@ test("a token bucket never grants more tokens in an interval than one burst plus
   );
 });
 
-test("a token bucket always has a token available at the time that nextAtMs returns", () => {
-  fc.assert(
+test("a token bucket always has a token available at the time that nextAtMs returns", async () => {
+  await fc.assert(
     fc.property(histories, ({ perSecond, startMs, waitsMs }) => {
       const limit = new RateLimit(perSecond, startMs);
       let now = startMs;

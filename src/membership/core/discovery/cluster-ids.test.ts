@@ -1,6 +1,6 @@
 // Tests merging of cluster ids: the smallest id becomes the current one, and the others are remembered.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ClusterIds, MAX_FORMER_IDS } from "./cluster-ids.js";
 
@@ -32,8 +32,8 @@ test("two halves of a cluster still share a cluster id after each has merged wit
   expect(a.knowsOneOf(b.all)).toBe(true);
 });
 
-test("two peers that exchange their cluster ids end up with the same set, and with the smallest id as the current one", () => {
-  fc.assert(
+test("two peers that exchange their cluster ids end up with the same set, and with the smallest id as the current one", async () => {
+  await fc.assert(
     fc.property(ids, ids, (left, right) => {
       const [a, b] = [new ClusterIds(left), new ClusterIds(right)];
       a.merge(b.all);

@@ -1,7 +1,7 @@
 // Tests the dial queue: its limits on queued dials, concurrent dials and dials per second, its eviction when full, and
 // its backoff.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../../../test/support/seeded-random.js";
 import { DEFAULT_LIMITS, type Limits } from "../../../base/core/limits.js";
@@ -196,7 +196,7 @@ test("the dial queue remembers back-offs for twice as many addresses as it can h
   expect(takeAll(queue, NOW)).toEqual([oldest]);
 });
 
-test("the dial queue stays within its limits under random operations, and never loses or duplicates an address", () => {
+test("the dial queue stays within its limits under random operations, and never loses or duplicates an address", async () => {
   const limits = { maxCandidates: 4, maxDials: 2, maxDialsPerSecond: 5 };
   const address = fc.constantFrom(...addresses(8));
   const steps = fc.oneof(
@@ -206,7 +206,7 @@ test("the dial queue stays within its limits under random operations, and never 
     fc.record({ type: fc.constant("forget" as const), address }),
     fc.record({ type: fc.constant("wait" as const), ms: fc.nat(400) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(steps, { maxLength: 80 }), fc.nat(), (history, seed) => {
       const queue = dialQueue(limits, seededRandom(seed));
       const waiting = new Set<string>();

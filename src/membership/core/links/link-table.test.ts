@@ -1,6 +1,6 @@
 // Tests that links are found by remote address, and that two peers with several links both pick the same link.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { addressOf } from "../../../../test/support/native-records.js";
 import { LinkTable } from "./link-table.js";
@@ -150,7 +150,7 @@ test("the link table reports itself full at the link limit, and lists a member's
   expect(links.isFull).toBe(false);
 });
 
-test("two peers with several links between them both choose the same link, in whatever order the links become ready", () => {
+test("two peers with several links between them both choose the same link, in whatever order the links become ready", async () => {
   // Each boolean stands for one link, and is true if our side opened it. The links open in sequence, and become ready
   // in any order.
   const openers = fc.array(fc.boolean(), { minLength: 1, maxLength: 5 });
@@ -158,7 +158,7 @@ test("two peers with several links between them both choose the same link, in wh
     const order = fc.shuffledSubarray([...list.keys()], { minLength: list.length });
     return fc.tuple(fc.constant(list), order, order);
   });
-  fc.assert(
+  await fc.assert(
     fc.property(scenario, ([list, ownOrder, theirOrder]) => {
       const [own, theirs] = [new LinkTable(OWN, 16), new LinkTable(BOB, 16)];
       const links = list.map((isOurs, index) =>

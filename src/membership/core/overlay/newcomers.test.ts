@@ -1,7 +1,7 @@
 // Tests the admission of members that other peers report: which are listed immediately, which must answer a dial first,
 // and which existing members cannot be displaced.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { forged, LoneNode } from "../../../../test/support/lone-node.js";
 import { ALICE, loneParts, readyLink } from "../../../../test/support/lone-parts.js";
@@ -117,8 +117,8 @@ describe("whether a new member that another peer reports is listed immediately o
     expect(admissionOf(introduction(what))).toBe(place);
   });
 
-  test("a new member that must be dialled before it is listed still must be if its reporter introduces more members, or more newcomers stay silent", () => {
-    fc.assert(
+  test("a new member that must be dialled before it is listed still must be if its reporter introduces more members, or more newcomers stay silent", async () => {
+    await fc.assert(
       fc.property(ANY_INTRODUCTION, fc.nat(100), fc.nat(100), (known, told, silent) => {
         const more = { ...known, told: known.told + told, silent: known.silent + silent };
         if (admissionOf(more) === "listed") expect(admissionOf(known)).toBe("listed");
@@ -126,8 +126,8 @@ describe("whether a new member that another peer reports is listed immediately o
     );
   });
 
-  test("one peer's reports can fill at most half of the member list with unverified members, or FEW_NEWCOMERS entries if that is more", () => {
-    fc.assert(
+  test("one peer's reports can fill at most half of the member list with unverified members, or FEW_NEWCOMERS entries if that is more", async () => {
+    await fc.assert(
       fc.property(fc.nat(2_000), fc.nat(2_000), (honest, tries) => {
         let told = 0;
         for (let count = 0; count < tries; count += 1) {

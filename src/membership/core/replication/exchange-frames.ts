@@ -83,9 +83,4 @@ export interface Records {
 
 /** Any frame of an exchange. */
 export type ExchangeFrame =
-  | Probe
-  | ProbeAnswer
-  | SymbolsRequest
-  | Symbols
-  | RecordsRequest
-  | Records;
+  Probe | ProbeAnswer | SymbolsRequest | Symbols | RecordsRequest | Records;

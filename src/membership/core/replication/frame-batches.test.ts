@@ -1,6 +1,6 @@
 // Tests that lists are split into frames by count and by size, and that no record is lost or repeated.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { nativeRecord } from "../../../../test/support/native-records.js";
 import type { MemberRecord } from "../table/member-record.js";
@@ -15,9 +15,9 @@ test("splitting an empty list of member records into frames yields one empty fra
   expect([...frameBatches([], 8)]).toEqual([{ begin: 0, end: 0 }]);
 });
 
-test("frameBatches covers the whole list of records in order, and only a batch with a single record may exceed the frame size", () => {
+test("frameBatches covers the whole list of records in order, and only a batch with a single record may exceed the frame size", async () => {
   const sizes = fc.array(fc.integer({ min: 0, max: 40_000 }), { maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.integer({ min: 1, max: 9 }), (bytes, most) => {
       const records = bytes.map((size, index) => recordOf(index, size));
       let reached = 0;

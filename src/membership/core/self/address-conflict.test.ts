@@ -80,7 +80,7 @@ describe("a peer that has gone silent because another process answers at its add
 
   test("a peer that has lost its address to another process checks the address again after 30 s, and backs off to 5 min", () => {
     const looks: number[] = [];
-    for (let now = 0; looks.length < 7; ) {
+    for (let now = 0; looks.length < 7;) {
       const [at = 0] = runUntil(own.nextAtMs());
       looks.push(at - now);
       now = at;

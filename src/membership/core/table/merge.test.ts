@@ -1,7 +1,7 @@
 // Tests which record wins a merge, for every pair of cases, and the algebraic laws that make the arrival order of
 // records irrelevant.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord, recordsOfOne } from "../../../../test/support/native-records.js";
 import type { MemberRecord, RecordStatus } from "./member-record.js";
@@ -130,8 +130,8 @@ describe("the precedence of member records, for every pair of cases", () => {
   });
 });
 
-test("sameMemberRecord is true exactly when two records without failure notes are equal", () => {
-  fc.assert(
+test("sameMemberRecord is true exactly when two records without failure notes are equal", async () => {
+  await fc.assert(
     fc.property(recordsOfOne, recordsOfOne, (a, b) => {
       const copy = { ...a, metadata: new Map([...a.metadata].reverse()) };
       expect(sameMemberRecord(a, copy)).toBe(true);
@@ -147,7 +147,7 @@ test("sameMemberRecord is true exactly when two records without failure notes ar
   );
   // Compare records that differ at most in name and metadata. The random records above rarely cover this case, because
   // most of them also differ in their counters.
-  fc.assert(
+  await fc.assert(
     fc.property(recordsOfOne, recordsOfOne, (a, other) => {
       const metadata = a.status === "live" ? other.metadata : a.metadata;
       const b = { ...a, name: other.name, metadata };
@@ -163,8 +163,8 @@ test("records of two different members are never equal", () => {
 });
 
 describe("merging member records", () => {
-  test("merging member records is commutative", () => {
-    fc.assert(
+  test("merging member records is commutative", async () => {
+    await fc.assert(
       fc.property(recordsOfOne, recordsOfOne, (a, b) => {
         expect(mergeRecords(a, b)).toEqual(mergeRecords(b, a));
       }),
@@ -172,8 +172,8 @@ describe("merging member records", () => {
     );
   });
 
-  test("merging member records is associative", () => {
-    fc.assert(
+  test("merging member records is associative", async () => {
+    await fc.assert(
       fc.property(recordsOfOne, recordsOfOne, recordsOfOne, (a, b, c) => {
         const fromLeft = mergeRecords(mergeRecords(a, b), c);
         const fromRight = mergeRecords(a, mergeRecords(b, c));
@@ -183,8 +183,8 @@ describe("merging member records", () => {
     );
   });
 
-  test("merging member records is idempotent, and returns the same object if nothing is new", () => {
-    fc.assert(
+  test("merging member records is idempotent, and returns the same object if nothing is new", async () => {
+    await fc.assert(
       fc.property(recordsOfOne, recordsOfOne, (a, b) => {
         expect(mergeRecords(a, { ...a })).toBe(a);
         const merged = mergeRecords(a, b);
@@ -195,8 +195,8 @@ describe("merging member records", () => {
     );
   });
 
-  test("a merged record of a dead member has no metadata", () => {
-    fc.assert(
+  test("a merged record of a dead member has no metadata", async () => {
+    await fc.assert(
       fc.property(recordsOfOne, recordsOfOne, (a, b) => {
         const merged = mergeRecords(a, b);
         if (merged.status !== "live") expect(merged.metadata.size).toBe(0);

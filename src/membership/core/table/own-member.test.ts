@@ -1,7 +1,7 @@
 // Tests how a peer updates its own member record and sends the changes as deltas. A receiver that has a delta's base
 // version reconstructs the full record. A receiver without that version detects that it cannot apply the delta.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
 import type { PeerInfo } from "../../../base/core/members/record.js";
@@ -54,8 +54,8 @@ function infoOf({ name, metadata }: MemberRecord): PeerInfo {
 }
 
 describe("a write of the peer's own info", () => {
-  test("writing a peer's own name and metadata stores exactly the given values, and raises its record's version by one", () => {
-    fc.assert(
+  test("writing a peer's own name and metadata stores exactly the given values, and raises its record's version by one", async () => {
+    await fc.assert(
       fc.property(fc.array(infos, { minLength: 2, maxLength: 5 }), (list) => {
         const [first, writes] = written(list);
         for (const [index, record] of [first, ...writes.map((write) => write.record)].entries()) {
@@ -96,8 +96,8 @@ describe("a write of the peer's own info", () => {
 });
 
 describe("the delta or complete record that is sent when a peer writes its own info", () => {
-  test("applying a metadata delta to the version that it is based on reconstructs the sender's record", () => {
-    fc.assert(
+  test("applying a metadata delta to the version that it is based on reconstructs the sender's record", async () => {
+    await fc.assert(
       fc.property(fc.array(infos, { minLength: 2, maxLength: 5 }), (list) => {
         const [first, writes] = written(list);
         let held = first;
@@ -221,7 +221,7 @@ describe("refuting a claim about ourselves", () => {
     },
   );
 
-  test("a peer's refutation wins when it is merged with any gossiped record about that peer", () => {
+  test("a peer's refutation wins when it is merged with any gossiped record about that peer", async () => {
     const claims = fc.record({
       generation: fc.constantFrom(999, 1_000, 1_001),
       incarnation: fc.constantFrom(1, 2, 3, MAX_COUNTER),
@@ -229,7 +229,7 @@ describe("refuting a claim about ourselves", () => {
       name: fc.constantFrom("", "me", "other"),
       status: fc.constantFrom("live" as const, "failed" as const, "left" as const),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(claims, (claim) => {
         const said = { ...own, ...claim };
         const answer = superseding(own, said) ?? own;

@@ -1,7 +1,7 @@
 // Tests that a record's hash is the same on every peer, changes with any field that peers must agree on, and is evenly
 // distributed even for similar records.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord, recordsOfOne } from "../../../../test/support/native-records.js";
 import { hashLanes } from "../../../base/core/members/fingerprint.js";
@@ -15,8 +15,8 @@ function lanesOf(record: MemberRecord): string {
   return hashOf(record).lanes.join();
 }
 
-test("two member records have the same hash exactly when they are equal, ignoring expiry", () => {
-  fc.assert(
+test("two member records have the same hash exactly when they are equal, ignoring expiry", async () => {
+  await fc.assert(
     fc.property(recordsOfOne, recordsOfOne, (a, b) => {
       const copy = { ...a, expiresAt: 7, metadata: new Map([...a.metadata].reverse()) };
       expect(hashOf(copy)).toEqual(hashOf(a));

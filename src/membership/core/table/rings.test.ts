@@ -1,7 +1,7 @@
 // Tests that the ring search finds the nearest members on both sides regardless of the order of its input, and that
 // paths through the overlay are short.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { addressOf } from "../../../../test/support/native-records.js";
 import { NeighbourSearch, RING_COUNT, type RingMember, ringPositions } from "./rings.js";
@@ -51,8 +51,8 @@ const members = fc.uniqueArray(
 );
 
 describe("a neighbour search", () => {
-  test("NeighbourSearch finds the nearest member on both sides of each ring, in whatever order the members are offered", () => {
-    fc.assert(
+  test("NeighbourSearch finds the nearest member on both sides of each ring, in whatever order the members are offered", async () => {
+    await fc.assert(
       fc.property(members, ([around, ...others]) => {
         if (around === undefined) throw new Error("there is one");
         const expected = nearest(around, others);

@@ -2,7 +2,7 @@
 // the difference of two sets, too few decode nothing, and forged symbols cause neither an endless loop nor an
 // exception.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../../../test/support/seeded-random.js";
 import { testEach } from "../../../../test/support/test-sets.js";
@@ -67,8 +67,8 @@ const sets = fc.uniqueArray(items, {
 });
 
 describe("decoding two set-reconciliation sketches with enough symbols", () => {
-  test("two sufficiently long set-reconciliation sketches decode to the exact difference of their sets, however large the intersection", () => {
-    fc.assert(
+  test("two sufficiently long set-reconciliation sketches decode to the exact difference of their sets, however large the intersection", async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.nat(60), fc.nat(60), fc.nat(3_000), (seed, some, more, shared) => {
         const all = randomItems(60, seededRandom(seed));
         const both = randomItems(shared, seededRandom(~seed));
@@ -115,8 +115,8 @@ test("a set-reconciliation sketch is a prefix of any longer sketch of the same s
   }
 });
 
-test("subtracting an element from a set-reconciliation sketch undoes adding it, and adding two sketches combines their elements", () => {
-  fc.assert(
+test("subtracting an element from a set-reconciliation sketch undoes adding it, and adding two sketches combines their elements", async () => {
+  await fc.assert(
     fc.property(sets, sets, (stay, go) => {
       const sketch = sketchOf(go, 64);
       sketch.addSketch(sketchOf(stay, 64));
@@ -160,8 +160,8 @@ describe("a forged sketch", () => {
     fc.tuple(items, fc.constantFrom(1, -1)).map(([item, count]) => ({ ...item, count })),
   );
 
-  test("decoding a forged set-reconciliation sketch terminates without throwing, and yields at most one element per coded symbol", () => {
-    fc.assert(
+  test("decoding a forged set-reconciliation sketch terminates without throwing, and yields at most one element per coded symbol", async () => {
+    await fc.assert(
       fc.property(sets, fc.array(forged, { maxLength: 128 }), (ours, symbols) => {
         const difference = differenceOf(sketchOf(ours, symbols.length).symbols, symbols);
         if (difference === undefined) return;

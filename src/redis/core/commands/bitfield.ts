@@ -53,7 +53,7 @@ function fieldOf(type: string, offset: string): Field {
 function operationsOf(args: readonly string[]): Operation[] {
   const operations: Operation[] = [];
   let overflow = "wrap";
-  for (let at = 1; at < args.length; ) {
+  for (let at = 1; at < args.length;) {
     const name = (args[at] as string).toLowerCase();
     const end = at + 1 + (WORD_COUNTS.get(name) ?? failSyntax());
     if (end > args.length) failSyntax();

@@ -80,7 +80,7 @@ function scan(db: Session, [given, ...words]: Args): Reply {
 function randomKey({ keyspace, database, random }: Session): Reply {
   if (keyspace.countsOf(database).keys === 0) return null;
   let hasWrapped = false;
-  for (let cursor = keyspace.cursorAt(random()); ; ) {
+  for (let cursor = keyspace.cursorAt(random()); ;) {
     const { cursor: next, found } = keyspace.scan(database, cursor, 16);
     if (found.length > 0) return (found[Math.floor(random() * found.length)] as Found).key;
     if (next === 0 && hasWrapped) return null;

@@ -66,7 +66,7 @@ function queryOf(db: Session, words: readonly string[], allowed: readonly string
   if (keyCount >= words.length) failSyntax();
   const inputs = words.slice(1, 1 + keyCount).map((key) => new Input(db, key));
   const query: Query = { inputs, aggregate: sum, hasScores: false, limit: Infinity };
-  for (let at = 1 + keyCount; at < words.length; ) {
+  for (let at = 1 + keyCount; at < words.length;) {
     const name = (words[at] as string).toLowerCase();
     const end = at + 1 + (name === "weights" ? keyCount : Number(name !== "withscores"));
     if (!allowed.includes(name) || end > words.length) failSyntax();

@@ -127,7 +127,7 @@ export class PageList {
 /** A binary search that never tests the first item. */
 function lastIndexWith<Item>(items: readonly Item[], holds: (item: Item) => boolean): number {
   let low = 0;
-  for (let high = items.length - 1; low < high; ) {
+  for (let high = items.length - 1; low < high;) {
     const middle = (low + high + 1) >> 1;
     if (holds(items[middle] as Item)) low = middle;
     else high = middle - 1;

@@ -84,7 +84,7 @@ export class Sequence {
     if (index < 0 || index >= this.size) return;
     const place = this.#pages.locate(index);
     let offset = index - place.start;
-    for (let page: Page | undefined = place.page; page !== undefined; ) {
+    for (let page: Page | undefined = place.page; page !== undefined;) {
       const items = this.#itemsOf(page);
       for (; offset >= 0 && offset < items.length; offset += step) yield items[offset] as string;
       page = step === 1 ? page.next : page.previous;
@@ -97,7 +97,7 @@ export class Sequence {
     const { page, start } = this.#pages.search((each) => this.#beginsBefore(each, text));
     const items = this.#itemsOf(page);
     let low = 0;
-    for (let high = items.length; low < high; ) {
+    for (let high = items.length; low < high;) {
       const middle = (low + high) >> 1;
       if ((items[middle] as string) < text) low = middle + 1;
       else high = middle;
@@ -140,7 +140,7 @@ export class Sequence {
     const { page, start } = list.locate(index);
     const offset = index - start;
     const ownCount = Math.min(removedCount, page.size - offset);
-    for (let left = removedCount - ownCount; left > 0; ) {
+    for (let left = removedCount - ownCount; left > 0;) {
       const next = page.next as Page;
       const taken = Math.min(left, next.size);
       left -= taken;
@@ -216,7 +216,7 @@ export class Sequence {
 
   #loadChain(list: PageList, firstNumber: number): void {
     let previous: Page | undefined;
-    for (let number = firstNumber; number !== 0; ) {
+    for (let number = firstNumber; number !== 0;) {
       const page = new Page(number);
       const text = this.#readPart(page, 0);
       const length = uint32At(text, 8);

@@ -265,7 +265,7 @@ export class MemoryBudget {
     // block the process.
     const drop = (shard: OpenShard): number =>
       fits() ? 0 : this.#tombstones.dropOlderDeletes(shard, now);
-    for (let dropped = 1; dropped > 0 && !fits(); ) {
+    for (let dropped = 1; dropped > 0 && !fits();) {
       const largestFirst = shards
         .filter(deletedBytes)
         .sort((a, b) => deletedBytes(b) - deletedBytes(a));

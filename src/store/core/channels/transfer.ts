@@ -108,7 +108,7 @@ function* compactContents({ copy, theirs }: Source, clock: Clock): Iterable<Cont
 }
 
 function* recordsOf(copy: Copy, keys: readonly string[], clock: Clock): Iterable<Content> {
-  for (let next = 0; next < keys.length; ) {
+  for (let next = 0; next < keys.length;) {
     const records: StoreRecord[] = [];
     for (let bytes = 0; next < keys.length && bytes < FRAME_BYTES; next += 1) {
       const record = copy.records.get(keys[next] ?? "", copy.expiryClock(clock.ms));

@@ -12,7 +12,7 @@ function batchesOf(durationOf, dueAtMs = Infinity) {
   }
   queue.beginAllBy(dueAtMs);
   const batches = [];
-  for (let now = 0; ; ) {
+  for (let now = 0; ;) {
     queue.update(now);
     const moves = begun.splice(0);
     batches.push({ atMs: now, size: moves.length, receivers: new Set(moves.map(({ to }) => to)) });

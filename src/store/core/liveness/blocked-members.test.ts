@@ -22,7 +22,7 @@ function search(holdsWith = () => true) {
   /** Pings a member, delivers its pong after `delayMs`, and returns the time of the pong. */
   const pongAfter = (delayMs, address) => {
     members.watch(address, now);
-    for (const endMs = now + delayMs; now < endMs; ) {
+    for (const endMs = now + delayMs; now < endMs;) {
       now += 50;
       members.onTimeout(now);
       members.update(now);

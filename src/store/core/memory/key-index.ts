@@ -44,7 +44,7 @@ export class KeyIndex {
   visitBucket(cursor: number, visit: (cell: Address) => void): number {
     const { length } = this.#buckets;
     let next = cursor & (length - 1);
-    for (let cell = this.#buckets[next] as Address; cell !== NOWHERE; ) {
+    for (let cell = this.#buckets[next] as Address; cell !== NOWHERE;) {
       visit(cell);
       cell = this.#slabs.integer(cell, NEXT_IN_BUCKET);
     }

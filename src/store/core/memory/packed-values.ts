@@ -103,7 +103,7 @@ export function unpack(slabs: Slabs, { bytes, shiftMs }: PackedValues, owner: nu
   const { buffer, byteOffset } = bytes;
   const view = viewOf(bytes);
   const all: Address[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const keyLength = view.getUint16(at + AT.keyLength, true);
     const valueLength = view.getUint32(at + AT.valueLength, true);
     const content = new Uint8Array(buffer, byteOffset + at + AT.key, keyLength + valueLength);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { PROCESS_MEMORY } from "../../../base/system/process-memory.js";
 import { sizeOf } from "../model/store-record.js";
@@ -15,7 +15,7 @@ const step = fc.tuple(
   fc.constantFrom(0, 1, 9, 200, 210, 3_000),
 );
 
-test("record tables that share a slab allocator keep their records in order, and release all memory when discarded", () => {
+test("record tables that share a slab allocator keep their records in order, and release all memory when discarded", async () => {
   const holds = fc.property(fc.array(step, { maxLength: 400, size: "max" }), (steps) => {
     const slabs = new Slabs({ ...PROCESS_MEMORY, pageBytes: 1_024 }, () => {});
     const tables = [0, 1].map(() => new RecordTable(0, { slabs, hashSeed: 1 }, () => {}));
@@ -40,5 +40,5 @@ test("record tables that share a slab allocator keep their records in order, and
     }
     expect([slabs.bytes, slabs.freeBytes]).toEqual([0, 0]);
   });
-  fc.assert(holds, { seed: 1, numRuns: 40 });
+  await fc.assert(holds, { seed: 1, numRuns: 40 });
 });

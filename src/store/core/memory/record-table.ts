@@ -211,7 +211,7 @@ export class RecordTable {
    */
   *all(kind: StoredKind): Generator<StoreRecord> {
     const list = this.#listOf(kind);
-    for (let cell = list.first; cell !== NOWHERE; ) {
+    for (let cell = list.first; cell !== NOWHERE;) {
       const record = this.#recordIn(cell);
       cell = list.after(cell);
       yield record;
@@ -315,7 +315,7 @@ export class RecordTable {
       return 0;
     this.#expiresAtMs = Infinity;
     this.#expiredAtMs = clockMs;
-    for (let cell = this.#values.first; cell !== NOWHERE; ) {
+    for (let cell = this.#values.first; cell !== NOWHERE;) {
       const next = this.#values.after(cell);
       const atMs = this.#slabs.float(cell, cells.EXPIRY);
       if (atMs === 0 || atMs > clockMs) this.#noteExpiry(atMs);

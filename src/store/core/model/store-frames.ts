@@ -366,13 +366,7 @@ interface SignalFrame {
  * and pings.
  */
 export type Notice =
-  | RenewFrame
-  | RevokedFrame
-  | LeaseFrame
-  | RevokeFrame
-  | UsesFrame
-  | PingFrame
-  | SignalFrame;
+  RenewFrame | RevokedFrame | LeaseFrame | RevokeFrame | UsesFrame | PingFrame | SignalFrame;
 
 /** The frames that concern one member's copy of a single shard. */
 export type CopyFrame = AdoptFrame | SummaryFrame | RefusalFrame | OrderFrame | PageFrame;

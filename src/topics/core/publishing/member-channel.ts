@@ -197,7 +197,7 @@ export class MemberChannel {
   send(linkId: number, now: number): boolean {
     const { send, hasRoom } = this.#context;
     if (linkId !== this.#linkId) [this.#linkId, this.#sent] = [linkId, 0];
-    for (let budget = hasRoom(linkId) ? PUSH_BYTES : 0; budget > 0; ) {
+    for (let budget = hasRoom(linkId) ? PUSH_BYTES : 0; budget > 0;) {
       const item = this.#items[this.#sent];
       if (item === undefined) break;
       if (item.type !== "check") {

@@ -72,7 +72,7 @@ export class OwnLogs {
   retained(topic: string, now: number): HeldLog {
     this.followRecord();
     const origin = this.#context.membership.address;
-    for (let held = this.findRetained(topic); ; ) {
+    for (let held = this.findRetained(topic); ;) {
       if (held !== undefined) return held;
       this.#table.evictIdle(now);
       // Give the new log a higher generation than any earlier log that was published from our address. Subscribers

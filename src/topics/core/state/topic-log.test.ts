@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Batch, BatchReader, BatchWriter, batchOf } from "../model/message-batch.js";
 import { REPAIR_MS } from "../model/topic-timing.js";
@@ -19,7 +19,7 @@ function batch(first: number, count: number, arrivedAtMs = 0): Batch {
 function numbersIn(batches: Iterable<Batch>): (number | undefined)[] {
   const numbers: (number | undefined)[] = [];
   for (const each of batches) {
-    for (const reader = new BatchReader(each); reader.advance(); ) numbers.push(reader.payload[0]);
+    for (const reader = new BatchReader(each); reader.advance();) numbers.push(reader.payload[0]);
   }
   return numbers;
 }
@@ -51,11 +51,11 @@ test.each([
   },
 );
 
-test("a topic log that receives overlapping batches in any order yields each message once, in sequence order", () => {
+test("a topic log that receives overlapping batches in any order yields each message once, in sequence order", async () => {
   const ranges = fc.array(
     fc.tuple(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 11 })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(ranges, (some) => {
       const log = new TopicLog();
       const batches = [...some.map(([first, count]) => batch(first, count)), batch(1, 30)];

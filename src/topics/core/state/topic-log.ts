@@ -238,7 +238,7 @@ export class TopicLog {
     const isExpired = now - batch.publishedAtMs >= forMs;
     if (isExpired || bytesLeft - batch.payloadBytes > bytes) return lastOf(batch) + 1;
     const reader = new BatchReader(batch);
-    for (let left = bytesLeft; left > bytes && reader.advance(); ) left -= reader.payloadLength;
+    for (let left = bytesLeft; left > bytes && reader.advance();) left -= reader.payloadLength;
     return Math.max(reader.sequence + 1, this.head - messages + 1);
   }
 

@@ -26,7 +26,7 @@ export function runOf(
   now: number,
 ): TopicRun {
   const batches: SentBatch[] = [];
-  for (let [next, left] = [first, room]; next <= log.head; ) {
+  for (let [next, left] = [first, room]; next <= log.head;) {
     const whole = log.batchAt(next);
     if (whole === undefined) break;
     const entries = batchFrom(whole, next);

@@ -17,10 +17,7 @@ import { MAX_POSITIONS, type Position, type TopicPositions } from "./topic-posit
  * - `reader-too-slow`: the subscriber read too slowly, and its queue overflowed.
  */
 export type GapReason =
-  | "not-retained"
-  | "publisher-restarted"
-  | "publisher-failed"
-  | "reader-too-slow";
+  "not-retained" | "publisher-restarted" | "publisher-failed" | "reader-too-slow";
 
 /** A queue item that reports messages that the reader has missed. */
 export interface GapItem extends Position {
@@ -189,7 +186,7 @@ export class SubscriberQueue {
     for (const item of items) {
       item.isInterleaved = true;
       this.#bytes += bytesOf(item);
-      for (const message = new BatchReader(item.batch); message.advance(); ) {
+      for (const message = new BatchReader(item.batch); message.advance();) {
         if (message.sequence >= item.next) turns.push({ item, clock: message.clock });
       }
     }
