@@ -118,11 +118,7 @@ export class TopicCounters {
 
   /** Returns the statistics of all topics that have counts or logs, sorted by name. */
   stats(all: readonly HeldLog[], now: number): TopicStats[] {
-    const byTopic = new Map<string, HeldLog[]>();
-    for (const held of all) {
-      const name = countedName(held.id.topic);
-      if (byTopic.get(name)?.push(held) === undefined) byTopic.set(name, [held]);
-    }
+    const byTopic = Map.groupBy(all, ({ id }) => countedName(id.topic));
     const names = new Set([...this.#counts.keys(), ...byTopic.keys()]);
     return [...names].sort().map((name) => {
       const logs = byTopic.get(name) ?? [];

@@ -137,13 +137,8 @@ export class CheckerSet implements StepObserver {
    * process advertises the same address.
    */
   get groups(): SimPeer[][] {
-    const groups = new Map<number, SimPeer[]>();
-    for (const peer of this.#sim.running) {
-      if (peer.hasYielded) continue;
-      const cluster = this.#clusterOf(peer);
-      groups.set(cluster, [...(groups.get(cluster) ?? []), peer]);
-    }
-    return [...groups.values()];
+    const peers = this.#sim.running.filter((peer) => !peer.hasYielded);
+    return [...Map.groupBy(peers, (peer) => this.#clusterOf(peer)).values()];
   }
 
   /**

@@ -9,15 +9,11 @@ import type { Finding, StoreSurvival } from "../../gen/gossip/admin/v1/admin_pb.
  * each member keeps its own line, because scripts read that output.
  */
 export function showFindings(findings: readonly Finding[], { header = true } = {}): void {
-  const groups = new Map<string, { readonly first: Finding; readonly others: Finding[] }>();
-  for (const finding of findings) {
-    const { severity, check, problem, remedy } = finding;
-    const key = header ? JSON.stringify([severity, check, problem, remedy]) : String(groups.size);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, { first: finding, others: [] });
-    else group.others.push(finding);
-  }
-  for (const { first, others } of groups.values()) {
+  const groups = Map.groupBy(findings, ({ severity, check, problem, remedy }, index) =>
+    header ? JSON.stringify([severity, check, problem, remedy]) : index,
+  );
+  for (const [first, ...others] of groups.values()) {
+    if (first === undefined) continue;
     const { severity, check, problem, remedy } = first;
     console.log(printable(`${severity.padEnd(8)}  ${check}  ${memberText(first)}: ${problem}`));
     console.log(printable(`          remedy: ${remedy}`));
