@@ -23,12 +23,11 @@ export function reachedDeclarations(
   const modules = new Map<string, Module>();
 
   function reach(source: string, name: string): void {
-    const module: Module = modules.get(source) ?? {
+    const module = modules.getOrInsertComputed(source, () => ({
       file: ts.createSourceFile(source, declarationsOf(source), ts.ScriptTarget.Latest, true),
       names: new Set(),
       kept: new Set(),
-    };
-    modules.set(source, module);
+    }));
     if (module.names.has(name)) return;
     module.names.add(name);
     for (const statement of module.file.statements) {

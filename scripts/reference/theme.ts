@@ -132,7 +132,7 @@ class PageLayout extends MarkdownThemeContext {
     let text = this.#comment(comment).join("\n\n");
     for (const signature of distinct) {
       text = this.#comment(signature.comment).join("\n\n") || text;
-      overloads.set(text, [...(overloads.get(text) ?? []), signatureText(signature)]);
+      overloads.getOrInsert(text, []).push(signatureText(signature));
     }
     return [
       ...[...overloads].flatMap(([about, lines]) => [codeBlock(lines.join("\n")), about]),

@@ -43,9 +43,9 @@ const WARNED = new WeakMap<Logger, Set<string>>();
  * warning instead.
  */
 export function warnOnce(logger: Logger, message: string, kind = message): void {
-  const kinds = WARNED.get(logger) ?? new Set();
+  const kinds = WARNED.getOrInsertComputed(logger, () => new Set());
   if (kinds.has(kind) || kinds.size >= MAX_WARNINGS) return;
-  WARNED.set(logger, kinds.add(kind));
+  kinds.add(kind);
   if (logger === SILENT_LOGGER) process.emitWarning(message, "GossipWarning");
   else logger.warn({}, message);
 }

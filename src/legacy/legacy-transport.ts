@@ -52,9 +52,8 @@ export class LegacyTransport {
       this.#callsLeft.set(address, left - 1);
       return this.#inner.call(request, onEnd);
     }
-    const held = this.#held.get(address) ?? [];
+    const held = this.#held.getOrInsert(address, []);
     held.push({ request, onEnd });
-    this.#held.set(address, held);
     if (held.length === 1) this.#findDialect(address);
   }
 

@@ -92,13 +92,12 @@ export async function fetchParcel(
   claim: Omit<PieceRequest, "offset" | "maxBytes">,
   signal: AbortSignal,
 ): Promise<Parcel | undefined> {
-  const sources = SOURCES.get(requests) ?? new Map<string, Source>();
-  const source = sources.get(from) ?? {
+  const sources = SOURCES.getOrInsertComputed(requests, () => new Map());
+  const source = sources.getOrInsertComputed(from, () => ({
     window: new TransferWindow(WINDOW_BYTES),
     firstPieceBytes: MAX_FIRST_PIECE_BYTES,
     fetchCount: 0,
-  };
-  SOURCES.set(requests, sources.set(from, source));
+  }));
   const ask = async (offset: number, bytes: number): Promise<unknown> => {
     const request: PieceRequest = { ...claim, offset, maxBytes: HEAD_BYTES + bytes };
     const options = { signal, timeoutMs: PIECE_TIMEOUT_MS };

@@ -53,9 +53,8 @@ export class ShardFaults {
       else this.#cancel = this.#environment.setTimer(() => this.#flush(), GATHER_MS);
     }
     const text = cause === undefined ? what : `${what}: ${loggedText(cause)}`;
-    const fault = this.#faults.get(text) ?? { code, cause, shards: [] };
+    const fault = this.#faults.getOrInsert(text, { code, cause, shards: [] });
     if (shard !== undefined && !this.isSingleton) fault.shards.push(shard);
-    this.#faults.set(text, fault);
   }
 
   /** Flushes the pending errors. Later errors are reported without the batching delay. */

@@ -224,8 +224,7 @@ export class Seeds {
     const { seed } = outcome;
     const atMs = this.#environment.wallClockMs();
     if (outcome.findings !== undefined) {
-      const lone = this.#lone.get(seed) ?? this.#newLone();
-      this.#lone.set(seed, lone);
+      const lone = this.#lone.getOrInsertComputed(seed, () => this.#newLone());
       const listed = this.#pollers.get(seed)?.state.addresses ?? [];
       const ending = listed.filter(isTerminating);
       lone.onAttempt(outcome.findings, listed, this.#environment.now(), ending);

@@ -196,9 +196,9 @@ export class ShardCandidate {
       const holder = directory.holderOf(group, shard) ?? "";
       if ((this.#candidates.get(holder)?.reserveWeight ?? 0) > 0) return holder;
     }
-    if (!this.#targets.has(shard))
-      this.#targets.set(shard, this.#owners.ownerOf(this.#hashOf(shard)));
-    const target = this.#targets.get(shard);
+    const target = this.#targets.getOrInsertComputed(shard, () =>
+      this.#owners.ownerOf(this.#hashOf(shard)),
+    );
     if (target === undefined || placement?.declines(target, shard) !== true) return target;
     const ranked = this.#owners.ranked(this.#hashOf(shard));
     return ranked.find((address) => !placement.declines(address, shard)) ?? target;

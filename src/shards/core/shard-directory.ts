@@ -168,17 +168,13 @@ export class ShardDirectory {
   }
 
   #viewOf(group: GroupId): GroupView {
-    const known = this.#groups.get(group);
-    if (known !== undefined) return known;
-    const view = {
+    return this.#groups.getOrInsertComputed(group, () => ({
       candidates: new Map(),
       claims: new Map(),
       lastCopies: new Map(),
       recentMoves: [],
       moves: 0,
-    };
-    this.#groups.set(group, view);
-    return view;
+    }));
   }
 
   #dropIfEmpty(group: GroupId): void {

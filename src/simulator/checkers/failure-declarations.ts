@@ -82,8 +82,7 @@ export class DeclarationChecker implements StepObserver {
     watcher: string,
     isSilent: boolean,
   ): void {
-    const watchers = confirmedBy.get(address) ?? new Set();
-    if (isSilent) confirmedBy.set(address, watchers.add(watcher));
+    if (isSilent) confirmedBy.getOrInsert(address, new Set()).add(watcher);
     else confirmedBy.delete(address);
   }
 
@@ -111,10 +110,9 @@ export class DeclarationChecker implements StepObserver {
   }
 
   #of(observer: SimPeer): ProbeResults {
-    const held = this.#results.get(observer);
-    if (held !== undefined) return held;
-    const results = { confirmedBy: new Map(), declared: undefined };
-    this.#results.set(observer, results);
-    return results;
+    return this.#results.getOrInsertComputed(observer, () => ({
+      confirmedBy: new Map(),
+      declared: undefined,
+    }));
   }
 }

@@ -318,8 +318,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   }
 
   #noteDeclaration({ address, generation, incarnation }: MemberRecord): void {
-    const declarations = this.#declarations.get(address) ?? new Set();
-    this.#declarations.set(address, declarations.add(`${generation} ${incarnation}`));
+    this.#declarations.getOrInsert(address, new Set()).add(`${generation} ${incarnation}`);
   }
 
   protected override longestRejoinBackoffMs(): number {

@@ -28,14 +28,11 @@ export class OwnerRecords {
   /** Adds a record that a peer has written about itself. */
   note(record: MemberRecord): void {
     const { address, generation, incarnation, version, status } = record;
-    const generations = this.#byAddress.get(address) ?? new Map<number, Words>();
-    this.#byAddress.set(address, generations);
-    const words = generations.get(generation) ?? newWords();
-    generations.set(generation, words);
+    const generations = this.#byAddress.getOrInsertComputed(address, () => new Map());
+    const words = generations.getOrInsertComputed(generation, newWords);
     words.incarnation = Math.max(words.incarnation, incarnation);
     words.version = Math.max(words.version, version);
-    const infos = words.infos.get(version) ?? new Set();
-    words.infos.set(version, infos.add(ownInfoText(record)));
+    words.infos.getOrInsertComputed(version, () => new Set()).add(ownInfoText(record));
     words.names.add(nameAt(record));
     if (status === "left") words.left.add(incarnation);
   }

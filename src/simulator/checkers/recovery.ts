@@ -201,5 +201,5 @@ function isRemembered({ observer, subject }: Absence): boolean {
 }
 
 function addTo<Value>(sets: Map<SimPeer, Set<Value>>, peer: SimPeer, value: Value): void {
-  sets.set(peer, (sets.get(peer) ?? new Set<Value>()).add(value));
+  sets.getOrInsert(peer, new Set()).add(value);
 }

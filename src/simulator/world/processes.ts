@@ -51,11 +51,7 @@ export class Processes {
 function hostsFor(options: SimulatorOptions, schedule: Schedule): Host[] {
   const { peers, originals = 0, zoneOf, cpuOf } = options;
   const cpus = new Map<number, Cpu>();
-  const sharedCpu = (number: number): Cpu => {
-    const cpu = cpus.get(number) ?? { freeAtMs: 0 };
-    cpus.set(number, cpu);
-    return cpu;
-  };
+  const sharedCpu = (number: number): Cpu => cpus.getOrInsert(number, { freeAtMs: 0 });
   return Array.from({ length: peers + originals }, (_, index) => {
     const cpu = cpuOf === undefined ? undefined : sharedCpu(cpuOf(index));
     return new Host(index, zoneOf?.(index) ?? "zone", schedule, cpu);

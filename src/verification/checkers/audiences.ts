@@ -27,8 +27,7 @@ export class Audiences {
       caller.native?.capabilities.live().get(other.address)?.generation ===
         other.native.own.generation;
     const audience = new Set(others.filter(isListed));
-    const open = this.#open.get(caller) ?? new Set();
-    this.#open.set(caller, open.add(audience));
+    const open = this.#open.getOrInsert(caller, new Set()).add(audience);
     return () => {
       open.delete(audience);
       if (caller.host.life !== lives.get(caller)) return [];

@@ -28,8 +28,7 @@ export class MapAccount {
   ): void {
     if (before !== undefined) this.#replacedAt(holder).add(before);
     if (value === undefined) this.#setters.set(key, undefined);
-    else if (this.#setters.has(key)) this.#setters.get(key)?.add(holder);
-    else this.#setters.set(key, new Set([holder]));
+    else this.#setters.getOrInsert(key, new Set())?.add(holder);
   }
 
   /**
@@ -69,8 +68,6 @@ export class MapAccount {
   }
 
   #replacedAt(holder: object): Set<string> {
-    const replaced = this.#replaced.get(holder) ?? new Set();
-    this.#replaced.set(holder, replaced);
-    return replaced;
+    return this.#replaced.getOrInsertComputed(holder, () => new Set());
   }
 }

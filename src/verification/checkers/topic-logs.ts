@@ -54,8 +54,7 @@ export function misleadingHashes(peers: readonly SimPeer[]): string[] {
       .sort()
       .join();
     const hash = hashOfLogs(logs.values());
-    const other = seen.get(hash) ?? { address, heads };
-    seen.set(hash, other);
+    const other = seen.getOrInsert(hash, { address, heads });
     return other.heads === heads
       ? []
       : `${address} and ${other.address} have one hash of different logs`;

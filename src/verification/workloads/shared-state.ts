@@ -134,8 +134,7 @@ export class SharedState {
     this.#report(this.#account.returnsIn(view));
     this.#writes += 1;
     const value = isDelete ? undefined : `write-${this.#writes}`;
-    const entries = this.#entries.get(process.peer) ?? new Map<string, string>();
-    this.#entries.set(process.peer, entries);
+    const entries = this.#entries.getOrInsertComputed(process.peer, () => new Map());
     this.#account.onWrite(process.peer, key, view.values.get(key), value);
     for (const target of [process.peer.map(NAME), process.peer.presence(NAME)]) {
       if (value === undefined) target.delete(key);

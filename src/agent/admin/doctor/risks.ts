@@ -33,7 +33,7 @@ export function risksOf(
     if (!staying.some((holder) => ignores(holder, ONE_MACHINE)))
       risks.push(...oneMachine(store, staying));
     if (staying.length === 2) risks.push(twoHolders(store, staying[0] as ReportingMember));
-    for (const holder of staying) heldBy.set(holder, [...(heldBy.get(holder) ?? []), survival]);
+    for (const holder of staying) heldBy.getOrInsert(holder, []).push(survival);
   }
   for (const [holder, held] of heldBy)
     if (!ignores(holder, NO_SUCCESSOR_WAIT)) risks.push(...skippedWait(holder, held));

@@ -105,8 +105,7 @@ export function* capacityFindings(
 export function memoryLimitsOf(stores: readonly StoreSummary[]): string[] {
   const members = new Map<string, Set<string>>();
   for (const { memoryLimit, address } of stores.flatMap(({ shares }) => shares))
-    if (memoryLimit)
-      members.set(memoryLimit, (members.get(memoryLimit) ?? new Set<string>()).add(address));
+    if (memoryLimit) members.getOrInsert(memoryLimit, new Set()).add(address);
   return Array.from(members, ([limit, all]) => {
     const rest = all.size > NAMED_MEMBERS ? ` and ${all.size - NAMED_MEMBERS} more` : "";
     return `${limit} at ${[...all].slice(0, NAMED_MEMBERS).join(", ")}${rest}`;

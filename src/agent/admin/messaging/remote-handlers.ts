@@ -77,11 +77,10 @@ export class RemoteHandlers {
     signal: AbortSignal,
   ): Promise<IncomingRequest | undefined> {
     return longPoll(wait, this.#limits, signal, async (over) => {
-      const lease = this.#leases.get(name) ?? {
+      const lease = this.#leases.getOrInsertComputed(name, () => ({
         handler: this.#open({ name, concurrency }),
         polls: 0,
-      };
-      this.#leases.set(name, lease);
+      }));
       lease.polls += 1;
       try {
         while (!over.aborted) {

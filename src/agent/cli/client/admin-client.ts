@@ -184,9 +184,7 @@ export async function* download<T>(
 const clients = new WeakMap<ConnectionFlags, Promise<AdminClient>>();
 
 function clientFor(flags: ConnectionFlags): Promise<AdminClient> {
-  const client = clients.get(flags) ?? newClient(flags);
-  clients.set(flags, client);
-  return client;
+  return clients.getOrInsertComputed(flags, newClient);
 }
 
 async function newClient(flags: ConnectionFlags): Promise<AdminClient> {

@@ -72,11 +72,9 @@ export class PrefixObservers<Observer> {
    * observer.
    */
   add(table: string, prefix: string, observer: Observer): () => void {
-    const lengths = this.#tables.get(table) ?? new Map<number, Map<string, Set<Observer>>>();
-    const prefixes = lengths.get(prefix.length) ?? new Map<string, Set<Observer>>();
-    const observers = prefixes.get(prefix) ?? new Set();
-    prefixes.set(prefix, observers.add(observer));
-    this.#tables.set(table, lengths.set(prefix.length, prefixes));
+    const lengths = this.#tables.getOrInsertComputed(table, () => new Map());
+    const prefixes = lengths.getOrInsertComputed(prefix.length, () => new Map());
+    const observers = prefixes.getOrInsertComputed(prefix, () => new Set()).add(observer);
     return () => {
       if (!observers.delete(observer)) return;
       if (observers.size === 0) prefixes.delete(prefix);

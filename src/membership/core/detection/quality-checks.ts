@@ -242,18 +242,14 @@ export class QualityChecks {
   }
 
   #qualityCheckOf(address: string, now: number): QualityCheck {
-    const held = this.#qualityChecks.get(address);
-    if (held !== undefined) return held;
-    const qualityCheck: QualityCheck = {
+    return this.#qualityChecks.getOrInsertComputed(address, () => ({
       askers: [],
       isOwn: false,
       sent: 0,
       results: 0,
       late: 0,
       nextAtMs: now,
-    };
-    this.#qualityChecks.set(address, qualityCheck);
-    return qualityCheck;
+    }));
   }
 
   #end(address: string, qualityCheck: QualityCheck, now: number): void {

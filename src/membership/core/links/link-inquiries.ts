@@ -65,13 +65,12 @@ export class LinkInquiries implements Module {
 
   /** Asks a member for the list of its open links. The result is reported later, tagged with `id`. */
   ask(id: number, address: string, timeoutMs: number, now: number): void {
-    const inquiry = this.#inquiries.get(address) ?? {
+    const inquiry = this.#inquiries.getOrInsertComputed(address, () => ({
       address,
       deadlines: new Map(),
       sent: undefined,
-    };
+    }));
     inquiry.deadlines.set(id, now + timeoutMs);
-    this.#inquiries.set(address, inquiry);
     this.#sendQueued(now);
   }
 

@@ -98,8 +98,7 @@ export class NeighbourLinks implements Module {
   }
 
   #link(address: string, now: number): void {
-    const sinceMs = this.#unlinkedSince.get(address) ?? now;
-    this.#unlinkedSince.set(address, sinceMs);
+    const sinceMs = this.#unlinkedSince.getOrInsert(address, now);
     const dueAtMs = Math.max(
       sinceMs + this.#patienceMs(address, now),
       this.#context.control.backoff.untilMs(address),

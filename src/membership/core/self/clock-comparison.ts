@@ -149,9 +149,8 @@ export class ClockComparison {
       if (address === undefined || clockOffsetMs === undefined) continue;
       if ((areDialled && !link.isOutbound) || !this.#isFresh(link)) continue;
       const isOurs = host === this.#context.ownHost || isOwnHost(host);
-      const members = isOurs ? ours : (others.get(host) ?? new Map<string, number>());
+      const members = isOurs ? ours : others.getOrInsertComputed(host, () => new Map());
       members.set(address, clockOffsetMs);
-      if (!isOurs) others.set(host, members);
     }
     if (others.size === 0) return { clocks: [...ours.values()], members: ours.size };
     const hosts = Array.from(others.values(), (members) => [...members.values()]);

@@ -30,8 +30,7 @@ export class LoadTokens {
   reserve({ key, ifVersion: id, ttlMs }: Operation, address: string, now: number): boolean {
     this.#expire(key, now);
     if (!this.#keys.has(key) && this.#keys.size >= MAX_KEYS) return false;
-    const tokens = this.#keys.get(key) ?? new KeyTokens(now);
-    this.#keys.set(key, tokens);
+    const tokens = this.#keys.getOrInsertComputed(key, () => new KeyTokens(now));
     if (tokens.find(id) !== undefined) return true;
     const generation = this.#membership.generationOf(address);
     return tokens.add({ id, address, generation, endsAtMs: now + ttlMs }, now);

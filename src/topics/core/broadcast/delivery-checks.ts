@@ -58,17 +58,16 @@ export class DeliveryChecks {
 
   onCheck(linkId: number, address: string, check: TopicCheck, now: number): void {
     if (this.#count >= MAX_WAITING_HEADS) return this.#context.reject("too-many-records", address);
-    const waiting = this.#waiting.get(linkId) ?? {
+    const waiting = this.#waiting.getOrInsertComputed(linkId, () => ({
       checks: [],
       index: 0,
       reached: 0,
       movedAtMs: now,
       announceAtMs: now + CHECK_STUCK_MS,
       isAnnounced: false,
-    };
+    }));
     waiting.checks.push(check);
     this.#count += 1 + check.heads.length;
-    this.#waiting.set(linkId, waiting);
   }
 
   onLinkOver(linkId: number): void {

@@ -90,13 +90,12 @@ export class TopicRepair {
    */
   begin(held: HeldLog, delayMs: number, now: number): void {
     if (this.#repairs.size === 0) this.#dueAtMs = Number.POSITIVE_INFINITY;
-    const repair = this.#repairs.get(held) ?? {
+    const repair = this.#repairs.getOrInsertComputed(held, () => ({
       sinceMs: now,
       askAtMs: now + delayMs,
       keptUntilMs: now,
       asked: undefined,
-    };
-    this.#repairs.set(held, repair);
+    }));
     if (repair.asked === undefined) repair.askAtMs = Math.min(repair.askAtMs, now + delayMs);
     if (repair.askAtMs <= now) this.#repair(held, repair, now);
     this.#dueAtMs = Math.min(this.#dueAtMs, repair.askAtMs);
@@ -272,9 +271,7 @@ export class TopicRepair {
     link.branchOf(held).prunedAtMs = undefined;
     held.publisher.parent = link.id;
     const wanted = { topic, origin, generation, from: log.isFresh ? 0 : log.head + 1 };
-    const others = this.#wanted.get(link);
-    if (others === undefined) this.#wanted.set(link, [wanted]);
-    else others.push(wanted);
+    this.#wanted.getOrInsert(link, []).push(wanted);
   }
 }
 

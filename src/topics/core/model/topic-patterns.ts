@@ -50,17 +50,11 @@ export class SelectorIndex<Value> {
    * Adds a value under a topic name or pattern. Returns true if no other value is stored under that name or pattern.
    */
   add({ name, isPattern }: Selector, value: Value): boolean {
-    if (!isPattern) {
-      const values = this.#exact.get(name) ?? new Set();
-      this.#exact.set(name, values.add(value));
-      return values.size === 1;
-    }
+    if (!isPattern) return this.#exact.getOrInsert(name, new Set()).add(value).size === 1;
     let node = this.#root;
     for (const token of name.split(".")) {
       node.children ??= new Map();
-      const child = node.children.get(token) ?? { children: undefined, values: undefined };
-      node.children.set(token, child);
-      node = child;
+      node = node.children.getOrInsert(token, { children: undefined, values: undefined });
     }
     node.values ??= new Set();
     return node.values.add(value).size === 1;

@@ -101,9 +101,9 @@ export class DirectPositions {
     if (this.size >= MAX_INHERITED) return this.#context.reject("too-many-publishers", origin);
     const id = { topic, origin, generation, isDirect: true } as const;
     const log = { id, head: first - 1, activeAtMs: now - lostAgeMs, bornAtMs: now - bornAgeMs };
-    const logs = this.#inherited.get(topic) ?? new Map<string, DirectLog>();
+    const logs = this.#inherited.getOrInsertComputed(topic, () => new Map());
     if (!logs.has(origin)) this.size += 1;
-    this.#inherited.set(topic, logs.set(origin, log));
+    logs.set(origin, log);
     for (const address of unconfirmed.length === 0 ? [] : this.#context.remote.of(topic)) {
       if (unconfirmed.includes(address)) this.#send(address, log, now);
     }

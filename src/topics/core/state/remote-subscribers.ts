@@ -124,10 +124,9 @@ export class RemoteSubscribers {
     }
     if (this.#absentCount >= MAX_ABSENT || this.#context.membership.statusOf(owner) !== "failed")
       return;
-    const absence = this.#absences.get(owner) ?? { selectors: [], untilMs: now };
+    const absence = this.#absences.getOrInsert(owner, { selectors: [], untilMs: now });
     absence.untilMs = now + HEAD_KEPT_MS;
     absence.selectors.push(selector);
-    this.#absences.set(owner, absence);
     this.#absent.add(selector, owner);
     this.#absentCount += 1;
   }
