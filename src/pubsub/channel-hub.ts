@@ -31,8 +31,8 @@ export class ChannelHub {
   readonly #skipped: SkippedMembers<Subscriber>;
   readonly #index = new ChannelIndex<Subscriber>();
   readonly #subscribers = new Set<Subscriber>();
+  readonly #onFound: () => void;
   #turn: Promise<void> | undefined;
-  #onFound = (): void => {};
 
   constructor(context: PubSubContext) {
     this.#context = context;
@@ -41,9 +41,9 @@ export class ChannelHub {
     this.#skipped = new SkippedMembers(context, this.#directory, (from, subscribers) =>
       this.#report({ from, isCertain: false, reason: "not-retained" }, subscribers),
     );
-    this.found = new Promise((resolve) => {
-      this.#onFound = resolve;
-    });
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.found = promise;
+    this.#onFound = resolve;
     const checkJoin = (): void => {
       if (!context.join.isSeeking) this.#onFound();
     };

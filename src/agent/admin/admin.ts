@@ -66,10 +66,7 @@ export class Admin implements AsyncDisposable {
     const shutdown = new AbortController();
     // Each open call adds a listener, so a high count is not a leak.
     setMaxListeners(0, shutdown.signal);
-    let onLeft: () => void = () => {};
-    const left = new Promise<void>((resolve) => {
-      onLeft = resolve;
-    });
+    const { promise: left, resolve: onLeft } = Promise.withResolvers<void>();
     const [callers, calls] = [new CertifiedCallers(), new OpenCalls(limits)];
     const parts = { peer, events, history, options, logger, onLeft, callers, calls };
     const servers = () => makeServers({ ...parts, shutdownSignal: shutdown.signal });

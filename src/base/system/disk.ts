@@ -95,9 +95,7 @@ export function realDisk(dir: string): Disk {
  * @internal
  */
 export async function readWhole(disk: Disk, name: string): Promise<Buffer> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of disk.read(name)) chunks.push(chunk);
-  return Buffer.concat(chunks);
+  return Buffer.concat(await Array.fromAsync(disk.read(name)));
 }
 
 const LEAST_SAVE_MS = 2_000;

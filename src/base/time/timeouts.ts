@@ -49,7 +49,7 @@ export function withTimeout<T>(
       cancel();
       stopListening();
     };
-    void (async () => await work(controller.signal))().then(resolve, reject).finally(end);
+    void Promise.try(work, controller.signal).then(resolve, reject).finally(end);
   });
 }
 

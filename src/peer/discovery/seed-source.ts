@@ -71,7 +71,7 @@ export async function askSource(
     return checkedAnswer(
       await Promise.race([
         aborted,
-        (async () => await Reflect.apply(source, undefined, [signal, own, lookup]))(),
+        Promise.try(() => Reflect.apply(source, undefined, [signal, own, lookup])),
       ]),
       port,
     );

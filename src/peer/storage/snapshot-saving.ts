@@ -163,14 +163,11 @@ export class SnapshotKeeper {
   async close(others?: Promise<unknown>, longSave?: Promise<unknown>): Promise<void> {
     this.#isClosed = true;
     this.#wakeUp.cancel();
-    let stopWaiting = (): void => {};
-    const tooLate = new Promise<void>((resolve) => {
-      const onTooLate = (): void => {
-        this.#giveUp();
-        resolve();
-      };
-      stopWaiting = this.#environment.setTimer(onTooLate, LAST_WRITE_MS);
-    });
+    const { promise: tooLate, resolve } = Promise.withResolvers<void>();
+    const stopWaiting = this.#environment.setTimer(() => {
+      this.#giveUp();
+      resolve();
+    }, LAST_WRITE_MS);
     await Promise.race([Promise.all([this.#writeLast(this.#take?.()), others]), tooLate]);
     stopWaiting();
     await longSave;

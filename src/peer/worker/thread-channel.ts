@@ -117,10 +117,9 @@ export class ApplicationChannel<Calls extends Offer<Calls>> {
   ): Promise<Awaited<ReturnType<Calls[Name]>>> {
     type Result = Awaited<ReturnType<Calls[Name]>>;
     const id = this.#order([name, argv], "later");
-    const answer = new Promise<Answer | undefined>((resolve) => {
-      if (this.isClosed) resolve(undefined);
-      else this.#awaited.set(id, resolve);
-    });
+    const { promise: answer, resolve } = Promise.withResolvers<Answer | undefined>();
+    if (this.isClosed) resolve(undefined);
+    else this.#awaited.set(id, resolve);
     return resultOf<Result>(await answer);
   }
 

@@ -146,10 +146,9 @@ export class Journal implements ChangeLog {
    * change before that. Never rejects.
    */
   async open(differs = false): Promise<void> {
-    const written = new Promise<void>((resolve) => {
-      if (differs) this.#onWritten = resolve;
-      else resolve();
-    });
+    const { promise: written, resolve } = Promise.withResolvers<void>();
+    if (differs) this.#onWritten = resolve;
+    else resolve();
     try {
       await this.#parts.prepare();
     } catch (error) {
