@@ -113,9 +113,7 @@ export class ChannelHub {
   get hasOtherClients(): boolean {
     const members = this.#context.mesh.context.membership.liveMembers();
     const isOther = (address: string): boolean => !this.#sender.leftOut.has(inboxOf(address));
-    return [...members.keys()].some(
-      (address) => isOther(address) && this.#directory.hasClient(address),
-    );
+    return members.keys().some((address) => isOther(address) && this.#directory.hasClient(address));
   }
 
   /** The number of subscriptions that a message would reach, as far as this peer knows. */

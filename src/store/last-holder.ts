@@ -37,8 +37,7 @@ export async function awaitSuccessor(
       const holder = directory.holderOf(shard) ?? own;
       return isSuccessor(holder) && isServed(directory.copiesOf(shard).get(holder));
     });
-  if ([...directory.candidates.keys()].some(isSuccessor) || haveShardsMoved())
-    return environment.now();
+  if (directory.candidates.keys().some(isSuccessor) || haveShardsMoved()) return environment.now();
   warnOnce(
     logger,
     `${store.subject}: no other holder takes work, so the shutdown waits for a successor within its grace period. A second signal ends the wait`,

@@ -41,7 +41,7 @@ export class PeerStores implements Feature {
 
   /** Whether this peer keeps a copy of any shard. */
   get hasCopies(): boolean {
-    return [...this.members.values()].some(({ core }) => core.copies.all.size > 0);
+    return this.members.values().some(({ core }) => core.copies.all.size > 0);
   }
 
   get isAwaitingSuccessor(): boolean {

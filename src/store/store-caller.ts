@@ -263,7 +263,7 @@ export class StoreCaller {
 
   #full(): GossipError {
     const { subject, directory } = this.#store;
-    const isShort = [...directory.shortages.values()].some(({ refusesWrites }) => refusesWrites);
+    const isShort = directory.shortages.values().some(({ refusesWrites }) => refusesWrites);
     const remedy = isShort ? "give its holders more memory" : "raise maxBytes";
     const message = `${subject} is full: ${remedy}, give keys a lifetime, or set whenFull to "evict"`;
     this.figures.onFailed("full");

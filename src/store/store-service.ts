@@ -108,9 +108,9 @@ export class StoreService implements Service<StoreFrame> {
    * holds.
    */
   #maySucceed(address: string): boolean {
-    return [...this.#members.values()].some(
-      ({ core, directory }) => core.copies.all.size > 0 && directory.candidates.has(address),
-    );
+    return this.#members
+      .values()
+      .some(({ core, directory }) => core.copies.all.size > 0 && directory.candidates.has(address));
   }
 
   #onBlockedChanged(): void {

@@ -22,5 +22,5 @@ export function isTerminating(address: string): boolean {
   const hostsByQuery: HostsByQuery | undefined = Reflect.get(globalThis, TERMINATING);
   if (hostsByQuery === undefined) return false;
   const host = parseAddress(address)?.host ?? "";
-  return [...hostsByQuery.values()].some((hosts) => hosts.has(host));
+  return hostsByQuery.values().some((hosts) => hosts.has(host));
 }

@@ -99,9 +99,9 @@ export class Seeds {
    * includes it.
    */
   get leadToOthers(): boolean {
-    return [...this.#ends.keys()].some(
-      (seed) => seed !== this.#engine.address && this.#lone.get(seed)?.isLone !== true,
-    );
+    return this.#ends
+      .keys()
+      .some((seed) => seed !== this.#engine.address && this.#lone.get(seed)?.isLone !== true);
   }
 
   /**
@@ -109,7 +109,7 @@ export class Seeds {
    * as in a first rollout.
    */
   get seemLone(): boolean {
-    return [...this.#ends.keys()].every((seed) => this.#lone.get(seed)?.seemsLone);
+    return this.#ends.keys().every((seed) => this.#lone.get(seed)?.seemsLone);
   }
 
   /**
@@ -119,7 +119,7 @@ export class Seeds {
   get listOnlyThisPeer(): boolean {
     const seeds = [...this.#ends.keys()].filter((seed) => seed !== this.#engine.address);
     const isOwn = (finding: SeedFinding): boolean => finding === "self";
-    const listsOnlyThisPeer = (seed: string) => [...this.findingsAt(seed).values()].every(isOwn);
+    const listsOnlyThisPeer = (seed: string) => this.findingsAt(seed).values().every(isOwn);
     return seeds.length > 0 && !this.leadToOthers && seeds.every(listsOnlyThisPeer);
   }
 
@@ -129,7 +129,7 @@ export class Seeds {
       const findings = [...this.findingsAt(seed).values()];
       return findings.length > 0 && findings.every((each) => each === "closed" || each === "self");
     };
-    return [...this.#ends.keys()].every((seed) => seed === this.#engine.address || isClosed(seed));
+    return this.#ends.keys().every((seed) => seed === this.#engine.address || isClosed(seed));
   }
 
   get areAllTried(): boolean {
@@ -141,9 +141,7 @@ export class Seeds {
    * does not count as an answer.
    */
   get haveAnswer(): boolean {
-    return [...this.#lone.values()].some(({ findings }) =>
-      [...findings.values()].includes("other"),
-    );
+    return this.#lone.values().some(({ findings }) => [...findings.values()].includes("other"));
   }
 
   /** The result of the latest dial to each of a seed's addresses. */

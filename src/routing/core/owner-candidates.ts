@@ -42,9 +42,7 @@ export function isWorker(member: Member): boolean {
 
 /** Whether every member except `own` is an observer that never owns keys, such as the development agent. */
 export function areOthersObservers(members: ReadonlyMap<string, Member>, own: string): boolean {
-  return [...members.values()].every(
-    ({ address, ownsKeys }) => address === own || ownsKeys === "never",
-  );
+  return members.values().every(({ address, ownsKeys }) => address === own || ownsKeys === "never");
 }
 
 function candidateOf(member: Member): OwnerCandidate {

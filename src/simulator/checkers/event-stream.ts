@@ -114,7 +114,7 @@ function differing(
     if (!sameInfo(info, listed.get(address))) return address;
   }
   if (listed.size === members.size) return undefined;
-  return Array.from(listed.keys()).find((address) => !members.has(address));
+  return listed.keys().find((address) => !members.has(address));
 }
 
 /** Returns why an event is invalid after the earlier ones, or undefined if it is valid. */

@@ -189,9 +189,9 @@ export class Applications implements StepObserver {
 
   /** Whether any peer has rejected a publisher because of its limit on publishers. Delivery is then not guaranteed. */
   get #isBeyondLimit(): boolean {
-    return [...this.#applications.keys()].some(({ peer }) => {
-      return peer.stats().rejected["too-many-publishers"] > 0;
-    });
+    return this.#applications
+      .keys()
+      .some(({ peer }) => peer.stats().rejected["too-many-publishers"] > 0);
   }
 
   #act(): void {

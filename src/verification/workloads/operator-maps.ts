@@ -95,7 +95,7 @@ export class OperatorMaps {
   expectKeptAside({ name, peer, files }: SimPeer, damaged: Uint8Array): void {
     if (peer.stats().mapFileFaults === 0)
       throw new GuaranteeViolation(`${name} has not reported its damaged map file`);
-    if (![...files.files.values()].some(({ chunks }) => Buffer.concat(chunks).equals(damaged)))
+    if (!files.files.values().some(({ chunks }) => Buffer.concat(chunks).equals(damaged)))
       throw new GuaranteeViolation(`${name} has deleted its damaged map file`);
   }
 

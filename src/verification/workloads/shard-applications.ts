@@ -121,7 +121,7 @@ export class ShardApplications implements StepObserver {
     // Treat the joining member as returning from a failure if any process has seen it fail, even if this process has
     // not. A process that started after the failure also still has to receive the member's shard claims.
     const wasFailed = ({ failed }: Application): boolean => failed.has(member.address);
-    if (type === "member-joined" && [...this.#applications.values()].some(wasFailed))
+    if (type === "member-joined" && this.#applications.values().some(wasFailed))
       application?.metAtMs.set(member.address, this.#context.sim.nowMs);
   }
 

@@ -151,9 +151,7 @@ export class StoreApplications implements StepObserver {
    */
   async checkAndStop(): Promise<void> {
     const { sim, violate } = this.#context;
-    const reader = [...this.#applications.values()].find(
-      ({ sim }) => !sim.isLeaving && !sim.hasYielded,
-    );
+    const reader = this.#applications.values().find(({ sim }) => !sim.isLeaving && !sim.hasYielded);
     let isDone = reader?.member.directory.hasTaker !== true;
     const readAll = async (application: Application): Promise<void> => {
       await application.store.ready();
@@ -274,9 +272,9 @@ export class StoreApplications implements StepObserver {
 
   /** Does what the error of a closed shard asks an operator to do. The accepted copies may lack any earlier write. */
   #acceptOldCopies(): void {
-    const closed = [...this.#applications.values()].find(
-      ({ member }) => (member.core.holder?.oldCopies.count ?? 0) > 0,
-    );
+    const closed = this.#applications
+      .values()
+      .find(({ member }) => (member.core.holder?.oldCopies.count ?? 0) > 0);
     if (closed === undefined) return;
     this.#excuseUntil(this.#nowMs);
     closed.store.acceptOldCopies().catch(() => {});

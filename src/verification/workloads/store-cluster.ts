@@ -203,9 +203,9 @@ export class StoreCluster {
   /** Returns the reason why the store has not settled, or undefined if it has. */
   whyUnsettled(): string | undefined {
     const cores = Array.from(this.processes.values(), ({ member }) => member.core);
-    const isMoving = [...this.processes.values()].some(
-      ({ member }) => !member.directory.isAtRest(this.shape.shards),
-    );
+    const isMoving = this.processes
+      .values()
+      .some(({ member }) => !member.directory.isAtRest(this.shape.shards));
     if (isMoving) return this.whyUnderReplicated() ?? "a move goes on";
     return this.whyUnderReplicated() ?? brokenInvariantAtRest(cores);
   }

@@ -52,9 +52,7 @@ export async function age(cluster: StoreCluster, load: StoreLoad, byMs: number):
 
 /** Waits until the holders have forgotten the vanished hosts, which would otherwise add up with later losses. */
 export async function outlastSilence(cluster: StoreCluster, load: StoreLoad): Promise<void> {
-  const isRemembered = [...cluster.processes.values()].some(
-    ({ member }) => member.side.isUnsettled,
-  );
+  const isRemembered = cluster.processes.values().some(({ member }) => member.side.isUnsettled);
   if (!isRemembered) return;
   await age(cluster, load, INCIDENT_MS);
   await load.check();

@@ -33,7 +33,7 @@ function hasLostKeys(before: Shares, after: Shares): boolean {
     if ((share?.lostShards ?? 0) > (before.get(holder)?.lostShards ?? 0)) return true;
   // If all holders were replaced during the scan, `lostShards` proves nothing, because a new holder does not count
   // shards that were lost before it joined. In that case, assume a loss if the number of keys fell by more than half.
-  const areAllNew = [...after.keys()].every((holder) => !before.has(holder));
+  const areAllNew = after.keys().every((holder) => !before.has(holder));
   return areAllNew && keyCount(after) < keyCount(before) / 2;
 }
 

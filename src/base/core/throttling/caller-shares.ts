@@ -65,7 +65,7 @@ export class CallerShares {
     if (this.total < this.limit) return "free";
     const callers = Array.from(this.#callers).sort(([, a], [, b]) => b.amount - a.amount);
     for (const [name, { holders }] of callers) {
-      const spare = Array.from(holders.keys()).find(({ isSpare }) => isSpare === true);
+      const spare = holders.keys().find(({ isSpare }) => isSpare === true);
       if (spare !== undefined) return this.#evict(name, spare);
     }
     const [name = "", heaviest] = callers[0] ?? [];

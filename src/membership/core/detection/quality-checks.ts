@@ -154,7 +154,7 @@ export class QualityChecks {
       if (result === "reachable" && late === 0 && mayVeto(watcher)) this.#joint.delete(address);
       // Wait with the decision until every watcher that could veto the failure has reported. A veto tends to arrive
       // last, because a watcher that sees many late answers stops probing early.
-      else if (![...joint.questions.keys()].some(mayVeto)) this.#judge(address, joint, now);
+      else if (!joint.questions.keys().some(mayVeto)) this.#judge(address, joint, now);
       return true;
     }
     return false;

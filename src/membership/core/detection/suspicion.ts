@@ -355,7 +355,7 @@ export class Suspicion {
   #isAckedByNone(watchers: ReadonlySet<string>, now: number): boolean {
     this.#refusedAtMs = Math.min(this.#refusedAtMs, now);
     if (now >= this.#refusedAtMs + ACK_PATIENCE_MS) return true;
-    return ![...watchers].some((watcher) => this.#questions.has(watcher));
+    return watchers.isDisjointFrom(this.#questions);
   }
 
   /**
@@ -365,7 +365,7 @@ export class Suspicion {
    */
   #doubtOurselves(watchers: ReadonlySet<string>, now: number): void {
     const { isolation, setOutOfReach } = this.#context;
-    const isAskedOut = [...watchers].every((watcher) => this.#unresponsiveWatchers.has(watcher));
+    const isAskedOut = watchers.isSubsetOf(this.#unresponsiveWatchers);
     if (isAskedOut && isolation.isCutOff(now - this.#startedAtMs, now)) {
       setOutOfReach(this.#record.address, now);
     } else isolation.probeOthers(now);

@@ -368,7 +368,7 @@ export class RecoveryGate implements Gate {
    * shard copies. Also starts, extends or ends the timeout of that wait.
    */
   #updateWait(present: ReadonlySet<number>, now: number): number[] {
-    const absent = [...this.#roster].filter((id) => !present.has(id));
+    const absent = [...this.#roster.difference(present)];
     if (this.#wait !== undefined && now >= this.#wait.endsAtMs) {
       // The wait for absent members' journals has timed out. Extend it if this member has not found its cluster yet,
       // because it cannot know which of those members have returned. Otherwise stop waiting for them.
