@@ -3,12 +3,11 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { npm } from "./npm.js";
 import { sharePackages } from "./shared-packages.js";
 
 /** This checkout. */
-export const ROOT = fileURLToPath(new URL("..", import.meta.url));
+export const ROOT = join(import.meta.dirname, "../");
 
 const BUILD_COMMANDS = [
   "install --no-save --ignore-scripts --prefer-offline --no-audit",

@@ -38,7 +38,7 @@ type Group = (typeof VERSIONS)[number] & { readonly folder: string };
 export function ownLimit(givenBytes?: number): MemoryLimit {
   if (givenBytes !== undefined) return processLimit(givenBytes, "memoryLimitBytes");
   const machineBytes = totalmem();
-  const reportedBytes = process.constrainedMemory?.() || Infinity;
+  const reportedBytes = process.constrainedMemory() || Infinity;
   if (reportedBytes >= machineBytes) return processLimit(machineBytes, "machine");
   // Count the usage of the whole container, because all its processes, such as PM2 workers, share the limit.
   const container = VERSIONS.find(({ root, hard }) => bytesIn(root, hard) === reportedBytes);

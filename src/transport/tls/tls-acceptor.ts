@@ -92,19 +92,12 @@ export class TlsAcceptor {
     return tls instanceof TransportKeys ? undefined : tls.contextOptions.ca;
   }
 
-  /**
-   * Returns the bytes of the shared key that the client named in `offer`, or null if we do not have that key. This
-   * callback must never throw, because on Node before 20.20 that can end the process.
-   */
+  /** Returns the bytes of the shared key that the client named in `offer`, or null if we do not have that key. */
   #keyFor(keys: TransportKeys, socket: TLSSocket, offer: string): Uint8Array | null {
-    try {
-      this.#offers.set(socket, offer);
-      const key = keys.find(offer.endsWith(MORE_KEYS) ? offer.slice(0, -1) : offer);
-      if (key !== undefined) keys.track(socket, key);
-      return key?.bytes ?? null;
-    } catch {
-      return null;
-    }
+    this.#offers.set(socket, offer);
+    const key = keys.find(offer.endsWith(MORE_KEYS) ? offer.slice(0, -1) : offer);
+    if (key !== undefined) keys.track(socket, key);
+    return key?.bytes ?? null;
   }
 
   #abortOldest(): void {
