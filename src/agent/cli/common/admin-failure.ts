@@ -73,8 +73,8 @@ export function adminFailure(
     const message = `the agent at ${admin} failed: ${printable(rawMessage)}`;
     return new CommandFailed(message, { exitCode: EXIT_FAILURE, cause: error });
   }
-  // Node 26 also reports a hang-up if the server speaks before the request is sent, as a peer's port does.
-  if (code === Code.Aborted || code === Code.Canceled) {
+  // Node also reports a hang-up if the server speaks before the request is sent, as a peer's port does.
+  if (code === Code.Canceled || HANG_UPS.has(systemCode)) {
     return absent(
       `the agent at ${admin} went away: start it again, check that --admin names its admin port and not the port of the peer itself, or give --tls-ca if it speaks TLS`,
     );
@@ -111,6 +111,12 @@ function tlsFaultOf(systemCode: string | undefined): string | undefined {
     return undefined;
   return "check that --tls-ca is the authority of the agent, and that no certificate has expired";
 }
+
+const HANG_UPS: ReadonlySet<string | undefined> = new Set([
+  "ECONNRESET",
+  "EPIPE",
+  "ERR_STREAM_DESTROYED",
+]);
 
 const UNREACHABLE: ReadonlySet<string> = new Set([
   "ECONNREFUSED",
