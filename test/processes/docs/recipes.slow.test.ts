@@ -18,15 +18,18 @@ const BOUND_MS = 60_000;
 
 /** An application that was written for Redis, with sessions and a queue. It answers as the program in the manual does. */
 const REDIS_APPLICATION = `
-  const { Queue, QueueEvents, Worker } = require("bullmq");
-  const { RedisStore } = require("connect-redis");
+  import { Queue, QueueEvents, Worker } from "bullmq";
+  import { RedisStore } from "connect-redis";
+  import express from "express";
+  import session from "express-session";
+  import { createClient } from "redis";
   const connection = { url: process.env.REDIS_URL };
-  const client = require("redis").createClient(connection);
+  const client = createClient(connection);
   const queue = new Queue("visits", { connection });
   const events = new QueueEvents("visits", { connection });
   new Worker("visits", () => client.incr("all"), { connection });
-  const app = require("express")();
-  app.use(require("express-session")({ store: new RedisStore({ client }), secret: "s", resave: false, saveUninitialized: true }));
+  const app = express();
+  app.use(session({ store: new RedisStore({ client }), secret: "s", resave: false, saveUninitialized: true }));
   app.get("/", async (_, response) => {
     const job = await queue.add("count", {});
     response.end("visit " + (await job.waitUntilFinished(events)));
@@ -42,7 +45,7 @@ function newProject() {
   for (const name of LIBRARIES)
     symlinkSync(join(ROOT, "node_modules", name), join(cwd, "node_modules", name));
   symlinkSync(join(ROOT, "dist/cli/main.js"), join(cwd, "node_modules/.bin/gossip"));
-  writeFileSync(join(cwd, "package.json"), "{}");
+  writeFileSync(join(cwd, "package.json"), JSON.stringify({ type: "module" }));
   writeFileSync(join(cwd, "server.js"), REDIS_APPLICATION);
   writeFileSync(join(cwd, "server.mjs"), blocksOf(DEPLOYS, "js")[0]);
   return cwd;

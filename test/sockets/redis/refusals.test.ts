@@ -175,7 +175,8 @@ test.each([
 test("a script that never stops calling commands is refused whole, and still runs for other keys", {
   tags: "slow",
 }, async () => {
-  const { client } = await startRedisServers(1);
+  // The script's limit counts CPU time, which can take longer than a call's default timeout on a busy machine.
+  const { client } = await startRedisServers(1, { store: { timeoutMs: 60_000 } });
   const source = "while redis.call('INCR', KEYS[1]) ~= tonumber(ARGV[1]) do end";
   expect(
     await client.pipeline([["EVAL", source, 1, "a", 0], ["EVAL", source, 1, "b", 3], "MGET a b"]),
