@@ -4,24 +4,22 @@ import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { packBuilt } from "../../scripts/npm.js";
-import { install } from "../../scripts/other-node.js";
 import { ROOT } from "../files/packages.js";
 import { TestAuthority } from "../support/certificates.js";
-import { start } from "../support/child.js";
+import { startNode } from "../support/child.js";
 import { freePorts } from "../support/hosts.js";
 import { read, tableRows } from "../support/markdown.js";
 import { projectOf } from "./guide-driver.js";
 import { npmInstall, PINNED } from "./projects.js";
 import { ENVIRONMENT, PATIENCE, Replicas } from "./replicas.js";
 
-/** Astro and React Router do not run on Node.js 20. */
-const NODE_RELEASE = "24.24.0";
 const PACKAGES = [
   "react-router@8.5.5 @react-router/dev@8.5.5 @react-router/node@8.5.5 @react-router/serve@8.5.5",
-  "react@19.3.1 react-dom@19.3.1 isbot@5.2.5 vite@8.4.6",
+  "react@19.3.1 react-dom@19.3.1 isbot@5.2.11 vite@8.4.6",
   "koa@3.3.1 koa-session@7.0.2",
-  "astro@7.5.3 @astrojs/node@11.1.14",
-  "@trpc/server@11.25.2 @trpc/client@11.25.2 zod@4.6.7 eventsource@4.1.1",
+  "astro@7.5.8 @astrojs/node@11.2.3",
+  // The client requires exactly its own version of the server.
+  "@trpc/server@11.37.2 @trpc/client@11.37.2 zod@4.7.4 eventsource@5.1.9",
   "bun@1.5.0",
 ].flatMap((line) => line.split(" "));
 const USERS = 30;
@@ -71,15 +69,13 @@ const FOLDER = projectOf([GUIDE, ...EXAMPLES], {
       onError: (error) => console.log(error.message),
     });`,
 });
-let node: string;
 
 beforeAll(async () => {
-  node = await install(NODE_RELEASE);
   await npmInstall(FOLDER, "--ignore-scripts", PINNED, await packBuilt(ROOT, FOLDER), ...PACKAGES);
   const env = { ...ENVIRONMENT, ASTRO_TELEMETRY_DISABLED: "1" };
   for (const tool of ["react-router", "astro"]) {
     const argv = [`node_modules/.bin/${tool}`, "build"];
-    const build = await start(node, argv, { cwd: FOLDER, env }).ended;
+    const build = await startNode(argv, { cwd: FOLDER, env }).ended;
     expect(build.code, build.stdout + build.stderr).toBe(0);
   }
 });
@@ -90,9 +86,7 @@ async function replicasOf(file: string): Promise<Replicas> {
   const [, command] = tableRows(read(GUIDE), "framework").find(
     ([, text]) => text.startsWith("node ") && text.includes(file),
   );
-  const replicas = await Replicas.of(FOLDER, ...command.split(" ").slice(1));
-  replicas.runtime = node;
-  return replicas;
+  return await Replicas.of(FOLDER, ...command.split(" ").slice(1));
 }
 
 /**
@@ -139,7 +133,6 @@ test.each([
 
 test("without --import, Astro loses its sessions in a deploy, and a warning names the cure", async () => {
   const replicas = await Replicas.of(FOLDER, "dist/server/entry.mjs");
-  replicas.runtime = node;
   const variables = await startOld(replicas);
   for (let user = 0; user < USERS; user++) await logIn(replicas, user % 2, "/");
   await replicas.replaceBoth(variables);
@@ -175,7 +168,7 @@ test("a maxAge of 0 or a past expiry ends a session without an error, and a long
 test("a tRPC subscriber gets every message once through a deploy that replaces both replicas", async () => {
   const replicas = await replicasOf("trpc.mjs");
   const variables = await startOld(replicas);
-  await using subscriber = start(node, ["subscriber.mjs", replicas.urls[0]], { cwd: FOLDER });
+  await using subscriber = startNode(["subscriber.mjs", replicas.urls[0]], { cwd: FOLDER });
   await subscriber.lines.next();
   const posted: string[] = [];
   const postAt = async (...indexes: number[]): Promise<void> => {

@@ -10,12 +10,12 @@ import { checkSaves, checkShutdown, projectOf, SLOW_REQUEST } from "./guide-driv
 import { node, npmInstall, PINNED } from "./projects.js";
 import { ENVIRONMENT } from "./replicas.js";
 
-// The packages that both test projects install, at the newest major versions that run on Node.js 20.
-const COMMON = "vite@8.4.6 node-cron@4.6.0 @types/node@20.19.43";
+const COMMON = "vite@8.4.6 node-cron@4.7.0 @types/node@26.6.13";
+/** hono-rate-limiter does not accept Hono 5 as its peer dependency. */
 const HONO_PACKAGES =
-  "hono@4.13.28 @hono/node-server@1.19.20 @hono/vite-dev-server@0.26.1 hono-rate-limiter@0.5.4";
+  "hono@4.13.28 @hono/node-server@2.2.0 @hono/vite-dev-server@0.26.1 hono-rate-limiter@0.5.4";
 const KIT_PACKAGES =
-  "@sveltejs/kit@2.70.4 @sveltejs/adapter-node@5.5.8 @sveltejs/vite-plugin-svelte@7.4.0 svelte@5.63.0 svelte-check@4.8.2 typescript@6.0.3";
+  "@sveltejs/kit@3.7.1 @sveltejs/adapter-node@6.0.7 @sveltejs/vite-plugin-svelte@7.5.0 svelte@5.66.0 svelte-check@4.8.2 typescript@7.1.2";
 const VITE = "node_modules/vite/bin/vite.js";
 
 const HONO = projectOf(["examples/frameworks/hono"], {
@@ -31,14 +31,13 @@ const HONO = projectOf(["examples/frameworks/hono"], {
     store.increment = async () => ({ totalHits: 1, resetTime: undefined });`,
 });
 const KIT = projectOf(["examples/frameworks/sveltekit"], {
-  "svelte.config.js": `
-    import adapter from "@sveltejs/adapter-node";
-    export default { kit: { adapter: adapter() } };`,
   "vite.config.js": `
+    import adapter from "@sveltejs/adapter-node";
     import { sveltekit } from "@sveltejs/kit/vite";
-    export default { plugins: [sveltekit()] };`,
+    export default { plugins: [sveltekit({ adapter: adapter() })] };`,
   "tsconfig.json": JSON.stringify({
-    extends: "./.svelte-kit/tsconfig.json",
+    extends: "$app/tsconfig",
+    include: ["src"],
     compilerOptions: { allowJs: true, checkJs: true, strict: true, skipLibCheck: true },
   }),
   "src/app.html":
@@ -93,7 +92,7 @@ test("Hono finishes a running request at SIGTERM, and hands its keys over to ano
 
 test("the rate limit store type-checks as a store for hono-rate-limiter, even with exactOptionalPropertyTypes", async () => {
   const flags =
-    "--module nodenext --target es2023 --types node --strict --exactOptionalPropertyTypes --skipLibCheck --noEmit";
+    "--module nodenext --target esnext --types node --strict --exactOptionalPropertyTypes --skipLibCheck --noEmit";
   const tsc = `${ROOT}node_modules/typescript/bin/tsc`;
   expect(await node(HONO, tsc, ...flags.split(" "), "typed.ts")).toBe("");
 });

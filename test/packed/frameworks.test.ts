@@ -17,11 +17,11 @@ const NEWEST_NEXT = "16.5.3";
 const REACT = ["react@19.3.1", "react-dom@19.3.1"];
 const HOSTS = [
   "express@5.3.0 express-session@1.19.0 express-rate-limit@8.7.6",
-  "fastify@5.12.10 @fastify/cookie@11.1.6 @fastify/session@11.2.2 @fastify/rate-limit@11.3.0",
-  "@nestjs/common@11.2.14 @nestjs/core@11.2.14 @nestjs/platform-express@11.2.14 @nestjs/throttler@6.8.0",
-  "reflect-metadata@0.2.2 rxjs@7.8.2 @types/node@20.19.43 @types/express-session@1.19.0",
-  "@prometheus-io/client@0.16.1",
-  `next@${NEWEST_NEXT} ${REACT.join(" ")} better-auth@1.7.30`,
+  "fastify@5.12.10 @fastify/cookie@11.1.6 @fastify/session@11.2.2 @fastify/rate-limit@11.3.1",
+  "@nestjs/common@12.9.0 @nestjs/core@12.9.0 @nestjs/platform-express@12.9.0 @nestjs/throttler@6.8.0",
+  "reflect-metadata@0.2.2 rxjs@7.8.2 @types/node@26.6.13 @types/express-session@1.19.0",
+  "@prometheus-io/client@0.16.1 prom-client@15.1.3",
+  `next@${NEWEST_NEXT} ${REACT.join(" ")} better-auth@1.7.33`,
 ].flatMap((line) => line.split(" "));
 const FOLDER = projectOf([
   ...["sessions", "fastify", "better-auth"].map((name) => `docs/guides/${name}.md`),
@@ -49,7 +49,7 @@ beforeAll(async () => {
     npmInstall(LOWEST_FOLDER, ...common, `next@${LOWEST_NEXT}`, ...REACT),
   ]);
   const flags =
-    "--module nodenext --target es2023 --types node --strict --skipLibCheck --experimentalDecorators";
+    "--module nodenext --target esnext --types node --strict --skipLibCheck --experimentalDecorators";
   await node(
     FOLDER,
     `${ROOT}node_modules/typescript/bin/tsc`,

@@ -24,8 +24,8 @@ import { afterAll, afterEach, expect, test, vi } from "vitest";
 import { npmInstall, PINNED } from "./projects.js";
 
 const HOSTS = [
-  "@fastify/rate-limit@11.3.0 @fastify/session@11.2.2 @nestjs/throttler@6.8.0 @nestjs/common@11.2.14",
-  "reflect-metadata@0.2.2 rxjs@7.8.2 rate-limiter-flexible@11.7.1 express-slow-down@3.1.1",
+  "@fastify/rate-limit@11.3.1 @fastify/session@11.2.2 @nestjs/throttler@6.8.0 @nestjs/common@12.9.0",
+  "reflect-metadata@0.2.2 rxjs@7.8.2 rate-limiter-flexible@11.10.0 express-slow-down@3.1.1",
 ].flatMap((line) => line.split(" "));
 const KEYS = ["ada", "ada", "ada", "", "\ud800", "k".repeat(2_000), 7, undefined];
 /**

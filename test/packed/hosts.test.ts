@@ -7,17 +7,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { minVersion } from "semver";
 import { expect, test } from "vitest";
-import { findRelease, install } from "../../scripts/other-node.js";
 import { GOSSIP, ROOT } from "../files/packages.js";
-import { npmInstall, PINNED, run } from "./projects.js";
+import { node, npmInstall, PINNED } from "./projects.js";
 
 const HOSTS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
-const [LOWEST, NEWEST] = [
-  (range) => minVersion(range),
-  // For the newest version, use only the last `||` alternative of the semver range. Otherwise npm would prefer an older
-  // version that supports the running Node.
-  (range) => range.split(" || ").at(-1),
-].map((pick) => HOSTS.map((name) => `${name}@${pick(GOSSIP.peerDependencies[name])}`));
+const LOWEST = HOSTS.map((name) => `${name}@${minVersion(GOSSIP.peerDependencies[name])}`);
+const NEWEST = HOSTS.map((name) => `${name}@${GOSSIP.peerDependencies[name]}`);
 
 test.concurrent.for([
   ["lowest", ["socket.io@4.7.5", ...LOWEST]],
@@ -25,7 +20,7 @@ test.concurrent.for([
 ])(
   "the adapters work with the %s hosts (supported versions of grpc-js, socket.io and undici)",
   { tags: "release" },
-  async ([age, specs], { onTestFinished }) => {
+  async ([, specs], { onTestFinished }) => {
     const folder = mkdtempSync(join(tmpdir(), "gossip-hosts-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     writeFileSync(join(folder, "package.json"), "{}");
@@ -42,11 +37,7 @@ test.concurrent.for([
       test: { env: { UNDICI_PATH: ${JSON.stringify(paths["undici"])} }, include: ["test/sockets/adapters/{grpc,socket.io,undici}*.test.ts"], tags: base.test.tags, isolate: false, maxWorkers: 1, testTimeout: 60_000 },
     };`,
     );
-    // Run the newest libraries on Node 22, to cover a version mismatch: Node 22's global fetch uses undici's older
-    // handler interface, which undici 8 has dropped.
-    const program = age === "newest" ? await install(await findRelease("22")) : process.execPath;
-    const output = await run(
-      program,
+    const output = await node(
       ROOT,
       "node_modules/vitest/vitest.mjs",
       "run",

@@ -6,12 +6,11 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { npm, packBuilt } from "../../scripts/npm.js";
-import { findRelease, install } from "../../scripts/other-node.js";
 import { ROOT } from "../files/packages.js";
 import { Child } from "../support/child.js";
 import { npmInstall, run } from "./projects.js";
 
-const BASE_IMAGE = "docker.io/library/node:24-slim";
+const BASE_IMAGE = "docker.io/library/node:26-slim";
 const SERVER = `
 import { optionsFromEnv, Peer } from "gossip";
 import { shutDownOnSignal } from "gossip/http";
@@ -36,7 +35,8 @@ async function makeBaseImage() {
   const root = await buildah("mount", container);
   await run("debootstrap", folder, "--variant=minbase", "bookworm", root);
   await run("useradd", folder, `--prefix=${root}`, "--create-home", "--uid=1000", "node");
-  copyFileSync(await install(await findRelease("24")), `${root}/usr/local/bin/node`);
+  copyFileSync(process.execPath, `${root}/usr/local/bin/node`);
+  // The base image has the npm that ships with Node.js.
   await npmInstall(folder, "--global", `--prefix=${root}/usr/local`, "npm@11");
   await buildah(
     "config",

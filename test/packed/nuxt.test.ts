@@ -9,8 +9,7 @@ import { checkSaves, checkShutdown, projectOf, SLOW_REQUEST } from "./guide-driv
 import { npmInstall, PINNED } from "./projects.js";
 import { ENVIRONMENT } from "./replicas.js";
 
-/** The newest version of Nuxt that runs on Node.js 20. */
-const PACKAGES = ["nuxt@4.4.5", "node-cron@4.6.0"];
+const PACKAGES = ["nuxt@4.8.0", "node-cron@4.7.0"];
 const NUXT = "node_modules/nuxt/bin/nuxt.mjs";
 /**
  * Unsets the CI environment variables. When it detects CI, Nitro terminates a replaced worker without calling the

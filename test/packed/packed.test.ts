@@ -13,7 +13,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { findRelease, install } from "../../scripts/other-node.js";
 import { ENTRIES, GOSSIP, ROOT } from "../files/packages.js";
 import { start } from "../support/child.js";
 import { DOCUMENTS, linksOf } from "../support/markdown.js";
@@ -128,17 +127,13 @@ describe.concurrent("the installed packages", () => {
   );
 });
 
-test.concurrent.each(["20.19", "22", "newest"])(
-  "Node %s requires all entry points successfully, and runs an application and a peer whose failure detection runs in a worker thread",
-  async (version) => {
-    const program = await install(await findRelease(version));
-    const script = `${JSON.stringify(ENTRIES)}.forEach((entry) => require(entry));
+test.concurrent("Node requires all entry points successfully, and runs an application and a peer whose failure detection runs in a worker thread", async () => {
+  const script = `${JSON.stringify(ENTRIES)}.forEach((entry) => require(entry));
     require("gossip").Peer.start({ address: "127.0.0.1:0", detector: "worker" })
       .then((peer) => peer.leave()).then(() => console.log("left"))`;
-    expect(await run(program, FULL, "--input-type=commonjs", "--eval", script)).toBe("left\n");
-    expect(await run(program, BARE, "main.js")).toContain(`"${VERSION}"`);
-  },
-);
+  expect(await node(FULL, "--input-type=commonjs", "--eval", script)).toBe("left\n");
+  expect(await node(BARE, "main.js")).toContain(`"${VERSION}"`);
+});
 
 test.concurrent.each([
   ["Bun", "@oven", "bin/bun", ["pair.js"]],
@@ -234,20 +229,16 @@ describe.concurrent("an application's test", () => {
     },
   );
 
-  test.each(["20.17", "22", "newest"])(
-    "an application's CommonJS tests that use the installed package pass in unconfigured Jest on Node %s, and leave no open handle",
-    async (version) => {
-      const program = await install(await findRelease(version));
-      const jest = [
-        "node_modules/jest/bin/jest.js",
-        "commonjs.spec",
-        "--json",
-        "--detectOpenHandles",
-      ];
-      expect(JSON.parse(await run(program, FULL, ...jest))).toMatchObject({
-        numPassedTests: 8,
-        openHandles: [],
-      });
-    },
-  );
+  test("an application's CommonJS tests that use the installed package pass in unconfigured Jest, and leave no open handle", async () => {
+    const jest = [
+      "node_modules/jest/bin/jest.js",
+      "commonjs.spec",
+      "--json",
+      "--detectOpenHandles",
+    ];
+    expect(JSON.parse(await node(FULL, ...jest))).toMatchObject({
+      numPassedTests: 8,
+      openHandles: [],
+    });
+  });
 });

@@ -2,7 +2,7 @@
 
 import { type Child, startNode } from "../support/child.js";
 
-export const PM2_PACKAGE = "pm2@7.0.4";
+export const PM2_PACKAGE = "pm2@7.1.5";
 /** These variables disable PM2's version check and its remote monitoring agent. */
 const OFFLINE = {
   PM2_DISCRETE_MODE: "true",

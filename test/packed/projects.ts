@@ -12,7 +12,7 @@ const RUN_TIMEOUT_MS = 400_000;
  * An npm flag that resolves all version ranges as of a fixed date, so that a later release of a dependency cannot break
  * a test.
  */
-export const PINNED = "--before=2026-12-28";
+export const PINNED = "--before=2027-01-08";
 
 /** Tools that only these tests need, which is why `npm ci` does not install them. */
 const OWN_TOOLS = [
@@ -20,14 +20,15 @@ const OWN_TOOLS = [
   "@rollup/plugin-node-resolve@16.1.0",
   "@vercel/ncc@0.45.0",
   "bun@1.5.0",
-  "deno@2.9.6",
+  "deno@2.9.10",
   "jest@30.5.2",
-  "pnpm@10.34.10",
+  "pnpm@12.31.0",
+  "rollup@5.2.1",
   "typescript-newest@npm:typescript@7.1.2",
   "typescript-oldest@npm:typescript@5.4.5",
-  "webpack@5.114.1",
+  "webpack@5.114.6",
 ];
-const SHARED_TOOLS = ["@types/node", "esbuild", "rollup", "vite", "vitest"];
+const SHARED_TOOLS = ["@types/node", "esbuild", "vite", "vitest"];
 const OPTIONAL_PEERS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
 
 /**

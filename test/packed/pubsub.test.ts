@@ -80,22 +80,22 @@ test("random publish and subscribe calls give the same results and messages with
 
 describe("with the packed package", () => {
   const libraries = [
-    "mqemitter@7.1.0",
-    "mqemitter-redis@7.2.1",
-    "graphql@16.15.0",
+    "mqemitter@7.2.0",
+    "mqemitter-redis@8.0.0",
+    "graphql@17.2.0",
     "graphql-redis-subscriptions@2.7.0",
-    "@boringnode/bus@0.9.2",
-    "@feathersjs/feathers@5.0.56",
+    "@boringnode/bus@0.10.0",
+    "@feathersjs/feathers@6.0.0",
     "feathers-sync@3.1.1",
     "@graphql-yoga/redis-event-target@3.0.4",
-    "@nestjs/common@11.2.14",
-    "@nestjs/core@11.2.14",
-    "@nestjs/microservices@11.2.12",
+    "@nestjs/common@12.9.0",
+    "@nestjs/core@12.9.0",
+    "@nestjs/microservices@12.9.0",
     "rxjs@7.8.2",
     "@socket.io/redis-adapter@8.3.0",
     "socket.io@4.8.4",
-    "moleculer@0.14.36",
-    "ioredis@5.6.1",
+    "moleculer@0.15.2",
+    "ioredis@6.2.0",
     "reflect-metadata@0.2.2",
   ];
   let folder = "";

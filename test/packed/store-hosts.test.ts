@@ -16,6 +16,7 @@ import {
   nestThrottlerStorage,
 } from "gossip/rate-limit";
 import { Redis } from "ioredis";
+import { createClient } from "redis";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../bench/messages/brokers.js";
 import { serve } from "../sockets/admin/clients.js";
@@ -31,17 +32,25 @@ const VERSIONS = {
   "@fastify/rate-limit": ["10.2.0", "11"],
   "@nestjs/throttler": ["6.0.0", "6"],
   keyv: ["4.5.4", "6"],
+  // These packages must suit the versions above.
+  "@nestjs/common": ["11", "12"],
+  "@nestjs/core": ["11", "12"],
+  "@nestjs/platform-express": ["11", "12"],
+  "rate-limit-redis": ["4", "6"],
 };
 const OTHERS = [
-  "express@5 fastify@5 @fastify/cookie@11 ioredis@5 connect-redis@8 rate-limit-redis@4",
-  "@nestjs/common@11 @nestjs/core@11 @nestjs/platform-express@11 reflect-metadata rxjs",
-  "@nest-lab/throttler-storage-redis@1 @keyv/test-suite@2 keyv5@npm:keyv@5",
+  "express@5 fastify@5 @fastify/cookie@11 ioredis@6 connect-redis@11",
+  "reflect-metadata rxjs @nest-lab/throttler-storage-redis@1",
+  // The test suite accepts only Keyv 5.
+  "@keyv/test-suite@2 keyv5@npm:keyv@5",
 ].flatMap((line) => line.split(" "));
 const COOKIE = { secure: false, maxAge: 3_600_000 };
 const SECRET = "a secret of at least thirty-two characters";
 
 const broker = await startBroker("redis");
 const redis = new Redis(`redis://${broker.address}`);
+/** connect-redis does not accept an ioredis client. */
+const nodeRedis = await createClient({ url: `redis://${broker.address}` }).connect();
 const peer = await Peer.start({ address: "127.0.0.1:0" });
 const folders = await Promise.all(
   [0, 1].map(async (age) => {
@@ -55,6 +64,7 @@ const folders = await Promise.all(
 
 afterAll(async () => {
   redis.disconnect();
+  nodeRedis.destroy();
   await Promise.all([broker.server.stop(), peer.stop()]);
   for (const folder of folders) rmSync(folder, { recursive: true });
 });
@@ -120,7 +130,7 @@ async function sessionStep(request, store) {
 test("the manual's recipe for importing connect-redis sessions into a store keeps each session's data and remaining TTL", async () => {
   const load = createRequire(join(folders[1], "package.json"));
   const [before, after] = [
-    new (load("connect-redis").RedisStore)({ client: redis }),
+    new (load("connect-redis").RedisStore)({ client: nodeRedis }),
     sessionStore(peer),
   ];
   const settings = { secret: SECRET, cookie: COOKIE, resave: false, saveUninitialized: false };
@@ -156,7 +166,7 @@ describe.each(["lowest", "newest"])(
   "with the %s hosts (supported versions of the session, rate limit and cache libraries)",
   (age) => {
     const load = createRequire(join(folders[age === "lowest" ? 0 : 1], "package.json"));
-    const redisSessions = () => new (load("connect-redis").RedisStore)({ client: redis });
+    const redisSessions = () => new (load("connect-redis").RedisStore)({ client: nodeRedis });
 
     test("express-session behaves the same with our adapter as with its Redis store", async () => {
       const seen = await compare((isOurs, options) => {

@@ -8,15 +8,12 @@ import { Peer } from "gossip";
 import { resumableStreams } from "gossip/streams";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { packBuilt } from "../../scripts/npm.js";
-import { install } from "../../scripts/other-node.js";
 import { ROOT } from "../files/packages.js";
 import { projectOf } from "./guide-driver.js";
 import { npmInstall, PINNED } from "./projects.js";
 import { Replicas } from "./replicas.js";
 
-/** The AI SDK does not support Node.js 20. */
-const NODE_RELEASE = "24.24.0";
-const PACKAGES = ["ai@7.1.21", "express@5.3.0", "eventsource@4.1.1"];
+const PACKAGES = ["ai@7.1.27", "express@5.3.0", "eventsource@5.1.9"];
 const PATIENCE = { timeout: 30_000 };
 /** The grace period exceeds the test's timeout, so the test fails if a shutdown waits for an abandoned reader. */
 const VARIABLES = { MODEL: "fake", GOSSIP_GRACE_PERIOD: "600s" };
@@ -57,11 +54,9 @@ const FOLDER = projectOf(["docs/guides/streams.md"], {
       return new AbstractChat({ id: "chat", state, transport });
     }`,
 });
-let node: string;
 let client: Record<string, CallableFunction>;
 
 beforeAll(async () => {
-  node = await install(NODE_RELEASE);
   await npmInstall(FOLDER, "--ignore-scripts", PINNED, await packBuilt(ROOT, FOLDER), ...PACKAGES);
   client = await import(join(FOLDER, "client.mjs"));
 });
@@ -69,7 +64,6 @@ afterAll(() => rmSync(FOLDER, { recursive: true }));
 
 async function startReplicas(count: number): Promise<Replicas> {
   const replicas = await Replicas.of(FOLDER, "--import=./model.mjs", "chat.mjs");
-  replicas.runtime = node;
   await Promise.all(Array.from({ length: count }, (_, index) => replicas.start(index, VARIABLES)));
   return replicas;
 }

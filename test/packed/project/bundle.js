@@ -10,8 +10,8 @@ const [bundler, format, file] = process.argv.slice(2);
 const input = resolve("main.js");
 
 /**
- * Code that is prepended to esbuild's ESM bundle to define `require`. prom-client is CommonJS and calls `require`,
- * which an ES module does not have.
+ * Code that is prepended to esbuild's ESM bundle to define `require`. @prometheus-io/client is CommonJS and calls
+ * `require`, which an ES module does not have.
  */
 const REQUIRE = `import { createRequire } from "node:module"; const require = createRequire(import.meta.url);`;
 
