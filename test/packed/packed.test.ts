@@ -34,8 +34,8 @@ afterAll(() => rmSync(FOLDER, { recursive: true }));
 
 async function pnpmAdd(cwd: string, ...specs: readonly string[]): Promise<void> {
   // pnpm builds a package from git only if the project allows it.
-  writeFileSync(join(cwd, "pnpm-workspace.yaml"), `onlyBuiltDependencies: ["gossip@${GIT_URL}"]`);
-  const pnpm = join(FULL, "node_modules/pnpm/bin/pnpm.cjs");
+  writeFileSync(join(cwd, "pnpm-workspace.yaml"), `allowBuilds: { "gossip@${GIT_URL}": true }`);
+  const pnpm = join(FULL, "node_modules/pnpm/bin/pnpm.mjs");
   const ended = await start(process.execPath, [pnpm, "add", ...specs], { cwd }).ended;
   expect(ended.code, ended.stdout + ended.stderr).toBe(0);
 }
@@ -150,6 +150,8 @@ test.concurrent.each([
 );
 
 describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
+  const withNodeTypes = age === "oldest" ? join(FOLDER, "oldest") : FULL;
+
   function check(project: string, file: string, resolution: string, globals: readonly string[]) {
     const compilerOptions = {
       strict: true,
@@ -175,7 +177,7 @@ describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
   ])(
     "TypeScript finds no type error in an application that uses the installed package, with %s resolution and the globals of %j",
     async (resolution, globals) => {
-      const project = globals.includes("node") ? FULL : BARE;
+      const project = globals.includes("node") ? withNodeTypes : BARE;
       expect(await check(project, "typed.ts", resolution, globals)).toBe("");
     },
   );
@@ -186,8 +188,8 @@ describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
     async (resolution) => {
       const file = `entries-${age}-${resolution}.ts`;
       const lines = ENTRIES.map((entry, index) => `export * as entry${index} from "${entry}";`);
-      writeFileSync(join(FULL, file), lines.join("\n"));
-      expect(await check(FULL, file, resolution, ["node"])).toBe("");
+      writeFileSync(join(withNodeTypes, file), lines.join("\n"));
+      expect(await check(withNodeTypes, file, resolution, ["node"])).toBe("");
     },
   );
 });

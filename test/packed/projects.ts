@@ -30,23 +30,21 @@ const OWN_TOOLS = [
 ];
 const SHARED_TOOLS = ["@types/node", "esbuild", "vite", "vitest"];
 const OPTIONAL_PEERS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
+/** Later releases need TypeScript 5.6. */
+const OLDEST_NODE_TYPES = "@types/node@25.5.2";
 
 /**
- * Creates two projects in `folder`. `bare` has only `gossip` installed. `full` has `gossip` and the
- * tools that the tests need. Returns the path of the tarball.
+ * Creates three projects in `folder`. `bare` has only `gossip` installed. `full` has `gossip` and the tools that the
+ * tests need. `oldest` has `gossip` and the types that the oldest TypeScript can read. Returns the path of the tarball.
  */
 export async function makeProjects(folder: string): Promise<string> {
   const tarball = await packBuilt(ROOT, folder);
-  const shared = [...SHARED_TOOLS, ...OPTIONAL_PEERS].map(asInstalledHere);
+  const common = ["--ignore-scripts", tarball, ...OPTIONAL_PEERS.map(asInstalledHere)];
+  const tools = [...OWN_TOOLS, ...SHARED_TOOLS.map(asInstalledHere)];
   await Promise.all([
     npmInstall(newProject(join(folder, "bare")), tarball),
-    npmInstall(
-      newProject(join(folder, "full")),
-      "--ignore-scripts",
-      tarball,
-      ...OWN_TOOLS,
-      ...shared,
-    ),
+    npmInstall(newProject(join(folder, "full")), ...common, ...tools),
+    npmInstall(newProject(join(folder, "oldest")), ...common, OLDEST_NODE_TYPES),
   ]);
   return tarball;
 }

@@ -87,6 +87,8 @@ describe("with the packed package", () => {
     "@boringnode/bus@0.10.0",
     "@feathersjs/feathers@6.0.0",
     "feathers-sync@3.1.1",
+    // feathers-sync imports this package without declaring it, and Feathers 6 does not install it.
+    "@feathersjs/commons@6.0.0",
     "@graphql-yoga/redis-event-target@3.0.4",
     "@nestjs/common@12.9.0",
     "@nestjs/core@12.9.0",

@@ -15,8 +15,8 @@ const LIBRARIES = [
   "express@5.3.0 express-session@1.19.0 oidc-provider@9.17.0",
   "@modelcontextprotocol/server@2.6.0 @modelcontextprotocol/client@2.6.0 @hono/node-server@2.2.0",
   // @as-integrations/express5 does not accept Apollo Server 6, and Apollo Server 5 needs graphql 16.
-  "@apollo/server@5.5.4 @apollo/utils.keyvadapter@4.0.1 @as-integrations/express5@1.1.2 keyv@6.3.0",
-  "graphql@16.15.0 graphql-redis-subscriptions@2.7.0 graphql-ws@6.5.0 ws@8.23.4",
+  "@apollo/server@5.5.5 @apollo/utils.keyvadapter@4.0.1 @as-integrations/express5@1.1.2 keyv@6.3.0",
+  "graphql@16.16.0 graphql-redis-subscriptions@2.7.0 graphql-ws@6.5.0 ws@8.23.4",
 ].flatMap((line) => line.split(" "));
 const PATIENCE = { timeout: 30_000 };
 const FOLDER = projectOf(["docs/guides/recipes.md", "examples/recipes"]);

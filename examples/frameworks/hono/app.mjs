@@ -1,5 +1,5 @@
 // Hono with shared sessions, a shared rate limit, and an hourly job that one replica runs.
-// Install hono, @hono/node-server, hono-rate-limiter and node-cron.
+// Install hono@4, @hono/node-server, hono-rate-limiter and node-cron. hono-rate-limiter does not accept Hono 5.
 //
 // A session ends a day after its first visit, unless you call sessions.touch.
 // Give each limiter its own store and a prefix, which preserves its counts across a reload.

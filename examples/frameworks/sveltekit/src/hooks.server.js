@@ -1,8 +1,7 @@
-// SvelteKit with shared sessions, a shared rate limit, and an hourly job that one replica runs. It needs
+// SvelteKit 3 with shared sessions, a shared rate limit, and an hourly job that one replica runs. It needs
 // @sveltejs/adapter-node. Install gossip and node-cron as dependencies, so that the adapter does not bundle them.
 //
 // In development, run `GOSSIP_DEV=true npx vite dev`. For production, run `npx vite build` and `node build`.
-// If your version of SvelteKit 2 has no $app/env, import `building` from $app/environment.
 // A session ends a day after its first write, unless you call sessions.touch.
 // Behind a proxy, set the adapter's ADDRESS_HEADER, or else all clients share one rate limit.
 
