@@ -225,9 +225,9 @@ describe.concurrent("an application's test", () => {
   ])(
     "an application's test that starts peers from the installed package passes in %s",
     async (_, argv) => {
-      expect(JSON.parse(await node(FULL, ...argv, "application.spec"))).toMatchObject({
-        numPassedTests: 1,
-      });
+      const report = join(mkdtempSync(join(FOLDER, "report-")), "report.json");
+      await node(FULL, ...argv, `--outputFile=${report}`, "application.spec");
+      expect(JSON.parse(readFileSync(report, "utf8"))).toMatchObject({ numPassedTests: 1 });
     },
   );
 
