@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { RedisStore } from "connect-redis";
 import { Peer } from "gossip";
 import { sessionStore } from "gossip/express-session";
 import { keyvStore } from "gossip/keyv";
@@ -39,7 +40,7 @@ const VERSIONS = {
   "rate-limit-redis": ["4", "6"],
 };
 const OTHERS = [
-  "express@5 fastify@5 @fastify/cookie@11 ioredis@6 connect-redis@11",
+  "express@5 fastify@5 @fastify/cookie@11 ioredis@6",
   "reflect-metadata rxjs @nest-lab/throttler-storage-redis@1",
   // The test suite accepts only Keyv 5.
   "@keyv/test-suite@2 keyv5@npm:keyv@5",
@@ -129,10 +130,7 @@ async function sessionStep(request, store) {
 
 test("the manual's recipe for importing connect-redis sessions into a store keeps each session's data and remaining TTL", async () => {
   const load = createRequire(join(folders[1], "package.json"));
-  const [before, after] = [
-    new (load("connect-redis").RedisStore)({ client: nodeRedis }),
-    sessionStore(peer),
-  ];
+  const [before, after] = [new RedisStore({ client: nodeRedis }), sessionStore(peer)];
   const settings = { secret: SECRET, cookie: COOKIE, resave: false, saveUninitialized: false };
   const count = ({ session }, response) => response.json(SESSION_STEPS.add({ session }).count);
   const app = load("express")();
@@ -166,7 +164,7 @@ describe.each(["lowest", "newest"])(
   "with the %s hosts (supported versions of the session, rate limit and cache libraries)",
   (age) => {
     const load = createRequire(join(folders[age === "lowest" ? 0 : 1], "package.json"));
-    const redisSessions = () => new (load("connect-redis").RedisStore)({ client: nodeRedis });
+    const redisSessions = () => new RedisStore({ client: nodeRedis });
 
     test("express-session behaves the same with our adapter as with its Redis store", async () => {
       const seen = await compare((isOurs, options) => {
