@@ -93,7 +93,7 @@ test("Hono finishes a running request at SIGTERM, and hands its keys over to ano
 test("the rate limit store type-checks as a store for hono-rate-limiter, even with exactOptionalPropertyTypes", async () => {
   const flags =
     "--module nodenext --target esnext --types node --strict --exactOptionalPropertyTypes --skipLibCheck --noEmit";
-  const tsc = `${ROOT}node_modules/typescript/bin/tsc`;
+  const tsc = `${ROOT}node_modules/@typescript/native/bin/tsc`;
   expect(await node(HONO, tsc, ...flags.split(" "), "typed.ts")).toBe("");
 });
 

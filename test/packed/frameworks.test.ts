@@ -52,7 +52,7 @@ beforeAll(async () => {
     "--module nodenext --target esnext --types node --strict --skipLibCheck --experimentalDecorators";
   await node(
     FOLDER,
-    `${ROOT}node_modules/typescript/bin/tsc`,
+    `${ROOT}node_modules/@typescript/native/bin/tsc`,
     ...flags.split(" "),
     "nest.ts",
     "metrics.mts",
