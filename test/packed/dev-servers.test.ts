@@ -14,8 +14,9 @@ const COMMON = "vite@8.4.6 node-cron@4.7.0 @types/node@26.6.13";
 /** hono-rate-limiter does not accept Hono 5 as its peer dependency. */
 const HONO_PACKAGES =
   "hono@4.13.29 @hono/node-server@2.2.0 @hono/vite-dev-server@0.26.1 hono-rate-limiter@0.5.4";
+/** With TypeScript 7, svelte-check is experimental, and does not infer the argument types of hooks and routes. */
 const KIT_PACKAGES =
-  "@sveltejs/kit@3.7.1 @sveltejs/adapter-node@6.0.7 @sveltejs/vite-plugin-svelte@7.5.0 svelte@5.66.0 svelte-check@4.8.2 typescript@7.1.2";
+  "@sveltejs/kit@3.7.1 @sveltejs/adapter-node@6.0.7 @sveltejs/vite-plugin-svelte@7.5.0 svelte@5.66.0 svelte-check@4.8.2 typescript@6.0.3";
 const VITE = "node_modules/vite/bin/vite.js";
 
 const HONO = projectOf(["examples/frameworks/hono"], {
