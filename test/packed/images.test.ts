@@ -33,7 +33,8 @@ const buildah = async (...argv) => (await run("buildah", folder, ...storage(), .
 async function makeBaseImage() {
   const container = await buildah("from", "scratch");
   const root = await buildah("mount", container);
-  await run("debootstrap", folder, "--variant=minbase", "bookworm", root);
+  // Node.js links against libatomic, which a minimal Debian lacks.
+  await run("debootstrap", folder, "--variant=minbase", "--include=libatomic1", "bookworm", root);
   await run("useradd", folder, `--prefix=${root}`, "--create-home", "--uid=1000", "node");
   copyFileSync(process.execPath, `${root}/usr/local/bin/node`);
   // The base image has the npm that ships with Node.js.
