@@ -19,7 +19,7 @@ const PACKAGES = [
   "koa@3.3.1 koa-session@7.0.2",
   "astro@7.5.8 @astrojs/node@11.2.3",
   // The client requires exactly its own version of the server.
-  "@trpc/server@11.37.2 @trpc/client@11.37.2 zod@4.7.4 eventsource@5.1.9",
+  "@trpc/server@11.37.2 @trpc/client@11.37.2 zod@4.7.3 eventsource@5.1.9",
   "bun@1.5.0",
 ].flatMap((line) => line.split(" "));
 const USERS = 30;
