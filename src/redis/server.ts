@@ -92,12 +92,13 @@ export class RedisServer implements ConnectionHost {
   /** Stops listening. Resolves when each connection has answered the commands that it had received, and has closed. */
   async close(): Promise<void> {
     if (this.#listener.listening) await pause(ARRIVED_MS);
-    const closed = new Promise((resolve) => this.#listener.close(resolve));
+    this.#listener.close();
     for (const connection of this.#connections) connection.drain();
     const cancel = this.#services.environment.setTimer(() => {
       for (const connection of this.#connections) connection.stopReading();
     }, DRAIN_MS);
-    await closed;
+    // The listener's own callback would not wait for the commands of a socket that its client has reset.
+    await Promise.all(Array.from(this.#connections, ({ ended }) => ended));
     cancel();
   }
 

@@ -44,6 +44,7 @@ export class Connection implements ClientOutput {
   #stage: "open" | "draining" | "closing" | "ended" = "open";
   #takesInput = true;
   #isScheduled = false;
+  readonly #ending = Promise.withResolvers<void>();
 
   constructor(socket: Socket, services: SharedServices<Client>, host: ConnectionHost) {
     this.#socket = socket;
@@ -71,6 +72,11 @@ export class Connection implements ClientOutput {
   /** The memory that this connection holds, including the messages that it shares with other connections. */
   get heldBytes(): number {
     return this.#countedBytes + this.#sharedBytes;
+  }
+
+  /** Resolves when the socket has closed, and the commands that had arrived have run. */
+  get ended(): Promise<void> {
+    return this.#ending.promise;
   }
 
   get isEnding(): boolean {
@@ -234,6 +240,7 @@ export class Connection implements ClientOutput {
     this.#stage = "ended";
     this.#countBytes();
     this.#host.onEnded(this);
+    this.#ending.resolve();
   }
 
   #destroySoon(): void {

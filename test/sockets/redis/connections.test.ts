@@ -112,6 +112,17 @@ test("a closing server runs and answers the commands that it has received", asyn
   expect([last, await (await connect(1)).call("GET", "a")]).toEqual([":5000", "$5000"]);
 });
 
+test("a closing server runs the received commands of a client that has reset its connection", async () => {
+  const { client, connect, servers, peers } = await startRedisServers(2);
+  const slow = ["EVAL", "for i = 1, 1e6 do end redis.call('INCR', 'a')", 0];
+  client.write(frameOf(slow).repeat(50));
+  await client.next();
+  client.socket.resetAndDestroy();
+  await servers[0].close();
+  await peers[0].leave();
+  expect(await (await connect(1)).call("GET", "a")).toBe("$50");
+});
+
 test("a pipelined PUBLISH is delivered only after the earlier writes of its connection are visible", async () => {
   const { client, connect } = await startRedisServers(3);
   const [listener, reader] = [await connect(1), await connect(2)];
