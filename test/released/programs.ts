@@ -131,7 +131,7 @@ async function compiled(files: Map<string, string>, build: BuiltRevision): Promi
     compilerOptions: { types: ["node"], declaration: false },
   };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
-  const tsc = join(ROOT, "node_modules/typescript/bin/tsc");
+  const tsc = join(ROOT, "node_modules/@typescript/native/bin/tsc");
   const { code, stdout } = await startNode([tsc, "-p", folder]).ended;
   if (code !== 0) throw new Error(stdout);
   return folder;
