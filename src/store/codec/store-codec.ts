@@ -139,8 +139,11 @@ function readNotice(kind: Notice["kind"], fields: NativeFields): Notice {
       return { kind };
     case "uses":
       return { kind, keys: readAll(fields, NOTICE.items, ({ key }) => key) };
-    case "signal":
-      return { kind, text: readAll(fields, NOTICE.items, ({ value }) => value, 1)[0] ?? "" };
+    case "signal": {
+      const [text] = readAll(fields, NOTICE.items, ({ value }) => value, 1);
+      if (!text) throw new Error("A signal of a store has no text.");
+      return { kind, text };
+    }
     case "revoke":
       return { kind, id, hashes: readAll(fields, NOTICE.items, items.hashIn) };
     case "lease":
