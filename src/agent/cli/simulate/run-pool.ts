@@ -40,8 +40,15 @@ export async function* runInWorkers(options: PoolOptions): AsyncGenerator<RunOut
     maxWorkers: workers,
     forkOpts: { execArgv: [...process.execArgv, ...V8_FLAGS] },
   });
-  const run = async (seed: number): Promise<RunOutcome> =>
-    await pool.exec("run", [{ seed, peers }]).catch((error) => brokenRun(seed, peers, error));
+  const run = async (seed: number): Promise<RunOutcome> => {
+    try {
+      return await pool.exec("run", [{ seed, peers }]);
+    } catch (error) {
+      // After a worker process has died, workerpool resumes its queue only when it gets another task.
+      if (pool.stats().pendingTasks > 0) pool.exec("methods").catch(() => {});
+      return brokenRun(seed, peers, error);
+    }
+  };
   const started: Promise<RunOutcome>[] = [];
   try {
     for (let seed = firstSeed; seed < firstSeed + runs; seed += 1) {
