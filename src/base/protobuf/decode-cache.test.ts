@@ -78,3 +78,17 @@ test("the decode cache keeps an entry that is looked up occasionally, and eventu
   expect(isHeld(memory, kept)).toBe(true);
   expect(isHeld(memory, passing)).toBe(false);
 });
+
+test("the decode cache keeps few values of a flood of distinct ones, and caches values again once they repeat", () => {
+  const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000_000 });
+  const isStored = (index: number) => {
+    const bytes = bytesOf(index, 4);
+    return isHeld(memory, bytes) || memory.remember(bytes, 0, 4, index, undefined) !== undefined;
+  };
+  const flood = Array.from({ length: 20_000 }, (_, index) => isStored(index));
+  expect(flood.filter(Boolean).length).toBeLessThan(2_000);
+
+  const repeated = Array.from({ length: 100 }, (_, index) => 20_000 + index);
+  for (const index of [...repeated, ...repeated, ...repeated]) isStored(index);
+  expect(repeated.filter((index) => isHeld(memory, bytesOf(index, 4))).length).toBeGreaterThan(90);
+});

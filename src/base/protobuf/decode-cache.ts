@@ -15,6 +15,13 @@ const SLOTS_EACH = 16;
 /** An unused value is evicted after at least this many lookups, and at most twice as many. */
 const EVICT_AFTER_LOOKUPS = 2 ** 12;
 
+/**
+ * After this many misses in a row, only a sample of the values is cached, until a lookup hits again. A cached value
+ * lives long enough to reach V8's old generation, so a flood of distinct values would fill that with garbage.
+ */
+const FLOOD_MISSES = 1_024;
+const FLOOD_SAMPLE_EVERY = 64;
+
 /** The size limits of a cache. */
 export interface CacheBounds {
   /** The size of the largest message that is cached. Longer messages are decoded each time. */
@@ -53,6 +60,7 @@ export class DecodeCache<Value> {
    * count an integer.
    */
   #handDue = 0;
+  #missesInARow = 0;
 
   constructor(bounds: CacheBounds) {
     this.#bounds = bounds;
@@ -70,20 +78,17 @@ export class DecodeCache<Value> {
   ): CacheEntry<Value> | undefined {
     this.#evictUnused();
     const guess = previous === undefined ? undefined : this.#slots[previous.nextSlot];
-    if (guess !== undefined && sameBytes(guess.bytes, source, start, end)) {
-      guess.isInUse = true;
-      return guess;
-    }
+    if (guess !== undefined && sameBytes(guess.bytes, source, start, end)) return this.#hit(guess);
     if (end - start > this.#bounds.maxBytesEach) return undefined;
+    this.#missesInARow += 1;
     const slot = this.#heldSlot(source, start, end);
     const remembered = slot === undefined ? undefined : this.#slots[slot];
     if (slot === undefined || remembered === undefined) return undefined;
     if (previous !== undefined) previous.nextSlot = slot;
-    remembered.isInUse = true;
-    return remembered;
+    return this.#hit(remembered);
   }
 
-  /** Caches `value` as the decoding of the bytes from `start` to `end`, unless they exceed `maxBytesEach`. */
+  /** Caches `value` as the decoding of the bytes from `start` to `end`. Returns undefined if the cache declines it. */
   remember(
     source: Uint8Array,
     start: number,
@@ -92,6 +97,8 @@ export class DecodeCache<Value> {
     previous: CacheEntry<Value> | undefined,
   ): CacheEntry<Value> | undefined {
     if (end - start > this.#bounds.maxBytesEach) return undefined;
+    const misses = this.#missesInARow;
+    if (misses > FLOOD_MISSES && misses % FLOOD_SAMPLE_EVERY !== 0) return undefined;
     if (SLOTS_EACH * this.#heldCount >= this.#slots.length) this.#grow();
     const hash = hashBytes(source, start, end);
     const slot = this.#slotFor(hash);
@@ -107,6 +114,12 @@ export class DecodeCache<Value> {
     this.#put(slot, remembered);
     this.#makeRoom();
     return remembered;
+  }
+
+  #hit(entry: CacheEntry<Value>): CacheEntry<Value> {
+    entry.isInUse = true;
+    this.#missesInARow = 0;
+    return entry;
   }
 
   /**
