@@ -3,23 +3,27 @@
 import type { RejectionReason } from "../../base/core/rejection.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { MAX_OWN_VALUE_BYTES, OWN_KEYS } from "../core/table/availability.js";
-import type { MetadataEntry } from "../core/table/member-record.js";
+import {
+  type KeyAndEntry,
+  MANY_KEYS,
+  type MetadataEntry,
+  NO_METADATA,
+} from "../core/table/member-record.js";
 import { type ReadEntry, readEntry } from "./metadata-entry.js";
 import type { NativeLimits } from "./native-limits.js";
-import { packed } from "./packed-metadata.js";
+import { PackedMetadata } from "./packed-metadata.js";
 
-const NO_METADATA: ReadonlyMap<string, MetadataEntry> = new Map();
 const NO_KEYS: readonly string[] = [];
 
 let latest = NO_METADATA;
 
 /**
- * Returns the metadata Map of the previously decoded record if it equals `entries`, and otherwise `entries` itself.
- * Sharing one Map saves memory, because the instances of one service usually have identical metadata, often only their
+ * Returns the metadata Map of the previously decoded record if it equals `entries`, and otherwise a new Map. Sharing
+ * one Map saves memory, because the instances of one service usually have identical metadata, often only their
  * capability flags.
  */
-function shared(entries: ReadonlyMap<string, MetadataEntry>): ReadonlyMap<string, MetadataEntry> {
-  if (!equalsPreviousMetadata(entries)) latest = entries;
+function shared(entries: readonly KeyAndEntry[]): ReadonlyMap<string, MetadataEntry> {
+  if (!equalsPreviousMetadata(entries)) latest = new Map(entries);
   return latest;
 }
 
@@ -27,19 +31,19 @@ function shared(entries: ReadonlyMap<string, MetadataEntry>): ReadonlyMap<string
  * Whether the entries equal the most recently decoded metadata, in the same key order. Byte values never compare equal
  * and so are never shared: an application that mutates such a value affects only one record.
  */
-function equalsPreviousMetadata(entries: ReadonlyMap<string, MetadataEntry>): boolean {
+function equalsPreviousMetadata(entries: readonly KeyAndEntry[]): boolean {
   const keys = latest.keys();
   for (const [key, { value, version }] of entries) {
     const entry = keys.next().value === key ? latest.get(key) : undefined;
     if (entry?.value !== value || entry.version !== version) return false;
   }
-  return entries.size === latest.size;
+  return entries.length === latest.size;
 }
 
 /** Collects the metadata entries of one record, and stops at the first invalid entry. */
 export class MetadataReader {
   readonly #limits: NativeLimits;
-  #entries: Map<string, MetadataEntry> | undefined;
+  readonly #entries: KeyAndEntry[] = [];
   #deletedKeys: string[] | undefined;
   #bytes = 0;
   #ownKeys = 0;
@@ -53,7 +57,9 @@ export class MetadataReader {
   }
 
   get entries(): ReadonlyMap<string, MetadataEntry> {
-    return this.#entries === undefined ? NO_METADATA : packed(shared(this.#entries));
+    const entries = this.#entries;
+    if (entries.length === 0) return NO_METADATA;
+    return entries.length < MANY_KEYS ? shared(entries) : new PackedMetadata(entries);
   }
 
   get deletedKeys(): readonly string[] {
@@ -69,23 +75,23 @@ export class MetadataReader {
 
   #add(entry: ReadEntry): RejectionReason | undefined {
     const { key, keyBytes, value, version } = entry;
-    const isOwn = OWN_KEYS.has(key);
+    const isOwn = OWN_KEYS.includes(key);
     if (key === "" || (keyBytes > this.#limits.maxMetadataKeyBytes && !isOwn)) {
       return "key-malformed";
     }
-    if (this.#entries?.has(key) || this.#deletedKeys?.includes(key)) return "key-malformed";
+    const isRepeated = this.#entries.some(([each]) => each === key);
+    if (isRepeated || this.#deletedKeys?.includes(key)) return "key-malformed";
     if (entry.isDeleted) return this.#addDeleted(key);
     // Skip an entry with an unknown value type, which comes from a later release.
     if (value === undefined) return undefined;
-    this.#entries ??= new Map();
-    this.#entries.set(key, { value, version });
+    this.#entries.push([key, { value, version }]);
     if (isOwn) this.#ownKeys += 1;
     // The metadata keys that this library reserves for itself do not count towards `maxMetadataBytes`, as long as their
     // values are small.
     if (!isOwn || entry.valueBytes > MAX_OWN_VALUE_BYTES)
       this.#bytes += keyBytes + entry.valueBytes;
     this.highestVersion = Math.max(this.highestVersion, version);
-    if (this.#entries.size - this.#ownKeys > this.#limits.maxMetadataKeys) return "too-many-keys";
+    if (this.#entries.length - this.#ownKeys > this.#limits.maxMetadataKeys) return "too-many-keys";
     return this.#bytes > this.#limits.maxMetadataBytes ? "metadata-too-large" : undefined;
   }
 

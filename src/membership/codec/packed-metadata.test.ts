@@ -1,9 +1,9 @@
-// Tests that metadata with many keys is stored as bytes, and behaves like the Map from which it was built.
+// Tests that metadata with many keys is stored as bytes, and behaves like a Map of the same entries.
 
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { MANY_KEYS, type MetadataEntry } from "../core/table/member-record.js";
-import { packed } from "./packed-metadata.js";
+import { PackedMetadata } from "./packed-metadata.js";
 
 const entries: fc.Arbitrary<MetadataEntry> = fc.record({
   value: fc.oneof(fc.string({ unit: "grapheme" }), fc.uint8Array()),
@@ -14,7 +14,7 @@ const keys = fc.oneof(
   fc.constantFrom("__proto__", "constructor"),
 );
 
-test("packed member metadata returns the same keys and values, in the same order, as the Map from which it was built", async () => {
+test("packed member metadata returns the same keys and values, in the same order, as a Map of the same entries", async () => {
   const many = fc.uniqueArray(fc.tuple(keys, entries), {
     selector: ([key]) => key,
     minLength: MANY_KEYS,
@@ -23,8 +23,7 @@ test("packed member metadata returns the same keys and values, in the same order
   await fc.assert(
     fc.property(many, (list) => {
       const map = new Map(list);
-      const held = packed(map);
-      expect(held).not.toBe(map);
+      const held = new PackedMetadata(list);
       expect(held.size).toBe(map.size);
       expect([...held]).toEqual(list);
       expect([...held.keys()]).toEqual([...map.keys()]);

@@ -3,7 +3,7 @@
 
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
-import { MANY_KEYS, type MetadataEntry } from "../core/table/member-record.js";
+import type { KeyAndEntry, MetadataEntry } from "../core/table/member-record.js";
 import { readEntry, writeEntry } from "./metadata-entry.js";
 
 /** An arbitrary tag for the packed entries. It is never sent. */
@@ -12,32 +12,26 @@ const ENTRY = 0x0a;
 const WRITER = new ByteWriter();
 
 /**
- * Returns a read-only Map that stores metadata with many keys as encoded bytes. A small Map is returned as is, because
- * it is already compact and is faster to read.
+ * Decodes into arrays, never into a Map. V8 interns each string that a Map or a Set stores or looks up, and only a full
+ * garbage collection frees it. So the keys of a stream of rejected records would take hundreds of megabytes.
  */
-export function packed(
-  entries: ReadonlyMap<string, MetadataEntry>,
-): ReadonlyMap<string, MetadataEntry> {
-  return entries.size < MANY_KEYS ? entries : new PackedMetadata(entries);
-}
-
-class PackedMetadata implements ReadonlyMap<string, MetadataEntry> {
+export class PackedMetadata implements ReadonlyMap<string, MetadataEntry> {
   readonly size: number;
   readonly #bytes: Uint8Array;
 
-  constructor(entries: ReadonlyMap<string, MetadataEntry>) {
-    this.size = entries.size;
+  constructor(entries: readonly KeyAndEntry[]) {
+    this.size = entries.length;
     WRITER.reset();
     for (const [key, entry] of entries) writeEntry(WRITER, ENTRY, key, entry);
     this.#bytes = WRITER.kept();
   }
 
   get(key: string): MetadataEntry | undefined {
-    return this.#read().get(key);
+    return this.#read().find(([each]) => each === key)?.[1];
   }
 
   has(key: string): boolean {
-    return this.#read().has(key);
+    return this.get(key) !== undefined;
   }
 
   forEach(
@@ -47,29 +41,29 @@ class PackedMetadata implements ReadonlyMap<string, MetadataEntry> {
   }
 
   entries(): MapIterator<[string, MetadataEntry]> {
-    return this.#read().entries();
+    return this.#read().values();
   }
 
   keys(): MapIterator<string> {
-    return this.#read().keys();
+    return this.entries().map(([key]) => key);
   }
 
   values(): MapIterator<MetadataEntry> {
-    return this.#read().values();
+    return this.entries().map(([, entry]) => entry);
   }
 
   [Symbol.iterator](): MapIterator<[string, MetadataEntry]> {
     return this.entries();
   }
 
-  #read(): Map<string, MetadataEntry> {
-    const entries = new Map<string, MetadataEntry>();
+  #read(): KeyAndEntry[] {
+    const entries: KeyAndEntry[] = [];
     const reader = new ByteReader(this.#bytes);
     while (reader.position < this.#bytes.length) {
       reader.number();
       const size = reader.size();
       const { key, value = "", version } = readEntry(reader, reader.position + size);
-      entries.set(key, { value, version });
+      entries.push([key, { value, version }]);
     }
     return entries;
   }

@@ -82,7 +82,7 @@ function checkMetadata(metadata: unknown, limits: Limits): Record<string, Metada
 }
 
 function checkValue(key: string, value: unknown, limits: Limits): MetadataValue {
-  if (OWN_KEYS.has(key)) {
+  if (OWN_KEYS.includes(key)) {
     const message = `info.metadata has the key ${JSON.stringify(key)}, which is reserved: choose another key`;
     throw new GossipError("INVALID_INFO", message);
   }

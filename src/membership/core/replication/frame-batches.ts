@@ -45,7 +45,7 @@ const RECORD_BYTES = 64;
 const NOTE_BYTES = 8;
 const KEY_BYTES = 16;
 /** The size of a record with the longest address and the package's reserved keys, but no name or other metadata. */
-const LONGEST_HEAD_BYTES = 512 + OWN_KEYS.size * MAX_OWN_VALUE_BYTES;
+const LONGEST_HEAD_BYTES = 512 + OWN_KEYS.length * MAX_OWN_VALUE_BYTES;
 /** The maximum number of UTF-8 bytes per UTF-16 code unit. */
 const MOST_UNIT_BYTES = 3;
 

@@ -59,15 +59,16 @@ const MAX_REPORTS = 16;
 
 /**
  * The metadata keys that the library reserves for itself. Applications can neither write nor see them, and they do not
- * count against `maxMetadataKeys` or `maxMetadataBytes`.
+ * count against `maxMetadataKeys` or `maxMetadataBytes`. This is an array, because a Set would intern each received key
+ * that is looked up in it.
  */
-export const OWN_KEYS: ReadonlySet<string> = new Set([
+export const OWN_KEYS: readonly string[] = [
   PHASE_KEY,
   HEALTH_KEY,
   REPORTS_KEY,
   OWNER_KEY,
   CAPABILITIES_KEY,
-]);
+];
 /** The size limit of a reserved key's value: enough for a word and a 200-character reason. */
 export const MAX_OWN_VALUE_BYTES = 1_024;
 

@@ -2,9 +2,7 @@
 // as long as all peers use it. The comparison does not serialize the metadata, which may be large.
 
 import type { MetadataValue } from "../../../base/core/members/record.js";
-import type { MemberRecord, MetadataEntry } from "./member-record.js";
-
-type KeyAndEntry = readonly [string, MetadataEntry];
+import type { KeyAndEntry, MemberRecord } from "./member-record.js";
 
 /**
  * Orders two member records by name and metadata. Returns 0 if both are equal. The order of the metadata keys does not

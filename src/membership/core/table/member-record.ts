@@ -16,6 +16,8 @@ export interface MetadataEntry {
   readonly version: number;
 }
 
+export type KeyAndEntry = [key: string, entry: MetadataEntry];
+
 /**
  * What the watchers of a failed member observed. `unknown` stands for a cause code that only a later release defines.
  */

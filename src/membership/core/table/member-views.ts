@@ -154,6 +154,6 @@ function infoOf({ name, metadata }: MemberRecord): PeerInfo {
 }
 
 function valuesOf(metadata: MemberRecord["metadata"]): PeerMetadata {
-  const own = Array.from(metadata).filter(([key]) => !OWN_KEYS.has(key));
+  const own = Array.from(metadata).filter(([key]) => !OWN_KEYS.includes(key));
   return Object.fromEntries(own.map(([key, { value }]) => [key, value] as const));
 }
