@@ -29,6 +29,7 @@ export class Upgrade {
   readonly #ownFiles: Promise<readonly string[]>;
   /** The members that have held the old store. */
   readonly #holders = new Set<string>();
+  #hasCopies = false;
 
   constructor(peer: Peer, roster: AgentRoster, keys: RedisKeys, options: AtomicOptions) {
     this.#peer = peer;
@@ -52,6 +53,13 @@ export class Upgrade {
       ...this.#options,
       whenFull: whenFull === "evict" ? whenFull : "refuse",
     });
+    // This rejects only if the start is aborted or the peer stops, and either also ends the loop below.
+    store.ready({ signal }).then(
+      () => {
+        this.#hasCopies = true;
+      },
+      () => {},
+    );
     for (; !(await this.#isDone()); await this.#pause()) {
       signal?.throwIfAborted();
       await this.#step(store, signal).catch((error) => {
@@ -84,6 +92,8 @@ export class Upgrade {
       (address) => peer.members().has(address) && !agents.includes(address),
     );
     if (old.length > 0) {
+      // Operators stop the old agents when they see this line, so it waits until that loses no key.
+      if (!this.#hasCopies) return;
       const message = `redis: the port stays closed until no member of release 0.11.0 holds the store redis: replace ${old.join(", ")}`;
       return warnOnce(peer.logger, message, "redis: old agents");
     }
