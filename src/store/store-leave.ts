@@ -58,7 +58,7 @@ export function reportLastCopies(
     if (staying.some(({ address }) => !directory.journals.has(address))) logger.warn({}, warning);
     return;
   }
-  const message = `${subject}: ${lossText(lost)}`;
+  const message = `${subject}: ${lossText(store, lost)}`;
   // An evicting store may drop any key at any time, so its loss goes only to the log and `onError`, without a process
   // warning.
   const isCache = store.rules.whenFull === "evict";
@@ -76,12 +76,19 @@ function lastCopiesText({ length }: readonly Copy[]): string {
   return length === 1 ? "the last copy of 1 shard" : `the last copies of ${length} shards`;
 }
 
-function lossText(lost: readonly Copy[]): string {
-  const count = lost.reduce((sum, { records }) => sum + records.valueCount, 0);
+function lossText({ core: { atomicUser } }: StoreState, lost: readonly Copy[]): string {
+  const keysIn = ({ records }: Copy): number =>
+    atomicUser?.countKeys(records.classCounts()) ?? records.valueCount;
+  const count = lost.reduce((sum, copy) => sum + keysIn(copy), 0);
   const keys = count === 1 ? "1 key is" : `${count} keys are`;
-  return [
+  const loss = [
     `${keys} lost, because this member has ended with ${lastCopiesText(lost)}.`,
     "Keep it running until its replacement is ready (raise GOSSIP_GRACE_PERIOD), give it a dataDir (GOSSIP_DATA_DIR) that outlasts it, or let agents hold the store.",
+  ];
+  // An agent opens its Redis store at its start, so the advice on frameworks is not for that store.
+  if (atomicUser !== undefined) return loss.join(" ");
+  return [
+    ...loss,
     "If a replacement was running, its framework may start the peer only at the first request that needs it:",
     "open the store before the server listens, with node --import (see docs/guides/any-framework.md)",
   ].join(" ");

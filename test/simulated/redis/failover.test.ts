@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { RecordingLogger } from "../../support/recording-logger.js";
 import { testEach } from "../../support/test-sets.js";
 import { range, startAgents } from "./agents.js";
 
@@ -328,4 +329,12 @@ test("PING fails on the smaller side of a split, and works again after the heal"
   sim.heal();
   await sim.runForAsync(10_000);
   expect(await run(client.call("PING"))).toEqual(["+PONG"]);
+});
+
+test("the last agent's warning counts the lost keys as Redis does, and not their pages", async () => {
+  const logger = new RecordingLogger();
+  const { sim, run, connect } = await startAgents(1, { peerOptions: { logger } });
+  await run(connect().call("SET a b", ["RPUSH", "list", ...range(2_000)]));
+  await run(sim.peer(0).peer.leave());
+  expect(logger.messages).toContainEqual(expect.stringMatching(/: 2 keys are lost.*the store\.$/));
 });
