@@ -121,7 +121,7 @@ export function tlsDecision(
 export function keysDecision(error: Error & { code?: string | undefined }): TlsDecision {
   const decision = tlsDecision(error);
   if (decision.cause !== "by-other") return decision;
-  const reason = `it broke off the handshake (${describeError(error)}): it may have no keys, be ending, or have stopped waiting while this peer was blocked; see its log`;
+  const reason = `it broke off the handshake (${describeError(error)}): it may be ending, have stopped waiting while this peer was paused or blocked, or have no cluster secret; see its log`;
   return { cause: "by-other", reason };
 }
 

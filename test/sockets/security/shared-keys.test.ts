@@ -91,7 +91,7 @@ describe("a peer with shared keys and a peer without a matching key", () => {
       /none of our shared keys/,
     ],
     ["a certificate", async () => ({ tls: await certificate() }), "no-key", /no shared key/],
-    ["plain text", async () => ({}), "no-tls", /does not speak TLS|may have no keys/],
+    ["plain text", async () => ({}), "no-tls", /does not speak TLS|have no cluster secret/],
   ] as const)(
     "a peer with shared keys refuses links in both directions, and reports the reason, if the other peer uses %s",
     async (_, optionsOf, cause, reason) => {

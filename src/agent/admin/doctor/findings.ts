@@ -26,7 +26,7 @@ const DAY_MS = 86_400_000;
 const EXPIRY_MS = 7 * DAY_MS;
 export const NEARLY_FULL = 0.8;
 const BLOCKED_REMEDY =
-  'move long work off the event loop, give it more CPU, or give the library the option detector: "worker"';
+  'none if its process was paused; otherwise move long work off the event loop, give it more CPU, or give the library the option detector: "worker"';
 
 /** The outcome of requesting one member's self-report. `sentAt` and `receivedAt` use the agent's clock. */
 export type Examination =
