@@ -59,6 +59,8 @@ export class RedisServer implements ConnectionHost {
   readonly #services: AgentServices;
   readonly #connections = new Set<Connection>();
   readonly #listener: Server;
+  /** Resolves once the server has stopped listening, and its last connection has ended. */
+  readonly #closed = Promise.withResolvers<void>();
   #bufferedBytes = 0;
 
   /** Opens the store. The options must have passed {@link checkRedisOptions}. */
@@ -98,7 +100,7 @@ export class RedisServer implements ConnectionHost {
       for (const connection of this.#connections) connection.stopReading();
     }, DRAIN_MS);
     // The listener's own callback would not wait for the commands of a socket that its client has reset.
-    await Promise.all(Array.from(this.#connections, ({ ended }) => ended));
+    if (this.#connections.size > 0) await this.#closed.promise;
     cancel();
   }
 
@@ -116,6 +118,7 @@ export class RedisServer implements ConnectionHost {
   onEnded(connection: Connection): void {
     this.#connections.delete(connection);
     this.#services.figures.openConnections = this.#connections.size;
+    if (this.#connections.size === 0 && !this.#listener.listening) this.#closed.resolve();
   }
 
   #accept(socket: Socket): void {

@@ -22,6 +22,7 @@ const AFTER_END = { silentMs: 1_000, maxMs: 5_000 };
 export interface ConnectionHost {
   /** Reports a change of the memory that a connection holds. The host may then close any connection. */
   onBuffered(change: number): void;
+  /** Called when the socket has closed, and the commands that had arrived have run. */
   onEnded(connection: Connection): void;
 }
 
@@ -44,7 +45,6 @@ export class Connection implements ClientOutput {
   #stage: "open" | "draining" | "closing" | "ended" = "open";
   #takesInput = true;
   #isScheduled = false;
-  readonly #ending = Promise.withResolvers<void>();
 
   constructor(socket: Socket, services: SharedServices<Client>, host: ConnectionHost) {
     this.#socket = socket;
@@ -72,11 +72,6 @@ export class Connection implements ClientOutput {
   /** The memory that this connection holds, including the messages that it shares with other connections. */
   get heldBytes(): number {
     return this.#countedBytes + this.#sharedBytes;
-  }
-
-  /** Resolves when the socket has closed, and the commands that had arrived have run. */
-  get ended(): Promise<void> {
-    return this.#ending.promise;
   }
 
   get isEnding(): boolean {
@@ -240,7 +235,6 @@ export class Connection implements ClientOutput {
     this.#stage = "ended";
     this.#countBytes();
     this.#host.onEnded(this);
-    this.#ending.resolve();
   }
 
   #destroySoon(): void {
