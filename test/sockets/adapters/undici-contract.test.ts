@@ -11,7 +11,7 @@ import * as undici from "undici";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { startPeer } from "../../support/peers.js";
 
-const { Agent, interceptors, request, upgrade, Dispatcher1Wrapper } = undici;
+const { Agent, interceptors, request, upgrade } = undici;
 
 async function portOf(server) {
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -23,6 +23,24 @@ test("the undici contract tests load undici from UNDICI_PATH if that variable is
   expect(Agent).toBe(createRequire(import.meta.url)(process.env["UNDICI_PATH"] ?? "undici").Agent);
 });
 
+test("gossipDispatcher serves a caller with the callbacks of undici 7", async () => {
+  const port = await portOf(createServer((_, answer) => answer.end("hello")));
+  const dispatcher = gossipDispatcher(await startPeer(), { port });
+  onTestFinished(() => dispatcher.destroy());
+  const body = new PassThrough();
+  dispatcher.dispatch(
+    { origin: "http://members", path: "/", method: "GET" },
+    {
+      onConnect() {},
+      onHeaders: () => true,
+      onData: (chunk) => body.write(chunk),
+      onComplete: () => body.end(),
+      onError: (error) => body.destroy(error),
+    },
+  );
+  expect(await text(body)).toBe("hello");
+});
+
 describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
   async function setUp(handler, agent = {}, server = createServer(handler)) {
     const port = await portOf(server);
@@ -32,17 +50,14 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
       ? gossipDispatcher(await startPeer(), { port, origin: url, agent })
       : new Agent(agent);
     onTestFinished(() => dispatcher.destroy());
-    return { url, dispatcher, server, isOurs };
+    return { url, dispatcher, server };
   }
 
   describe.each(["undici's", "Node's"])("%s fetch", (whose) => {
     async function fetchFrom(handler, options = {}) {
-      const { url, dispatcher, isOurs } = await setUp(handler);
-      if (whose === "undici's") return await undici.fetch(url, { dispatcher, ...options });
-      // The Agent of undici 8 needs this wrapper to work with an older fetch. `gossipDispatcher` does not.
-      const wrapped =
-        isOurs || !Dispatcher1Wrapper ? dispatcher : new Dispatcher1Wrapper(dispatcher);
-      return await fetch(url, { dispatcher: wrapped, ...options });
+      const { url, dispatcher } = await setUp(handler);
+      const send = whose === "undici's" ? undici.fetch : fetch;
+      return await send(url, { dispatcher, ...options });
     }
 
     test("fetch through the dispatcher receives repeated headers as separate values, after an early hints response", async () => {
