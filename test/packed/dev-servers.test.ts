@@ -4,7 +4,7 @@ import { appendFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { packBuilt } from "../../scripts/npm.js";
-import { ROOT } from "../files/packages.js";
+import { ROOT, TSC } from "../files/packages.js";
 import { startNode } from "../support/child.js";
 import { checkSaves, checkShutdown, projectOf, SLOW_REQUEST } from "./guide-driver.js";
 import { node, npmInstall, PINNED } from "./projects.js";
@@ -94,8 +94,7 @@ test("Hono finishes a running request at SIGTERM, and hands its keys over to ano
 test("the rate limit store type-checks as a store for hono-rate-limiter, even with exactOptionalPropertyTypes", async () => {
   const flags =
     "--module nodenext --target esnext --types node --strict --exactOptionalPropertyTypes --skipLibCheck --noEmit";
-  const tsc = `${ROOT}node_modules/@typescript/native/bin/tsc`;
-  expect(await node(HONO, tsc, ...flags.split(" "), "typed.ts")).toBe("");
+  expect(await node(HONO, TSC, ...flags.split(" "), "typed.ts")).toBe("");
 });
 
 test("the SvelteKit program passes svelte-check with the settings of a new project", async () => {

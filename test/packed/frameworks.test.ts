@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { packBuilt } from "../../scripts/npm.js";
-import { ROOT } from "../files/packages.js";
+import { ROOT, TSC } from "../files/packages.js";
 import { startNode } from "../support/child.js";
 import { projectOf } from "./guide-driver.js";
 import { node, npmInstall, PINNED } from "./projects.js";
@@ -50,13 +50,7 @@ beforeAll(async () => {
   ]);
   const flags =
     "--module nodenext --target esnext --types node --strict --skipLibCheck --experimentalDecorators";
-  await node(
-    FOLDER,
-    `${ROOT}node_modules/@typescript/native/bin/tsc`,
-    ...flags.split(" "),
-    "nest.ts",
-    "metrics.mts",
-  );
+  await node(FOLDER, TSC, ...flags.split(" "), "nest.ts", "metrics.mts");
 });
 afterAll(() => {
   for (const folder of [FOLDER, LOWEST_FOLDER]) rmSync(folder, { recursive: true, maxRetries: 5 });

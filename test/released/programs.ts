@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BuiltRevision, git, ROOT } from "../../scripts/revision.js";
+import { TSC } from "../files/packages.js";
 import { start, startNode } from "../support/child.js";
 import { outputOf, settle, startAgent } from "./build.js";
 import { RELEASE } from "./release.js";
@@ -131,8 +132,7 @@ async function compiled(files: Map<string, string>, build: BuiltRevision): Promi
     compilerOptions: { types: ["node"], declaration: false },
   };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
-  const tsc = join(ROOT, "node_modules/@typescript/native/bin/tsc");
-  const { code, stdout } = await startNode([tsc, "-p", folder]).ended;
+  const { code, stdout } = await startNode([TSC, "-p", folder]).ended;
   if (code !== 0) throw new Error(stdout);
   return folder;
 }

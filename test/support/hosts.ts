@@ -126,6 +126,8 @@ export class Road {
   #targetPort = 0;
   #state: "open" | "cut" | "silent" = "open";
   address = "";
+  /** The first byte that each connection has sent. */
+  readonly firstBytes: number[] = [];
 
   private constructor() {
     this.#listener = new TcpListener((socket) => this.#carry(socket));
@@ -172,6 +174,7 @@ export class Road {
     });
     socket.on("close", () => onward.destroy());
     socket.pipe(onward);
+    socket.once("data", (bytes: Buffer) => this.firstBytes.push(bytes[0]));
     onward.on("data", (bytes: Buffer) => socket.write(bytes));
   }
 }

@@ -1,15 +1,12 @@
 // Runs commands with `--join` beside a replica that serves no admin API.
 
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
 import { writeFileSync } from "node:fs";
-import { connect, createServer } from "node:net";
 import { join } from "node:path";
-import { pipeline } from "node:stream";
 import { expect, test } from "vitest";
 import { gossip } from "../../support/command.js";
 import { testFolder } from "../../support/folder.js";
-import { freePorts, portOf } from "../../support/hosts.js";
+import { freePorts, Road } from "../../support/hosts.js";
 import { startPeer } from "../../support/peers.js";
 
 const TLS_HANDSHAKE = 0x16;
@@ -50,16 +47,12 @@ test("--join uses the cluster secret of GOSSIP_CONFIG in its first handshake wit
   writeFileSync(keysFile, key, { mode: 0o600 });
   writeFileSync(config, JSON.stringify({ keysFile }));
   // A slow join also tries the variables alone, without TLS, so only the first connection counts.
-  const firstBytes = [];
-  await using relay = createServer((socket) => {
-    socket.once("data", ([byte]) => firstBytes.push(byte));
-    pipeline(socket, connect(portOf(agent.address), "127.0.0.1"), socket, () => {});
-  }).listen(0, "127.0.0.1");
-  await once(relay, "listening");
-  const env = { GOSSIP_LISTEN: `127.0.0.1:${relay.address().port}`, GOSSIP_CONFIG: config };
+  const road = await Road.build();
+  road.leadTo(agent.address);
+  const env = { GOSSIP_LISTEN: road.address, GOSSIP_CONFIG: config };
   const { stdout } = await gossip(["members", "--join"], { env });
   expect(stdout).toContain(agent.address);
-  expect(firstBytes[0]).toBe(TLS_HANDSHAKE);
+  expect(road.firstBytes[0]).toBe(TLS_HANDSHAKE);
 });
 
 test("--join uses the seeds in GOSSIP_CONFIG if nothing listens at GOSSIP_LISTEN", {
