@@ -71,9 +71,13 @@ test("a second MONITOR shows no command from before its start", async () => {
 test("SLOWLOG names a slow command and its client at every agent, until it is reset", async () => {
   const { client, connect } = await startRedisServers(2);
   const other = await connect(1);
-  const source = "for _ = 1, 5e6 do end";
-  await other.pipeline(["CLIENT SETNAME worker", ["EVAL", source, 0, "x".repeat(130)]]);
-  const words = ["*", "$EVAL", `$${source}`, "$0", `$${"x".repeat(128)}... (2 more bytes)`];
+  await other.call("CLIENT", "SETNAME", "worker");
+  const source = "for _ = 1, ARGV[2] do end";
+  // A fixed count would stay below SLOWLOG's 10 ms on a fast machine, or exceed a script's time limit on a slow one.
+  for (let count = 10_000; (await other.call("SLOWLOG", "LEN")) === ":0"; count *= 2)
+    expect(await other.call("EVAL", source, 0, "x".repeat(130), count)).toBe("_$");
+  const shortened = `$${"x".repeat(128)}... (2 more bytes)`;
+  const words = ["*", "$EVAL", `$${source}`, "$0", shortened, expect.any(String)];
   await eventually(async () => {
     const [, entry] = await client.call("SLOWLOG", "GET", 1);
     expect(entry.slice(4)).toEqual([words, `$127.0.0.1:${other.socket.localPort}`, "$worker"]);
