@@ -91,7 +91,10 @@ export class Session {
   /** Deletes a key, with the notification `del`. Returns whether it existed. */
   delete(key: string): boolean {
     const value = this.find(key);
-    if (value === undefined) return false;
+    if (value === undefined) {
+      this.keyspace.deleteAbsent(this.database, key);
+      return false;
+    }
     this.keyspace.delete(value);
     this.notify("generic", "del", key);
     return true;

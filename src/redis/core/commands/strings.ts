@@ -220,7 +220,7 @@ export const STRING_COMMANDS: Commands = {
   getex: write(-2, getAndExpire),
   getdel: write(2, (db, [key]) => {
     const text = get(db, key);
-    if (text !== null) db.delete(key);
+    db.delete(key);
     return text;
   }),
   getset: grow(3, (db, [key, text]) => {

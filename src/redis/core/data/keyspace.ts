@@ -132,6 +132,11 @@ export class Keyspace implements ValueHost {
     this.#vacate(value);
   }
 
+  /** Changes nothing for clients, but keeps a lost copy that returns from reviving the key. */
+  deleteAbsent(database: number, key: string): void {
+    this.write(this.#addressOf(database, key).headKey, undefined);
+  }
+
   /** Returns the address of a head record, or undefined for any other record. */
   addressIn(recordKey: string): Address | undefined {
     const database = databaseIn(recordKey);

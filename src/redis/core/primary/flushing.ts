@@ -7,6 +7,8 @@ import type { Keyspace } from "../data/keyspace.js";
 import { databaseIn, HIDDEN_DATABASE } from "../data/stored-format.js";
 
 const FLUSH_KEY = "flush";
+/** The hidden key for the stamp of each database's latest flush, as JSON. Only a copy that has opened empty writes it. */
+const STAMPS_KEY = "flush-stamps";
 const STEP_RECORDS = 10_000;
 
 export class Flushing {
@@ -18,12 +20,18 @@ export class Flushing {
   constructor(view: AtomicView, keyspace: Keyspace) {
     this.#view = view;
     this.#keyspace = keyspace;
-    this.isRunning = keyspace.peek(HIDDEN_DATABASE, FLUSH_KEY) !== undefined;
+    const mustRepeat = view.hasForeignRecords && this.#flushStamps() !== undefined;
+    this.isRunning = mustRepeat || keyspace.peek(HIDDEN_DATABASE, FLUSH_KEY) !== undefined;
   }
 
   /** With `isUrgent`, it deletes all keys now, because the rest of a transaction or a script follows. */
   begin(databases: readonly number[], isUrgent: boolean): void {
     const keyspace = this.#keyspace;
+    if (this.#view.mayRegainRecords) {
+      const stamps = this.#flushStamps() ?? {};
+      for (const database of databases) stamps[database] = this.#view.newStamp();
+      keyspace.create(HIDDEN_DATABASE, STAMPS_KEY, "string").text = JSON.stringify(stamps);
+    }
     if (databases.every((database) => keyspace.countsOf(database).keys === 0)) return;
     keyspace.create(HIDDEN_DATABASE, FLUSH_KEY, "string").text = String.fromCharCode(...databases);
     this.isRunning = true;
@@ -32,14 +40,43 @@ export class Flushing {
   }
 
   step(recordCount = STEP_RECORDS): void {
-    const keyspace = this.#keyspace;
-    const mark = keyspace.peek(HIDDEN_DATABASE, FLUSH_KEY);
+    const mark = this.#keyspace.peek(HIDDEN_DATABASE, FLUSH_KEY);
+    this.isRunning = mark !== undefined;
     if (mark === undefined) return;
+    this.#cursor = this.#deleteKeys(this.#cursor, recordCount, (database) =>
+      mark.text.includes(String.fromCharCode(database)),
+    );
+    this.isRunning = this.#cursor !== 0;
+    if (!this.isRunning) this.#keyspace.delete(mark);
+  }
+
+  /** After a merge with a lost copy, deletes the keys that it has brought back into flushed databases. */
+  repeat(): void {
+    const stamps = this.#flushStamps();
+    if (stamps === undefined) return;
+    this.#deleteKeys(
+      0,
+      Infinity,
+      (database, key) => this.#view.stampOf(key) < (stamps[database] ?? 0),
+    );
+  }
+
+  #flushStamps(): Record<number, number> | undefined {
+    const value = this.#keyspace.peek(HIDDEN_DATABASE, STAMPS_KEY);
+    return value && JSON.parse(value.text);
+  }
+
+  /** Deletes the selected keys among about `recordCount` records from a cursor on. Returns the next cursor, or 0. */
+  #deleteKeys(
+    cursor: number,
+    recordCount: number,
+    isSelected: (database: number, headKey: string) => boolean,
+  ): number {
+    const keyspace = this.#keyspace;
     const headKeys: string[] = [];
     keyspace.save();
-    this.#cursor = this.#view.scan(this.#cursor, recordCount, 0, (key) => {
-      if (mark.text.includes(String.fromCharCode(databaseIn(key) ?? HIDDEN_DATABASE)))
-        headKeys.push(key);
+    const next = this.#view.scan(cursor, recordCount, 0, (key) => {
+      if (isSelected(databaseIn(key) ?? HIDDEN_DATABASE, key)) headKeys.push(key);
     });
     for (const headKey of headKeys) {
       const address = keyspace.addressIn(headKey);
@@ -48,7 +85,6 @@ export class Flushing {
       // Do not count deleted values against the limit on handled bytes, because they are not kept in memory.
       keyspace.handledBytes = 0;
     }
-    this.isRunning = this.#cursor !== 0;
-    if (!this.isRunning) keyspace.delete(mark);
+    return next;
   }
 }

@@ -84,6 +84,12 @@ export class AtomicView {
     return this.#parts.isShort();
   }
 
+  /** Whether the copy has opened empty, and the lost copy may return. Even the delete of an absent key then matters. */
+  get mayRegainRecords(): boolean {
+    const { copy } = this.#parts;
+    return copy.needsTombstone({ stamp: copy.highestStamp });
+  }
+
   /** Whether the records have been merged with those of an unrelated copy. The program must then check them. */
   get hasForeignRecords(): boolean {
     return this.#parts.copy.hasForeignRecords;
@@ -116,7 +122,8 @@ export class AtomicView {
     const old = own ?? shard.read(key, 0);
     if (own !== undefined) this.#buffer.delete(key);
     if (old?.value !== undefined) this.#growth -= sizeOf(old);
-    if (value === undefined && (own ? shard.read(key, 0) : old)?.value === undefined) return;
+    const isNoChange = value === undefined && (own ? shard.read(key, 0) : old)?.value === undefined;
+    if (isNoChange && !this.mayRegainRecords) return;
     const record: StoreRecord = {
       kind: value === undefined ? "deleted" : "value",
       shard: 0,

@@ -179,7 +179,7 @@ export class Copy {
    * reveals a delete to every copy with the same history. It needs them only after it has opened empty, in case the
    * lost copy returns.
    */
-  needsTombstone({ stamp }: StoreRecord): boolean {
+  needsTombstone({ stamp }: Pick<StoreRecord, "stamp">): boolean {
     const { wasLost, since } = this.versions;
     return !this.usage.isAtomic || (wasLost && stamp < since + LOST_COPY_MAY_RETURN);
   }

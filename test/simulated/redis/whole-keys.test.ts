@@ -1,0 +1,66 @@
+// Whole keys, as exports, imports and merges of two copies move them.
+
+import { expect, test } from "vitest";
+import { RedisKeys } from "../../../src/redis/whole-keys/redis-keys.js";
+import { range, startAgents } from "./agents.js";
+
+test("an export has every key of every database, and its import restores values and lifetimes", async () => {
+  const { sim, run, connect, servicesOf } = await startAgents(1);
+  const [client, keys] = [connect(), new RedisKeys(servicesOf(sim.peer(0)).link)];
+  const texts = range(1_200).map((index) => `SET text${index} ${index}`);
+  await run(client.call(...texts, "SELECT 2", "HSET h f v", "SADD s a", "ZADD z 1.5 a"));
+  await run(client.call("RPUSH l a b", "EXPIRE l 1000", "XADD x 1 f v", "XGROUP CREATE x g 0"));
+  await run(client.call("XREADGROUP GROUP g ada STREAMS x >"));
+  const reads = ["HGETALL h", "SMEMBERS s", "ZRANGE z 0 -1 WITHSCORES", "LRANGE l 0 -1"];
+  const readAll = () => run(client.call(...reads, "PEXPIRETIME l", "XINFO STREAM x FULL"));
+  const before = await readAll();
+
+  const names = await run(Array.fromAsync(keys.keys({})));
+  expect(new Set(names).size).toBe(1_205);
+  const collections = await run(Array.fromAsync(keys.keys({ prefix: "␛#2:" })));
+  const entries = await run(Promise.all(collections.map((name) => keys.entry(name))));
+  await run(client.call("FLUSHDB"));
+  for (const [index, { value, expiresAt }] of entries.entries())
+    await run(keys.put(collections[index], JSON.parse(JSON.stringify(value)), { expiresAt }));
+  expect(await readAll()).toEqual(before);
+});
+
+test("a whole key is written only if its version still matches, which is 0 for an absent key", async () => {
+  const { sim, run, connect, servicesOf } = await startAgents(1);
+  const [client, keys] = [connect(), new RedisKeys(servicesOf(sim.peer(0)).link)];
+  const put = (value, ifVersion) => run(keys.put("a", value, { ifVersion }));
+  expect([await put("first", 0), await put("second", 0)]).toEqual([true, false]);
+  const { version } = await run(keys.entry("a"));
+  expect([await put("third", version), await put("fourth", version)]).toEqual([true, false]);
+  expect(await run(client.call("GET a"))).toEqual(["$third"]);
+  expect([await run(keys.delete("a")), await run(keys.delete("a"))]).toEqual([true, false]);
+});
+
+test("a copy that has opened empty takes back the keys that it lacks, and keeps its own writes, deletes and flushes", async () => {
+  const { sim, run, connect, bytes } = await startAgents(3, {
+    peerOptions: { whenSplit: "continue" },
+    store: { recoveryMs: 1_000 },
+  });
+  const pushes = ["kept", "replaced"].map((key) => ["RPUSH", key, ...range(5_000)]);
+  await run(
+    connect().call(...pushes, "MSET deleted 1 taken 1 rewritten 1", "SELECT 1", "MSET a 1 b 1"),
+  );
+  const bytesBefore = bytes();
+  const spare = sim.peers.find(({ peer }) => peer.storeStats()[0].own.bytes === 0);
+  const holders = sim.peers.filter((member) => member !== spare);
+  sim.partition([spare], holders);
+  await sim.runForAsync(20_000);
+  const client = connect(spare);
+  expect(await run(client.call("DBSIZE", "RPUSH replaced a"))).toEqual([":0", ":1"]);
+  await run(client.call("DEL deleted", "GETDEL taken", "SET rewritten 2", "DEL rewritten"));
+  const flusher = connect(spare);
+  await run(flusher.call("SELECT 1", "FLUSHDB", "SET later 1"));
+
+  sim.heal();
+  await sim.runForAsync(40_000);
+  const reads = ["LLEN kept", "LINDEX kept -1", "LRANGE replaced 0 -1", "DBSIZE"];
+  expect(await run(client.call(...reads))).toEqual([":5000", "$4999", ["*", "$a"], ":2"]);
+  expect(await run(flusher.call("KEYS *"))).toEqual([["*", "$later"]]);
+  // The pages of the replaced list are freed.
+  expect(bytes()).toBeLessThan(0.6 * bytesBefore);
+});
