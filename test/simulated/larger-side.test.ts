@@ -174,12 +174,19 @@ describe("a store", () => {
     expect(errors[0].code).toBe("STATE_LOST");
   });
 
-  test("a cache opens a shard empty at once if both its copies are on the smaller side", async () => {
-    const { sim, peers, values } = await filled(5, { whenFull: "evict" });
-    sim.partition(peers.slice(0, 3), peers.slice(3));
-    await sim.runForAsync(10_000);
-    expect((await values(0)).sort()).toEqual([1, undefined]);
-  });
+  test.each([
+    ["a cache", { whenFull: "evict" }, () => {}],
+    ["after acceptOldCopies, a store", {}, (store) => store.acceptOldCopies()],
+  ])(
+    "%s opens a shard empty at once if both its copies are on the smaller side",
+    async (_, options, act) => {
+      const { sim, peers, stores, run, values } = await filled(5, options);
+      sim.partition(peers.slice(0, 3), peers.slice(3));
+      await sim.runForAsync(10_000);
+      await run(Promise.try(act, stores[0]));
+      expect((await values(0)).sort()).toEqual([1, undefined]);
+    },
+  );
 
   test.each([
     ["one crash of two", 2, ["crash"]],

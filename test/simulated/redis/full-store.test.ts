@@ -18,6 +18,18 @@ test.each(["evict", "evict-expiring"])(
   },
 );
 
+test("with whenFull evict-expiring, a cache is evicted although over 10,000 keys without a lifetime are older", async () => {
+  const { run, connect, bytes } = await startAgents(1, {
+    store: { maxBytes: 2_000_000, whenFull: "evict-expiring" },
+  });
+  const client = connect();
+  const jobs = range(10_001).map((index) => `job${index}`);
+  await run(client.call(["MSET", ...jobs.flatMap((job) => [job, 1])]));
+  for (const key of range(30)) await run(client.call(["SET", key, PAGE.repeat(10), "EX", 100]));
+  expect(await run(client.call("EXISTS 0", ["EXISTS", ...jobs]))).toEqual([":0", ":10001"]);
+  expect(bytes()).toBeLessThan(2_300_000);
+});
+
 test.each([
   ["is refused at a first write that needs room", "", OOM],
   ["is refused after a read", "redis.call('GET', 'a')", OOM],

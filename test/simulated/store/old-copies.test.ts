@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../../src/simulator/index.js";
+import { RecordingLogger } from "../../support/recording-logger.js";
 import { settle } from "../support/settle.js";
 import { range, SHARDS } from "./cluster.js";
 
@@ -9,8 +10,13 @@ const KEYS = range(32).map((index) => `token-${index}`);
 const CLOSED = [expect.stringContaining("gossip store accept-old tokens")];
 
 /** Starts three members with journals, and gives each token the value 1. */
-async function world(options = {}) {
-  const sim = new Simulator({ seed: 1, peers: 3, start: "stopped", options: { dataDir: "data" } });
+async function world({ peerOptions, ...options } = {}) {
+  const sim = new Simulator({
+    seed: 1,
+    peers: 3,
+    start: "stopped",
+    options: { dataDir: "data", ...peerOptions },
+  });
   const [stores, errors] = [[], []];
   const onError = ({ message }) => errors.push(message);
   const start = async (indexes, { hold = true, ...how } = {}) => {
@@ -139,4 +145,10 @@ test("a current copy brings back the keys that were dropped from an old copy", a
   await sim.runForAsync(130_000);
   await start([1]);
   expect(await each(0, "get")).toEqual([1]);
+});
+
+test("in development mode, an old copy opens by itself", async () => {
+  const peerOptions = { dev: true, logger: new RecordingLogger() };
+  const { each } = await startFirstOut("leave", { peerOptions });
+  expect((await each(2, "get")).filter(Boolean)).toEqual([1]);
 });
