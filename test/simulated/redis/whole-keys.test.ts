@@ -1,6 +1,7 @@
 // Whole keys, as exports, imports and merges of two copies move them.
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { Flushing } from "../../../src/redis/core/primary/flushing.js";
 import { RedisKeys } from "../../../src/redis/whole-keys/redis-keys.js";
 import { range, startAgents } from "./agents.js";
 
@@ -63,4 +64,24 @@ test("a copy that has opened empty takes back the keys that it lacks, and keeps 
   expect(await run(flusher.call("KEYS *"))).toEqual([["*", "$later"]]);
   // The pages of the replaced list are freed.
   expect(bytes()).toBeLessThan(0.6 * bytesBefore);
+});
+
+test("flushed keys stay deleted if the primary crashes right after a lost copy has brought them back", async () => {
+  const { sim, run, connect, primary } = await startAgents(5, { store: { recoveryMs: 1_000 } });
+  await run(connect().call("MSET a 1 b 1", "SELECT 1", "SET kept 1"));
+  const spares = sim.peers.filter(({ peer }) => peer.storeStats()[0].own.bytes === 0);
+  const holders = sim.peers.filter((member) => !spares.includes(member));
+  sim.partition(spares, holders);
+  await sim.runForAsync(20_000);
+  await run(connect(spares[0]).call("FLUSHDB", "SET later 1"));
+
+  const step = vi.spyOn(Flushing.prototype, "step").mockReturnValue(undefined);
+  sim.heal();
+  while (step.mock.calls.length === 0 && sim.nowMs < 60_000) await sim.runForAsync(20);
+  expect(step).toHaveBeenCalled();
+  await sim.runForAsync(500);
+  sim.crash(primary());
+  step.mockRestore();
+  const replies = await run(connect(sim.running[0]).call("KEYS *", "SELECT 1", "GET kept"));
+  expect(replies).toEqual([["*", "$later"], "+OK", "$1"]);
 });

@@ -142,10 +142,7 @@ export class CommandRunner implements SessionHost {
 
   /** Does a step of the work that no command has asked for. Only a batch that may write can call it. */
   maintain(): void {
-    if (this.#view.hasForeignRecords) {
-      this.flushing.repeat();
-      deleteOrphans(this.#view);
-    }
+    if (this.#view.hasForeignRecords) deleteOrphans(this.#view);
     if (this.flushing.isRunning) return this.flushing.step();
     this.#expiries.run();
     if (this.log.dueAtMs <= this.keyspace.nowMs) this.log.trim();

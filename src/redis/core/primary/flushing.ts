@@ -7,9 +7,16 @@ import type { Keyspace } from "../data/keyspace.js";
 import { databaseIn, HIDDEN_DATABASE } from "../data/stored-format.js";
 
 const FLUSH_KEY = "flush";
-/** The hidden key for the stamp of each database's latest flush, as JSON. Only a copy that has opened empty writes it. */
-const STAMPS_KEY = "flush-stamps";
+/** The hidden key for {@link PastFlushes}, as JSON. Only a flush in a copy that has opened empty creates it. */
+const PAST_KEY = "past-flushes";
 const STEP_RECORDS = 10_000;
+
+interface PastFlushes {
+  /** The history to which the flushes have been applied. */
+  readonly since: number;
+  /** The stamp of each database's latest flush. */
+  readonly stamps: Record<number, number>;
+}
 
 export class Flushing {
   isRunning: boolean;
@@ -20,17 +27,16 @@ export class Flushing {
   constructor(view: AtomicView, keyspace: Keyspace) {
     this.#view = view;
     this.#keyspace = keyspace;
-    const mustRepeat = view.hasForeignRecords && this.#flushStamps() !== undefined;
-    this.isRunning = mustRepeat || keyspace.peek(HIDDEN_DATABASE, FLUSH_KEY) !== undefined;
+    this.isRunning = this.#mustRepeat || keyspace.peek(HIDDEN_DATABASE, FLUSH_KEY) !== undefined;
   }
 
   /** With `isUrgent`, it deletes all keys now, because the rest of a transaction or a script follows. */
   begin(databases: readonly number[], isUrgent: boolean): void {
     const keyspace = this.#keyspace;
     if (this.#view.mayRegainRecords) {
-      const stamps = this.#flushStamps() ?? {};
+      const stamps = this.#past?.stamps ?? {};
       for (const database of databases) stamps[database] = this.#view.newStamp();
-      keyspace.create(HIDDEN_DATABASE, STAMPS_KEY, "string").text = JSON.stringify(stamps);
+      this.#remember(stamps);
     }
     if (databases.every((database) => keyspace.countsOf(database).keys === 0)) return;
     keyspace.create(HIDDEN_DATABASE, FLUSH_KEY, "string").text = String.fromCharCode(...databases);
@@ -40,6 +46,7 @@ export class Flushing {
   }
 
   step(recordCount = STEP_RECORDS): void {
+    if (this.#mustRepeat) this.#repeat();
     const mark = this.#keyspace.peek(HIDDEN_DATABASE, FLUSH_KEY);
     this.isRunning = mark !== undefined;
     if (mark === undefined) return;
@@ -50,20 +57,29 @@ export class Flushing {
     if (!this.isRunning) this.#keyspace.delete(mark);
   }
 
-  /** After a merge with a lost copy, deletes the keys that it has brought back into flushed databases. */
-  repeat(): void {
-    const stamps = this.#flushStamps();
-    if (stamps === undefined) return;
-    this.#deleteKeys(
-      0,
-      Infinity,
-      (database, key) => this.#view.stampOf(key) < (stamps[database] ?? 0),
-    );
+  /** Whether a lost copy has been merged since a flush. The records show this, so a successor knows it too. */
+  get #mustRepeat(): boolean {
+    const past = this.#past;
+    return past !== undefined && past.since !== this.#view.since;
   }
 
-  #flushStamps(): Record<number, number> | undefined {
-    const value = this.#keyspace.peek(HIDDEN_DATABASE, STAMPS_KEY);
+  /** Deletes the keys that a lost copy has brought back into flushed databases. */
+  #repeat(): void {
+    const stamps = this.#past?.stamps ?? {};
+    const isFlushed = (database: number, key: string): boolean =>
+      this.#view.stampOf(key) < (stamps[database] ?? 0);
+    this.#deleteKeys(0, Infinity, isFlushed);
+    this.#remember(stamps);
+  }
+
+  get #past(): PastFlushes | undefined {
+    const value = this.#keyspace.peek(HIDDEN_DATABASE, PAST_KEY);
     return value && JSON.parse(value.text);
+  }
+
+  #remember(stamps: PastFlushes["stamps"]): void {
+    const past: PastFlushes = { since: this.#view.since, stamps };
+    this.#keyspace.create(HIDDEN_DATABASE, PAST_KEY, "string").text = JSON.stringify(past);
   }
 
   /** Deletes the selected keys among about `recordCount` records from a cursor on. Returns the next cursor, or 0. */

@@ -90,6 +90,11 @@ export class AtomicView {
     return copy.needsTombstone({ stamp: copy.highestStamp });
   }
 
+  /** The stamp at which the copy's history begins. A merge with an unrelated copy keeps the earlier one. */
+  get since(): number {
+    return this.#parts.copy.versions.since;
+  }
+
   /** Whether the records have been merged with those of an unrelated copy. The program must then check them. */
   get hasForeignRecords(): boolean {
     return this.#parts.copy.hasForeignRecords;
