@@ -1,7 +1,7 @@
 // Runs the adapters' tests against the lowest and the newest supported version of grpc-js, socket.io-adapter and
 // undici.
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,6 +11,7 @@ import { GOSSIP, ROOT } from "../files/packages.js";
 import { node, npmInstall, PINNED } from "./projects.js";
 
 const HOSTS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
+const TESTS = globSync("test/sockets/adapters/{grpc,socket.io,undici}*.test.ts", { cwd: ROOT });
 const LOWEST = HOSTS.map((name) => `${name}@${minVersion(GOSSIP.peerDependencies[name])}`);
 const NEWEST = HOSTS.map((name) => `${name}@${GOSSIP.peerDependencies[name]}`);
 
@@ -34,7 +35,7 @@ test.concurrent.for([
     const hosts = Object.entries(${JSON.stringify(paths)}).map(([name, replacement]) => ({ find: new RegExp("^" + name + "$"), replacement }));
     export default {
       resolve: { alias: [...base.resolve.alias, ...hosts] },
-      test: { env: { UNDICI_PATH: ${JSON.stringify(paths["undici"])} }, include: ["test/sockets/adapters/{grpc,socket.io,undici}*.test.ts"], tags: base.test.tags, isolate: false, maxWorkers: 1, testTimeout: 60_000 },
+      test: { env: { UNDICI_PATH: ${JSON.stringify(paths["undici"])} }, include: ${JSON.stringify(TESTS)}, tags: base.test.tags, isolate: false, maxWorkers: 1, testTimeout: 60_000 },
     };`,
     );
     const output = await node(
@@ -46,6 +47,6 @@ test.concurrent.for([
       "--config",
       config,
     );
-    expect(output).toMatch(/Test Files.*6 passed/);
+    expect(output).toMatch(new RegExp(`Test Files.*${TESTS.length} passed`));
   },
 );
