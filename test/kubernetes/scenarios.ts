@@ -77,9 +77,9 @@ export const SCENARIOS = {
     await settled();
   },
 
-  /** One pod is killed without a shutdown, and replaced at another address. */
+  /** One pod of the fullest node is killed without a shutdown, and replaced at another address. */
   async replace() {
-    const [{ name, container }] = ownPods();
+    const [{ name, container }] = podsOn(fullestNode());
     container.signal("SIGKILL");
     await kubectl(`delete pod ${name} --grace-period=0 --force`);
     await settled();
