@@ -8,7 +8,7 @@ import { readdirSync } from "node:fs";
  */
 const ORDER = {
   src: `gen base transport membership legacy mesh registry requests topics maps presence routing shards store *
-    pubsub peer adapters redis simulator verification metrics internal . agent`,
+    pubsub peer adapters redis simulator metrics internal . agent`,
   "src/base": "core protobuf . input time system values",
   "src/base/core": "timing . collections members throttling",
   "src/transport": "tls . dns connections grpc services host",
@@ -25,10 +25,9 @@ const ORDER = {
   "src/adapters":
     "common stores sessions limiters shutdown next balancing sockets pubsub leases cron streams .",
   "src/simulator": "world checkers .",
-  "src/verification": "checkers faults workloads .",
   "src/agent": "gen admin cli",
   "src/agent/admin": "common http cluster messaging stores doctor protocols .",
-  "src/agent/cli": "output common agent run client certs commands redis demo simulate .",
+  "src/agent/cli": "output common agent run client certs commands redis demo .",
   dashboard: "public styles model parts views .",
   "dashboard/model": "common connection members member-table graph figures .",
   "dashboard/parts": "hooks . members actions layout",
@@ -149,7 +148,7 @@ export default {
       name: "legacy-has-one-user",
       comment: "The legacy protocol may go one day, so no feature stands on it.",
       severity: "error",
-      from: { path: "^src/(?!legacy/|peer/|simulator/|verification/)", pathNot: tests },
+      from: { path: "^src/(?!legacy/|peer/|simulator/)", pathNot: tests },
       to: { path: "^src/legacy/" },
     },
     {

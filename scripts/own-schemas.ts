@@ -54,39 +54,10 @@ const DEMO_LINES = [
   object({ type: { const: "end" }, text: TEXT }),
 ];
 
-const VIOLATION = object(
-  { invariant: TEXT, atMs: NUMBER, message: TEXT },
-  { observer: TEXT, subject: TEXT },
-);
-const FAILURE = { seed: NUMBER, violations: list(VIOLATION), replay: TEXT, story: list(TEXT) };
-const RUN = object(
-  {
-    ...FAILURE,
-    peers: NUMBER,
-    failureDetection: TEXT,
-    planned: NUMBER,
-    faults: list(NUMBER),
-    fired: list(TEXT),
-    doubtfulRemovals: NUMBER,
-    traceHash: TEXT,
-    steps: NUMBER,
-  },
-  { faultsForMs: NUMBER, error: TEXT },
-);
-const RUNS = object({
-  runs: NUMBER,
-  firstSeed: NUMBER,
-  failures: list(object(FAILURE, { error: TEXT })),
-  fired: map(NUMBER),
-  doubtfulRemovals: NUMBER,
-  traceHash: TEXT,
-});
-
 /** By the command, as it is typed after `gossip`. All commands under `certs` print the same. */
 export const OWN_SCHEMAS = {
   version: object({ gossip: TEXT, node: TEXT, platform: TEXT }),
   "agent --check": map(object({ value: {}, from: TEXT })),
   certs: CERTIFICATE,
   demo: { oneOf: DEMO_LINES },
-  simulate: { oneOf: [RUN, RUNS] },
 };

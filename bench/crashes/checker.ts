@@ -10,7 +10,7 @@ import {
   NUMBER_CALLS,
   read,
   remove,
-} from "../../src/verification/workloads/store-calls.js";
+} from "../../test/verification/workloads/store-calls.js";
 import { type Cluster, type Member, note } from "./cluster.js";
 
 const QUIET_KEYS = 300;

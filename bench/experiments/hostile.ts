@@ -4,9 +4,9 @@
 
 import { forkRandom } from "../../src/simulator/world/random.js";
 import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
-import { DECEIT_NAMES, type DeceitName, deceive } from "../../src/verification/faults/deceits.js";
-import { HonestWatch } from "../../src/verification/faults/honest-watch.js";
-import { HostileMember } from "../../src/verification/faults/hostile-member.js";
+import { DECEIT_NAMES, type DeceitName, deceive } from "../../test/verification/faults/deceits.js";
+import { HonestWatch } from "../../test/verification/faults/honest-watch.js";
+import { HostileMember } from "../../test/verification/faults/hostile-member.js";
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
 import type { Experiment, Row, RunNumbers } from "./experiment.js";

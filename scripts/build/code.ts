@@ -18,7 +18,6 @@ const AGENT_ENTRIES = [
   "src/agent/admin/index.ts",
   "src/agent/cli/main.ts",
   "src/agent/cli/demo/demo-member.ts",
-  "src/agent/cli/simulate/run-worker.ts",
   "src/agent/admin/admin-servers.ts",
 ];
 

@@ -16,7 +16,6 @@ export { RateLimit } from "../base/core/throttling/rate-limit.js";
 export {
   thrownCause,
   thrownCode,
-  thrownStack,
   thrownText,
   thrownTogether,
 } from "../base/core/thrown.js";

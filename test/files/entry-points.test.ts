@@ -59,7 +59,5 @@ test("importing gossip loads no third-party package, and no code of the agent, t
     }
   }
   expect(sources).toContain("../../src/peer/peer.ts");
-  expect(
-    sources.filter((path) => /src\/(agent|simulator|verification|metrics|redis)\//.test(path)),
-  ).toEqual([]);
+  expect(sources.filter((path) => /src\/(agent|simulator|metrics|redis)\//.test(path))).toEqual([]);
 });

@@ -115,16 +115,9 @@ describe.concurrent("the installed packages", () => {
     expect(wanted.filter((path) => !existsSync(join(installed, path)))).toEqual([]);
   });
 
-  test.each([
-    ["certs init", "ca.pem"],
-    ["simulate --runs 1", "0 failed"],
-  ])(
-    "`gossip %s`, whose code loads lazily, runs from the installed package",
-    async (command, expected) => {
-      const argv = ["node_modules/.bin/gossip", ...command.split(" ")];
-      expect(await node(BARE, ...argv)).toContain(expected);
-    },
-  );
+  test("`gossip certs init`, whose code loads lazily, runs from the installed package", async () => {
+    expect(await node(BARE, "node_modules/.bin/gossip", "certs", "init")).toContain("ca.pem");
+  });
 });
 
 test.concurrent("Node requires all entry points successfully, and runs an application and a peer whose failure detection runs in a worker thread", async () => {

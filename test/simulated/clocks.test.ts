@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
-import { runRandom } from "../../src/verification/random-run.js";
 import { testEach } from "../support/test-sets.js";
+import { runRandom } from "../verification/random-run.js";
 import { HOUR_MS } from "./support/durations.js";
 import { ListWatch } from "./support/removals.js";
 

@@ -2,7 +2,7 @@
 // injected faults that trigger the bug.
 
 import { expect, test } from "vitest";
-import { runRandom } from "../../src/verification/random-run.js";
+import { runRandom } from "../verification/random-run.js";
 
 test.each([
   [

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { deadRecord, type MemberRecord } from "../../src/membership/core/table/member-record.js";
 import { wholeRecord } from "../../src/membership/core/table/own-member.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
-import { HostileMember } from "../../src/verification/faults/hostile-member.js";
+import { HostileMember } from "../verification/faults/hostile-member.js";
 
 const TIMEOUT = { timeout: 60_000 };
 const SAMPLE_INTERVAL_MS = 50;

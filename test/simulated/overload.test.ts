@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { findingsOf } from "../../src/agent/admin/doctor/findings.js";
 import { memberWarnings } from "../../src/peer/member-warnings.js";
 import { Simulator } from "../../src/simulator/index.js";
-import { machineOf } from "../../src/verification/faults/crowded-machines.js";
+import { machineOf } from "../verification/faults/crowded-machines.js";
 
 const sum = (sim: Simulator, counter: "dials" | "messagesSent"): number =>
   sim.peers.reduce((total, { counters }) => total + counters[counter], 0);

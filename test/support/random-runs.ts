@@ -1,9 +1,9 @@
 // Declares tests that run the simulator's randomized fault scenarios for a range of seeds.
 
 import { expect, test } from "vitest";
-import type { PlannedKind } from "../../src/verification/faults/fault-plan.js";
-import { type RandomRunResult, runRandom } from "../../src/verification/random-run.js";
-import { replayCommand, shrink } from "../../src/verification/shrink.js";
+import type { PlannedKind } from "../verification/faults/fault-plan.js";
+import { type RandomRunResult, runRandom } from "../verification/random-run.js";
+import { replayCommand, shrink } from "../verification/shrink.js";
 
 /** The number of simulation runs in each test. It is small, so that a run that hangs is noticed soon. */
 const RUNS_PER_TEST = 5;

@@ -33,7 +33,6 @@ import { rootCommand } from "./common/root-command.js";
 import { demoCommand } from "./demo/demo.js";
 import { redisCommand } from "./redis/redis.js";
 import { runCommand } from "./run/run.js";
-import { simulateCommand } from "./simulate/simulate.js";
 
 /** The last group in the help. It also contains `completion` and `help`, which libraries add. */
 const LAST_GROUP = "Other commands:";
@@ -76,7 +75,7 @@ export function program(): Command {
       rttCommand(),
     ],
     "Security commands:": [keysCommand(), certsCommand()],
-    [LAST_GROUP]: [demoCommand(), simulateCommand(), versionCommand()],
+    [LAST_GROUP]: [demoCommand(), versionCommand()],
   };
   const commands = Object.entries(groups).flatMap(([heading, group]) =>
     group.map((command) => command.helpGroup(heading)),

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { MessagesNet } from "../../../test/support/messages-net.js";
 import { seededRandom } from "../../../test/support/seeded-random.js";
 import { testEach } from "../../../test/support/test-sets.js";
-import { MapAccount } from "../../verification/checkers/map-writes.js";
+import { MapAccount } from "../../../test/verification/checkers/map-writes.js";
 import { MapTable } from "./map-table.js";
 
 const ID = { name: "m", lifetimeMs: 0 };

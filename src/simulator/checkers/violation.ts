@@ -33,7 +33,7 @@ const PROMISES = [
  */
 const MESSAGE_PROMISES = ["messages", "questions", "owners", "state", "shards", "store"] as const;
 
-/** The names of all invariants that the simulator checks. The page src/verification/README.md explains each. */
+/** The names of all invariants that the simulator checks. The page src/simulator/README.md explains each. */
 export const INVARIANTS = [...STATE_INVARIANTS, ...PROMISES, ...MESSAGE_PROMISES] as const;
 
 /** The name of one of the {@link INVARIANTS}. */

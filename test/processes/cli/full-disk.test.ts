@@ -21,10 +21,7 @@ test("a failed CLI command keeps its exit code when its error message cannot be 
 
 testEach({
   quick: [["its help", ["--help"]]],
-  slow: [
-    ["a simulation's results", ["simulate", "--seed", "3"]],
-    ["a completion script", ["completion", "bash"]],
-  ],
+  slow: [["a completion script", ["completion", "bash"]]],
 })("the CLI fails with a one-line error when it cannot write %s to a full disk", (_what, argv) => {
   needsLinux("/dev/full");
   const full = openSync("/dev/full", "w");

@@ -72,13 +72,6 @@ test("the example in docs/reference/command.md that starts an agent and sends it
     await runGossip(here(line), env);
 });
 
-test("the `gossip simulate --seed` command in src/verification/README.md runs successfully", {
-  timeout: 3 * BOUND_MS,
-}, async () => {
-  for (const line of linesOf("src/verification/README.md", /^gossip simulate --seed/))
-    await runGossip(line);
-});
-
 describe.each(DOCUMENTS.filter((document) => programsOf(document).length > 0))("%s", (document) => {
   test.each(programsOf(document))(
     "example program number %# on a documentation page runs to completion and writes nothing to stderr",

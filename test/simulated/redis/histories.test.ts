@@ -1,8 +1,8 @@
 // Checks that the history of all transactions over the whole keyspace is linearizable. REDIS_RUNS sets the number of runs.
 
 import { expect, test } from "vitest";
-import { findDeadEnd } from "../../../src/verification/checkers/linearizability.js";
 import { seededRandom } from "../../support/seeded-random.js";
+import { findDeadEnd } from "../../verification/checkers/linearizability.js";
 import { range, startAgents } from "./agents.js";
 
 const KEYS = ["a", "b", "c"];

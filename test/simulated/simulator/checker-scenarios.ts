@@ -4,10 +4,10 @@
 import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
 import { forkRandom } from "../../../src/simulator/world/random.js";
 import { Simulator } from "../../../src/simulator/world/simulator.js";
-import { playEpilogue } from "../../../src/verification/faults/epilogue.js";
-import { runRandom } from "../../../src/verification/random-run.js";
-import { drawShape } from "../../../src/verification/run-shape.js";
-import { StoreApplications } from "../../../src/verification/workloads/store-applications.js";
+import { playEpilogue } from "../../verification/faults/epilogue.js";
+import { runRandom } from "../../verification/random-run.js";
+import { drawShape } from "../../verification/run-shape.js";
+import { StoreApplications } from "../../verification/workloads/store-applications.js";
 
 export const PING_PERIOD_MS = 200;
 /**

@@ -6,7 +6,7 @@ import type { FailureDetection } from "../../../src/peer/options/options.js";
 import type { Costs } from "../../../src/simulator/world/costs.js";
 import { Simulator } from "../../../src/simulator/world/simulator.js";
 import type { SimulatorOptions } from "../../../src/simulator/world/simulator-options.js";
-import { runRandom } from "../../../src/verification/random-run.js";
+import { runRandom } from "../../verification/random-run.js";
 
 /**
  * Fixed CPU and byte costs for the simulated operations, so that re-measuring the simulator's default costs does not

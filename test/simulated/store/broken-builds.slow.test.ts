@@ -11,20 +11,20 @@ import { Channel } from "../../../src/store/core/channels/channel.js";
 import { Receipts } from "../../../src/store/core/copy/receipts.js";
 import { ShardJobs } from "../../../src/store/core/holder/shard-jobs.js";
 import { JournalSegments } from "../../../src/store/disk/journal-segments.js";
-import { increment } from "../../../src/verification/workloads/store-calls.js";
-import { crashSome } from "../../../src/verification/workloads/store-disk-incidents.js";
+import { increment } from "../../verification/workloads/store-calls.js";
+import { crashSome } from "../../verification/workloads/store-disk-incidents.js";
 import {
   DEAF_MS,
   deafReader,
   type Incident,
   moveUnderReader,
   resetLinks,
-} from "../../../src/verification/workloads/store-incidents.js";
-import { playStoreRun } from "../../../src/verification/workloads/store-run.js";
+} from "../../verification/workloads/store-incidents.js";
+import { playStoreRun } from "../../verification/workloads/store-run.js";
 
 // Disable the assertions and invariant checks, which would stop a broken store before its callers saw a wrong result.
 vi.mock("../../../src/base/core/assert.js");
-vi.mock("../../../src/verification/checkers/store-invariants.js");
+vi.mock("../../verification/checkers/store-invariants.js");
 
 afterEach(() => void vi.restoreAllMocks());
 

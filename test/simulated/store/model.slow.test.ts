@@ -4,12 +4,12 @@
 import { ifError } from "node:assert";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { StoreNet } from "../../support/store/net.js";
+import { StoreReference } from "../../support/store/reference.js";
 import {
   brokenInvariant,
   brokenInvariantAtRest,
-} from "../../../src/verification/checkers/store-invariants.js";
-import { StoreNet } from "../../support/store/net.js";
-import { StoreReference } from "../../support/store/reference.js";
+} from "../../verification/checkers/store-invariants.js";
 
 const RUNS = Number(process.env.STORE_MODEL_RUNS ?? 150);
 const KEYS = ["a1", "a2", "a3", "b1", "b2"];

@@ -6,7 +6,7 @@ import { MapFile } from "../../../src/maps/map-file.js";
 import { LocalCopies } from "../../../src/store/core/backup/local-copies.js";
 import * as precedence from "../../../src/store/core/copy/precedence.js";
 import { Losses } from "../../../src/store/core/holder/losses.js";
-import { playOperatorRun } from "../../../src/verification/workloads/operator-run.js";
+import { playOperatorRun } from "../../verification/workloads/operator-run.js";
 
 afterEach(() => void vi.restoreAllMocks());
 

@@ -2,10 +2,10 @@
 
 import { afterEach, expect, test, vi } from "vitest";
 import { Store } from "../../../src/store/store.js";
-import { tryRandom } from "../../../src/verification/random-run.js";
-import { shrink } from "../../../src/verification/shrink.js";
-import { storyOf } from "../../../src/verification/story.js";
-import { playStoreRun } from "../../../src/verification/workloads/store-run.js";
+import { tryRandom } from "../../verification/random-run.js";
+import { shrink } from "../../verification/shrink.js";
+import { storyOf } from "../../verification/story.js";
+import { playStoreRun } from "../../verification/workloads/store-run.js";
 
 afterEach(() => void vi.restoreAllMocks());
 

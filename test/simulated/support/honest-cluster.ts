@@ -3,8 +3,8 @@
 
 import { expect } from "vitest";
 import { type SimPeer, Simulator } from "../../../src/simulator/index.js";
-import { HonestWatch } from "../../../src/verification/faults/honest-watch.js";
-import { HostileMember } from "../../../src/verification/faults/hostile-member.js";
+import { HonestWatch } from "../../verification/faults/honest-watch.js";
+import { HostileMember } from "../../verification/faults/hostile-member.js";
 
 /** The default cluster size, which is too large for a full mesh. */
 export const PEERS = 12;
