@@ -1,23 +1,28 @@
-// Starts nats-server or redis-server on a free port of loopback.
+// Starts nats-server, redis-server or valkey-server on a free port of loopback.
 
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { setTimeout } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { type Child, start } from "../../test/support/child.js";
 import { newFolder } from "../support/folder.js";
 
 const HOST = "127.0.0.1";
+/** Where `.ci/install` puts Valkey. */
+const INSTALLED = fileURLToPath(new URL("../../.cache/valkey/bin/valkey-server", import.meta.url));
+const VALKEY = existsSync(INSTALLED) ? INSTALLED : "valkey-server";
 
 /** Undefined for a system that needs no server. */
 export async function startBroker(
   system: string,
 ): Promise<{ server: Child; address: string } | undefined> {
-  if (system !== "nats" && system !== "redis") return undefined;
+  if (!["nats", "redis", "valkey"].includes(system)) return undefined;
   const port = await freePort();
   const server =
     system === "nats"
       ? start("nats-server", ["--addr", HOST, "--port", `${port}`])
-      : start("redis-server", [
+      : start(system === "valkey" ? VALKEY : "redis-server", [
           "--bind",
           HOST,
           "--port",

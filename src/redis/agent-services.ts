@@ -18,7 +18,7 @@ import { SLOW_LOG, SlowLog } from "./cluster/slow-log.js";
 import { bytesOf } from "./cluster/text-bytes.js";
 import type { Services } from "./commands/agent-command.js";
 import { answerClientQuestions } from "./commands/clients.js";
-import { COMMANDS, CONTAINERS } from "./commands/command-table.js";
+import { COMMANDS } from "./commands/command-table.js";
 import { answerInfoQuestions } from "./commands/info.js";
 import { answerMessageQuestions, countNames } from "./commands/messages.js";
 import { REDIS_STORE, SIGNAL, UNIT } from "./core/batch-format.js";
@@ -58,7 +58,6 @@ export class AgentServices implements Services {
   readonly clients: Services["clients"] = new Map();
   readonly blocked: Services["blocked"] = new Set();
   readonly commands = COMMANDS;
-  readonly containers = CONTAINERS;
   readonly password: string | undefined;
   readonly #store: AtomicStore;
   readonly #upgrade: Upgrade;

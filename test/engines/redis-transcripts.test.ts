@@ -5,14 +5,14 @@ import { connectTo } from "../support/redis/servers.js";
 import { replay, TRANSCRIPTS } from "../support/redis/transcripts.js";
 
 test.each(TRANSCRIPTS)("the transcript of %s has a real Redis's replies", async (_, lines) => {
-  const { server, address } = await startBroker("redis");
+  const { server, address } = await startBroker("valkey");
   await using _server = server;
   const client = await connectTo(address);
   expect(await replay(lines, (words) => client.call(...words))).toEqual(lines);
 });
 
 test("the random transcript has the checksums of a real Redis's replies", async () => {
-  const { server, address } = await startBroker("redis");
+  const { server, address } = await startBroker("valkey");
   await using _server = server;
   const client = await connectTo(address);
   const steps = await runSteps((commands) => client.pipeline(commands));

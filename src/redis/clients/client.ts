@@ -4,7 +4,8 @@
 import { isPromise } from "node:util/types";
 import { failureOf } from "../cluster/primary-link.js";
 import { encodeUnit, UNIT, type UnitKind } from "../core/batch-format.js";
-import { nameOf, type PrimaryCommand } from "../core/commands/command-table.js";
+import { CONTAINERS, nameOf, RECORDS } from "../core/command-records.js";
+import type { PrimaryCommand } from "../core/commands/command-table.js";
 import { refusalOf, shownName, unknownCommand } from "../core/refused-commands.js";
 import {
   checkArity,
@@ -22,16 +23,14 @@ import type { ClientOutput, CommandOf, SharedServices, Words } from "./services.
 import { Subscriptions } from "./subscriptions.js";
 import type { Transaction } from "./transaction.js";
 
-const BEFORE_PASSWORD = new Set(["auth", "hello", "quit", "reset"]);
-const SUBSCRIBING = /^[ps]?(un)?subscribe$/;
 /** The maximum number of a client's subscription changes that may be unconfirmed at once. */
 const MAX_CHANGES = 4_096;
 const WHILE_LISTENING = new Set(["ping", "quit", "reset"]);
-const NEVER_QUEUED = new Set(["multi", "exec", "discard", "watch", "quit", "reset"]);
+const NEVER_QUEUED = new Set(["exec", "discard", "quit", "reset"]);
 /** In a transaction, these would change the format of EXEC's reply, as a subscription would. */
-const CHANGING_REPLIES = new Set(["hello", "monitor", "client|reply"]);
-/** Clients probe for these newer commands, and expect Redis 7.0's error. That error does not count as a refusal. */
-const PROBES = new Set(["client|setinfo", "client|maint_notifications"]);
+const CHANGING_REPLIES = new Set(["hello", "monitor"]);
+/** Clients probe for these commands, which Valkey lacks too. Its error does not count as a refusal. */
+const PROBES = new Set(["client|maint_notifications"]);
 
 export class Client {
   readonly services: SharedServices<Client>;
@@ -42,6 +41,8 @@ export class Client {
   readonly createdAtMs: number;
   activeAtMs: number;
   name: string | undefined;
+  /** What CLIENT SETINFO has said. */
+  readonly library = { "lib-name": "", "lib-ver": "" };
   lastCommand = "NULL";
   protocol: Protocol = 2;
   database = 0;
@@ -205,14 +206,16 @@ export class Client {
   }
 
   #commandOf(words: Words): CommandOf<Client> | PrimaryCommand {
-    const { commands, containers, traffic, monitors } = this.services;
-    const name = nameOf(words, containers);
-    const command = commands.get(name) ?? failUnknown(words, name, containers);
+    const { commands, traffic, monitors } = this.services;
+    const name = nameOf(words);
+    const command = commands.get(name) ?? failUnknown(words, name);
     this.lastCommand = command.name;
     checkArity(name, command.arity, words.length);
-    if (!this.isAuthenticated && !BEFORE_PASSWORD.has(name))
+    if (!this.isAuthenticated && !command.flags.has("no_auth"))
       throw new ErrorReply("NOAUTH Authentication required.");
-    if (this.isOnlyListening && !WHILE_LISTENING.has(name) && !SUBSCRIBING.test(name))
+    if (this.transaction !== undefined && command.flags.has("no_multi"))
+      fail(`Command '${name}' not allowed inside a transaction`);
+    if (this.isOnlyListening && !WHILE_LISTENING.has(name) && !command.isSubscribing)
       fail(
         `Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
       );
@@ -224,14 +227,14 @@ export class Client {
   #dispatch(words: Words, command: CommandOf<Client> | PrimaryCommand): void {
     const { transaction } = this;
     if (transaction !== undefined && !NEVER_QUEUED.has(command.name)) {
-      if (CHANGING_REPLIES.has(command.name) || SUBSCRIBING.test(command.name))
+      if (CHANGING_REPLIES.has(command.name) || command.isSubscribing)
         throw new Refusal(`${shownName(command.name)} in a transaction`, "send it before MULTI");
       transaction.add(command, words);
       return this.queue.addReply("+QUEUED\r\n");
     }
-    if ("access" in command) return this.send(UNIT.command, words, command.access !== "read");
-    const args = words.slice(command.name.includes("|") ? 2 : 1);
-    if (command.waits?.(this)) return this.runAlone(() => command.run(this, args));
+    if (command.isAtPrimary) return this.send(UNIT.command, words, command.access !== "read");
+    const args = words.slice(command.nameLength);
+    if (command.waits(this)) return this.runAlone(() => command.run(this, args));
     try {
       this.reply(command.run(this, args) as Reply);
     } catch (error) {
@@ -257,13 +260,13 @@ export class Client {
  */
 function namesChannels(request: Words | Refusal): boolean {
   if (request instanceof Refusal) return false;
-  return request.length > 1 && SUBSCRIBING.test(request[0]?.toLowerCase() ?? "");
+  return request.length > 1 && RECORDS.get(nameOf(request))?.isSubscribing === true;
 }
 
-function failUnknown(words: Words, name: string, containers: ReadonlySet<string>): never {
-  if (containers.has(name)) failArity(name);
-  const refusal = refusalOf(name, false);
-  if (refusal !== undefined) throw refusal;
+function failUnknown(words: Words, name: string): never {
+  if (CONTAINERS.has(name)) failArity(name);
+  const record = RECORDS.get(name);
+  if (record !== undefined) throw refusalOf(record);
   if (!name.includes("|")) throw unknownCommand(words);
   const [container = "", subcommand = ""] = words;
   const message = `ERR unknown subcommand '${subcommand.slice(0, 128)}'. Try ${container.toUpperCase()} HELP.`;

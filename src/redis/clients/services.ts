@@ -9,6 +9,7 @@ import type { Figures } from "../cluster/figures.js";
 import type { Monitors } from "../cluster/monitors.js";
 import type { SlowLog } from "../cluster/slow-log.js";
 import type { Traffic } from "../cluster/traffic.js";
+import type { CommandRecord } from "../core/command-records.js";
 import type { PrimaryCommand } from "../core/commands/command-table.js";
 import type { Reply } from "../core/replies.js";
 import type { QueueServices } from "./command-queue.js";
@@ -30,8 +31,6 @@ export interface SharedServices<Client> extends QueueServices {
   readonly roster: AgentRoster;
   readonly clients: Map<number, Client>;
   readonly commands: ReadonlyMap<string, CommandOf<Client> | PrimaryCommand>;
-  /** The commands that have subcommands. */
-  readonly containers: ReadonlySet<string>;
   /** The password's bytes. If it is undefined, AUTH accepts any password, because clients may still send an old one. */
   readonly password: string | undefined;
   newClientId(): number;
@@ -57,12 +56,9 @@ export interface ClientOutput {
   destroy(): void;
 }
 
-export interface CommandOf<Client> {
-  /** In lower case, with a subcommand as in `client|id`. */
-  readonly name: string;
-  /** The number of words, including the command's name. As in Redis, -n means at least n. */
-  readonly arity: number;
+export interface CommandOf<Client> extends CommandRecord {
+  readonly isAtPrimary: false;
   /** Whether the command runs after the earlier ones have been answered. Only then may it return a promise. */
-  readonly waits?: (client: Client) => boolean;
+  readonly waits: (client: Client) => boolean;
   readonly run: (client: Client, args: Words) => Reply | Promise<Reply>;
 }

@@ -28,10 +28,10 @@ export class Transaction<Client> {
       throw new Refusal("a transaction of over 32 MiB", "split it");
     }
     if (this.isAborted) return;
-    const command = "access" in given ? given : (PRIMARY_COMMANDS.get(given.name) ?? given);
-    if ("access" in command) this.isWrite ||= command.access !== "read";
+    const command = given.isAtPrimary ? given : (PRIMARY_COMMANDS.get(given.name) ?? given);
+    if (command.isAtPrimary) this.isWrite ||= command.access !== "read";
     else {
-      const args = words.slice(command.name.includes("|") ? 2 : 1);
+      const args = words.slice(command.nameLength);
       this.ofAgent.set(this.commands.length, (client) => command.run(client, args));
     }
     const selected =

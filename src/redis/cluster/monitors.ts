@@ -2,6 +2,7 @@
 // An agent collects commands only while another keeps fetching them.
 
 import type { Clock } from "../../base/time/clock.js";
+import { RECORDS } from "../core/command-records.js";
 import { LIMITS } from "../core/limits.js";
 import type { AgentRoster, Question } from "./agent-roster.js";
 
@@ -10,8 +11,6 @@ const FETCH_MS = 25;
 const UNFETCHED_MS = 10_000;
 /** The size limit for one line, and for the lines of one answer, so that an answer fits into a request's payload. */
 const LINE_BYTES = 128 * 1_024;
-/** Redis does not show its administrative commands. */
-const HIDDEN = /^(config|slowlog|latency|monitor|client\|(list|kill|unblock))/;
 const HAS_PASSWORD = /^(auth|hello)$/;
 const ESCAPES: Readonly<Record<string, string>> = {
   "\\": "\\\\",
@@ -75,7 +74,8 @@ export class Monitors {
 
   /** `source` is the client's address, or `lua`. */
   onCommand(name: string, database: number, source: string, words: readonly string[]): void {
-    if (this.#collections.size === 0 || HIDDEN.test(name)) return;
+    // Redis does not show its administrative commands.
+    if (this.#collections.size === 0 || RECORDS.get(name)?.flags.has("admin")) return;
     const shown = HAS_PASSWORD.test(name) ? words.map(withoutPassword) : words;
     const time = (this.#nowMicros() / 1e6).toFixed(6);
     const line = `+${time} [${database} ${source}] ${quoted(shown)}\r\n`;

@@ -2,19 +2,18 @@
 
 import type { Client } from "../clients/client.js";
 import type { CommandOf, SharedServices, Words } from "../clients/services.js";
+import type { CommandName } from "../core/command-records.js";
 import type { Reply } from "../core/replies.js";
 
 export type Services = SharedServices<Client>;
 export type AgentCommand = CommandOf<Client>;
-export type AgentCommands = Readonly<Record<string, Omit<AgentCommand, "name">>>;
+export type Answer = Pick<AgentCommand, "waits" | "run">;
+export type AgentCommands = { readonly [Name in CommandName]?: Answer };
 
-export function atOnce(
-  arity: number,
-  run: (client: Client, args: Words) => Reply,
-): AgentCommands[string] {
-  return { arity, run };
+export function atOnce(run: (client: Client, args: Words) => Reply): Answer {
+  return { waits: () => false, run };
 }
 
-export function inTurn(arity: number, run: AgentCommand["run"]): AgentCommands[string] {
-  return { arity, waits: () => true, run };
+export function inTurn(run: Answer["run"]): Answer {
+  return { waits: () => true, run };
 }

@@ -88,6 +88,7 @@ function lineOf(client: Client): string {
     user: "default",
     redir: -1,
     resp: client.protocol,
+    ...client.library,
   };
   return `${Object.entries(fields)
     .map(([name, value]) => `${name}=${value}`)
@@ -153,20 +154,28 @@ function setReplies(client: Client, [mode = ""]: Words): Reply {
   return OK;
 }
 
+function setInfo({ library }: Client, [option = "", value = ""]: Words): Reply {
+  const name = option.toLowerCase();
+  if (name !== "lib-name" && name !== "lib-ver") fail(`Unrecognized option '${option}'`);
+  library[name] = checkedName(value, option) ?? "";
+  return OK;
+}
+
 function sumOf(counts: readonly number[]): number {
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
 export const CLIENT_COMMANDS: AgentCommands = {
-  "client|id": atOnce(2, ({ id }) => id),
-  "client|info": inTurn(2, (client) => ({ type: "verbatim", text: lineOf(client) })),
-  "client|getname": atOnce(2, ({ name }) => name ?? null),
-  "client|setname": atOnce(3, (client, [name = ""]) => {
+  "client|id": atOnce(({ id }) => id),
+  "client|info": inTurn((client) => ({ type: "verbatim", text: lineOf(client) })),
+  "client|getname": atOnce(({ name }) => name ?? null),
+  "client|setname": atOnce((client, [name = ""]) => {
     client.name = checkedName(name);
     return OK;
   }),
-  "client|reply": inTurn(3, setReplies),
-  "client|list": inTurn(-2, list),
-  "client|kill": inTurn(-3, kill),
-  "client|unblock": inTurn(-3, unblock),
+  "client|setinfo": atOnce(setInfo),
+  "client|reply": inTurn(setReplies),
+  "client|list": inTurn(list),
+  "client|kill": inTurn(kill),
+  "client|unblock": inTurn(unblock),
 };

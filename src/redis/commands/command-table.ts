@@ -1,35 +1,41 @@
 // The table of all commands, from which the guide's list is generated. A subcommand is named as in `client|id`.
 
 import type { Words } from "../clients/services.js";
+import {
+  CONTAINERS,
+  type CommandRecord,
+  containerOf,
+  RECORDS,
+  withRecords,
+} from "../core/command-records.js";
 import { patternTest } from "../core/commands/collections.js";
 import {
-  containersOf,
-  nameOf,
   PRIMARY_COMMANDS,
   PRIMARY_GROUPS,
   type PrimaryCommand,
 } from "../core/commands/command-table.js";
-import { helpReply } from "../core/commands/stream-shared.js";
-import { fail, failSyntax, type Reply } from "../core/replies.js";
-import { type AgentCommand, type AgentCommands, atOnce } from "./agent-command.js";
+import { failSyntax, type Reply } from "../core/replies.js";
+import { type AgentCommand, type AgentCommands, type Answer, atOnce } from "./agent-command.js";
 import { CLIENT_COMMANDS } from "./clients.js";
 import { CONNECTION_COMMANDS } from "./connection.js";
-import { categoriesOf, descriptionOf, keysIn } from "./descriptions.js";
+import { descriptionOf, keysIn, statusSet } from "./descriptions.js";
 import { MESSAGE_COMMANDS } from "./messages.js";
 import { SERVER_COMMANDS } from "./server.js";
 import { TRANSACTION_COMMANDS } from "./transactions.js";
 
-function commandOrContainer(name: string): { name: string; arity: number } {
-  return COMMANDS.get(name) ?? { name, arity: -2 };
+function subcommandsOf(container: string): CommandRecord[] {
+  return [...COMMANDS.values()].filter(({ name }) => name.startsWith(`${container}|`));
 }
 
 function describe(names: Words): Reply {
   return (names.length > 0 ? names : NAMES).map((given) => {
     const name = given.toLowerCase();
-    if (!COMMANDS.has(name) && !CONTAINERS.has(name)) return null;
-    const subcommands = [...COMMANDS.values()].filter((each) => each.name.startsWith(`${name}|`));
-    const described = subcommands.map((each) => descriptionOf(each));
-    return descriptionOf(commandOrContainer(name), described);
+    const record = RECORDS.get(name);
+    if (record === undefined || !(COMMANDS.has(name) || NAMES.includes(name))) return null;
+    return descriptionOf(
+      record,
+      subcommandsOf(name).map((each) => descriptionOf(each)),
+    );
   });
 }
 
@@ -39,38 +45,31 @@ function list(words: Words): Reply {
   if (option === undefined) return names;
   if (option !== "filterby" || words.length !== 3) failSyntax();
   if (filter === "aclcat")
-    return names.filter((name) => categoriesOf(commandOrContainer(name)).includes(pattern));
+    return names.filter((name) => RECORDS.get(name)?.categories.includes(pattern));
   if (filter === "module") return [];
   return filter === "pattern" ? names.filter(patternTest(pattern)) : failSyntax();
 }
 
-function getKeys(words: Words): Reply {
-  return keysIn(
-    COMMANDS.get(nameOf(words, CONTAINERS)) ?? fail("Invalid command specified"),
-    words,
-  );
-}
-
 /** The error for an unknown subcommand refers to HELP, which lists the subcommands that this server has. */
-function helpOf(container: string): AgentCommand {
-  const name = `${container}|help`;
-  const run = (): Reply => {
-    const names = [...COMMANDS.keys()].filter(
-      (each) => each.startsWith(`${container}|`) && each !== name,
-    );
-    const lines = names.map((each) => each.slice(container.length + 1).toUpperCase());
-    return helpReply(container.toUpperCase(), lines);
-  };
-  return { name, ...atOnce(2, run) };
+function helpOf(container: string): Answer {
+  return atOnce(() => {
+    const names = subcommandsOf(container).map(({ name }) => name.slice(container.length + 1));
+    const lines = names.filter((name) => name !== "help").map((name) => name.toUpperCase());
+    const opening = `${container.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`;
+    return [opening, ...lines, "HELP"].map((text): Reply => ({ type: "status", text }));
+  });
 }
 
 const DESCRIBING_COMMANDS: AgentCommands = {
-  command: atOnce(-1, () => describe([])),
-  "command|info": atOnce(-2, (_, names) => describe(names)),
-  "command|count": atOnce(2, () => NAMES.length),
-  "command|list": atOnce(-2, (_, words) => list(words)),
-  "command|getkeys": atOnce(-4, (_, words) => getKeys(words)),
-  "command|docs": atOnce(-2, () => ({ type: "map", items: [] })),
+  command: atOnce(() => describe([])),
+  "command|info": atOnce((_, names) => describe(names)),
+  "command|count": atOnce(() => NAMES.length),
+  "command|list": atOnce((_, words) => list(words)),
+  "command|getkeys": atOnce((_, words) => keysIn(words).map(({ key }) => key)),
+  "command|getkeysandflags": atOnce((_, words) =>
+    keysIn(words).map(({ key, flags }) => [key, statusSet(flags)]),
+  ),
+  "command|docs": atOnce(() => ({ type: "map", items: [] })),
 };
 
 const AGENT_GROUPS: Readonly<Record<string, AgentCommands>> = {
@@ -88,18 +87,21 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly string[]>> = Objec
   ]),
 );
 
-export const CONTAINERS: ReadonlySet<string> = containersOf(Object.values(COMMAND_GROUPS).flat());
+/** The first words of the commands. */
+const NAMES = [...new Set(Object.values(COMMAND_GROUPS).flat().map(containerOf))];
+
+const HELP_COMMANDS: AgentCommands = Object.fromEntries(
+  NAMES.filter((name) => CONTAINERS.has(name)).map((name) => [`${name}|help`, helpOf(name)]),
+);
 
 /** All commands by name. If both the agent and the primary implement a command, the agent's version is listed. */
 export const COMMANDS: ReadonlyMap<string, AgentCommand | PrimaryCommand> = new Map<
   string,
   AgentCommand | PrimaryCommand
 >([
-  ...Array.from(CONTAINERS, helpOf).map((help) => [help.name, help] as const),
   ...PRIMARY_COMMANDS,
-  ...Object.values(AGENT_GROUPS)
-    .flatMap((group) => Object.entries(group))
-    .map(([name, command]) => [name, { name, ...command }] as const),
+  ...withRecords([HELP_COMMANDS, ...Object.values(AGENT_GROUPS)], (answer: Answer) => ({
+    ...answer,
+    isAtPrimary: false as const,
+  })),
 ]);
-
-const NAMES = [...new Set(Array.from(COMMANDS.keys(), (name) => name.replace(/\|.*/, "")))];

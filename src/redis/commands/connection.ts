@@ -9,8 +9,9 @@ import { detached } from "../core/packing.js";
 import { ErrorReply, fail, failSyntax, OK, pongOf, type Reply } from "../core/replies.js";
 import { type AgentCommands, atOnce, inTurn } from "./agent-command.js";
 
-/** Clients choose their commands by this version. */
-export const REDIS_VERSION = "7.0.15";
+/** Clients choose their commands by these versions. Valkey states both, and the first no longer changes. */
+export const REDIS_VERSION = "7.2.4";
+export const VALKEY_VERSION = "9.1.0";
 
 /** The user's name is ignored, because there is only one password. */
 function authenticate(client: Client, given: string): void {
@@ -21,9 +22,9 @@ function authenticate(client: Client, given: string): void {
   client.isAuthenticated = true;
 }
 
-export function checkedName(name: string): string | undefined {
+export function checkedName(name: string, subject = "Client names"): string | undefined {
   if (/[^!-~]/.test(name))
-    fail("Client names cannot contain spaces, newlines or special characters.");
+    fail(`${subject} cannot contain spaces, newlines or special characters.`);
   return detached(name.slice(0, 1_024)) || undefined;
 }
 
@@ -81,24 +82,24 @@ async function wait(client: Client, [wanted = "", timeout = ""]: Words): Promise
 }
 
 export const CONNECTION_COMMANDS: AgentCommands = {
-  hello: inTurn(-1, hello),
-  auth: atOnce(-2, (client, args) => {
+  hello: inTurn(hello),
+  auth: atOnce((client, args) => {
     if (args.length > 2) failSyntax();
     authenticate(client, args.at(-1) ?? "");
     return OK;
   }),
-  ping: { arity: -1, waits: (client) => client.isSubscribed, run: ping },
-  echo: atOnce(2, (_, [text = ""]) => text),
-  select: atOnce(2, (client, [index = ""]) => {
+  ping: { waits: (client) => client.isSubscribed, run: ping },
+  echo: atOnce((_, [text = ""]) => text),
+  select: atOnce((client, [index = ""]) => {
     client.database = databaseOf(index);
     return OK;
   }),
-  wait: inTurn(3, wait),
-  reset: inTurn(1, async (client) => {
+  wait: inTurn(wait),
+  reset: inTurn(async (client) => {
     await client.reset();
     return { type: "status", text: "RESET" };
   }),
-  quit: atOnce(-1, (client) => {
+  quit: atOnce((client) => {
     client.output.quit();
     return OK;
   }),

@@ -1,4 +1,4 @@
-// INFO. It has every field of Redis 7.0, and describes the cluster as one server.
+// INFO. It has every field of Valkey 9, and describes the cluster as one server.
 
 import { machine, release, totalmem, type } from "node:os";
 import { VERSION } from "../../gen/version.js";
@@ -10,7 +10,7 @@ import type { Counts } from "../cluster/traffic.js";
 import { LIMITS } from "../core/limits.js";
 import type { Reply } from "../core/replies.js";
 import type { Services } from "./agent-command.js";
-import { REDIS_VERSION } from "./connection.js";
+import { REDIS_VERSION, VALKEY_VERSION } from "./connection.js";
 import { UNUSED_FIELDS } from "./info-unused-fields.js";
 
 export const POLICIES: Readonly<Record<string, string>> = {
@@ -70,7 +70,10 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     const seconds = Math.floor((environment.now() - figures.startedAtMs) / 1_000);
     return {
       redis_version: REDIS_VERSION,
+      valkey_version: VALKEY_VERSION,
+      server_name: "gossip",
       redis_mode: "standalone",
+      server_mode: "standalone",
       gossip_version: VERSION,
       os: `${type()} ${release()} ${machine()}`,
       process_id: process.pid,

@@ -7,9 +7,7 @@ import { KINDS, type Kind } from "../cluster/channels.js";
 import { UNIT } from "../core/batch-format.js";
 import { patternTest } from "../core/commands/collections.js";
 import { fail, NOTHING, type Reply } from "../core/replies.js";
-import { type AgentCommands, inTurn, type Services } from "./agent-command.js";
-
-type Command = AgentCommands[string];
+import { type AgentCommands, type Answer, inTurn, type Services } from "./agent-command.js";
 
 const NAMES: Question<Kind, string[]> = { name: "names" };
 
@@ -17,8 +15,8 @@ export function answerMessageQuestions({ roster, channels }: Services): void {
   roster.handle(NAMES, (kind) => channels.namesOf(kind));
 }
 
-function subscribing(kind: Kind): Command {
-  return inTurn(-2, (client, names) => {
+function subscribing(kind: Kind): Answer {
+  return inTurn((client, names) => {
     void warnOfSilence(client, names);
     client.subscriptions.subscribe(kind, names);
     return NOTHING;
@@ -40,8 +38,8 @@ async function warnOfSilence({ services }: Client, names: Words): Promise<void> 
   );
 }
 
-function unsubscribing(kind: Kind): Command {
-  return inTurn(-1, (client, names) => {
+function unsubscribing(kind: Kind): Answer {
+  return inTurn((client, names) => {
     client.subscriptions.unsubscribe(kind, names);
     return NOTHING;
   });
@@ -63,16 +61,16 @@ async function namesOf(
   return [...new Set([...ofAgents.flat(), ...channels.announcedNamesOf(kind)])];
 }
 
-function listing(kind: Kind, subcommand: string): Command {
-  return inTurn(-2, async ({ services }, [pattern = "*", ...extra]): Promise<Reply> => {
+function listing(kind: Kind, subcommand: string): Answer {
+  return inTurn(async ({ services }, [pattern = "*", ...extra]): Promise<Reply> => {
     if (extra.length > 0)
       fail(`unknown subcommand or wrong number of arguments for '${subcommand}'. Try PUBSUB HELP.`);
     return (await namesOf(services, kind)).filter(patternTest(pattern));
   });
 }
 
-function counting(kind: "channels" | "sharded"): Command {
-  return inTurn(-2, ({ services }, names) =>
+function counting(kind: "channels" | "sharded"): Answer {
+  return inTurn(({ services }, names) =>
     names.flatMap((name) => [name, services.channels.countOf(name, kind)]),
   );
 }
@@ -88,5 +86,5 @@ export const MESSAGE_COMMANDS: AgentCommands = {
   "pubsub|shardchannels": listing("sharded", "shardchannels"),
   "pubsub|numsub": counting("channels"),
   "pubsub|shardnumsub": counting("sharded"),
-  "pubsub|numpat": inTurn(2, async ({ services }) => (await namesOf(services, "patterns")).length),
+  "pubsub|numpat": inTurn(async ({ services }) => (await namesOf(services, "patterns")).length),
 };

@@ -23,18 +23,18 @@ async function slowCommands({ services }: Client, [given = "10"]: Words): Promis
 }
 
 export const SERVER_COMMANDS: AgentCommands = {
-  info: inTurn(-1, info),
-  "config|get": inTurn(-3, configGet),
-  "config|set": inTurn(-4, configSet),
-  "config|resetstat": inTurn(2, ({ services }) => services.roster.ask(RESET, null).then(() => OK)),
-  role: atOnce(1, () => ["master", 0, []]),
-  "slowlog|get": inTurn(-2, slowCommands),
-  "slowlog|len": inTurn(2, async ({ services }) => (await services.slowLog.entries()).length),
-  "slowlog|reset": inTurn(2, ({ services }) => services.slowLog.reset().then(() => OK)),
-  monitor: inTurn(1, ({ services, output }) => services.monitors.add(output).then(() => OK)),
+  info: inTurn(info),
+  "config|get": inTurn(configGet),
+  "config|set": inTurn(configSet),
+  "config|resetstat": inTurn(({ services }) => services.roster.ask(RESET, null).then(() => OK)),
+  role: atOnce(() => ["master", 0, []]),
+  "slowlog|get": inTurn(slowCommands),
+  "slowlog|len": inTurn(async ({ services }) => (await services.slowLog.entries()).length),
+  "slowlog|reset": inTurn(({ services }) => services.slowLog.reset().then(() => OK)),
+  monitor: inTurn(({ services, output }) => services.monitors.add(output).then(() => OK)),
   // Exporters and test tools send these unasked. Each gets Redis's answer for a feature that is off or unused.
-  "latency|latest": atOnce(2, () => []),
-  "latency|histogram": atOnce(-2, () => ({ type: "map", items: [] })),
-  "function|list": atOnce(-2, () => []),
-  "function|flush": atOnce(-2, () => OK),
+  "latency|latest": atOnce(() => []),
+  "latency|histogram": atOnce(() => ({ type: "map", items: [] })),
+  "function|list": atOnce(() => []),
+  "function|flush": atOnce(() => OK),
 };

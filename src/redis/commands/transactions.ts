@@ -61,7 +61,6 @@ function finishing(client: Client, database: number): (reply: string) => string 
 }
 
 function watch(client: Client, keys: Words): Reply {
-  if (client.transaction !== undefined) fail("WATCH inside MULTI is not allowed");
   client.send(UNIT.watch, keys, false, (reply) => {
     const isWatched = reply[0] === "+";
     client.watches += isWatched ? reply.slice(1) : FAILED_WATCH;
@@ -71,20 +70,19 @@ function watch(client: Client, keys: Words): Reply {
 }
 
 export const TRANSACTION_COMMANDS: AgentCommands = {
-  multi: atOnce(1, (client) => {
-    if (client.transaction !== undefined) fail("MULTI calls can not be nested");
+  multi: atOnce((client) => {
     client.transaction = new Transaction();
     return OK;
   }),
-  exec: atOnce(1, exec),
-  discard: atOnce(1, (client) => {
+  exec: atOnce(exec),
+  discard: atOnce((client) => {
     if (client.transaction === undefined) fail("DISCARD without MULTI");
     client.transaction = undefined;
     client.watches = "";
     return OK;
   }),
-  watch: atOnce(-2, watch),
-  unwatch: atOnce(1, (client) => {
+  watch: atOnce(watch),
+  unwatch: atOnce((client) => {
     client.watches = "";
     return OK;
   }),

@@ -1,5 +1,6 @@
 // Reads and prints numbers as Redis does: integers of 64 bits, the scores of sorted sets, and the sums of INCRBYFLOAT.
 
+import { doubleText } from "./double-text.js";
 import { fail, type Reply } from "./replies.js";
 
 export const MAX_INTEGER = 2n ** 63n - 1n;
@@ -10,7 +11,6 @@ const NOT_FLOAT = "value is not a valid float";
 const SMALL_DIGITS = 15;
 const ZERO_CODE = 48;
 const INTEGER = /^(0|-?[1-9]\d{0,18})$/;
-const EVEN_TIE = /^-?\d\.\d{15}[02468]50*e/;
 const INFINITY = /^[+-]?inf(inity)?$/i;
 const DECIMAL = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
 const HEXADECIMAL = /^([+-]?)0x(?=\.?[\da-f])([\da-f]*)(?:\.([\da-f]*))?(?:p([+-]?\d+))?$/i;
@@ -86,41 +86,32 @@ export function integerSum(a: Integer, b: Integer): Integer {
   return isInteger(sum) ? narrowed(sum) : fail("increment or decrement would overflow");
 }
 
-/** Reads a number as C's `strtod` does. Returns NaN for anything else. */
+/** Reads a decimal number or an infinity. Returns NaN for anything else. */
 export function doubleOf(text: string): number {
   const small = smallIntegerOf(text);
   if (small !== undefined) return small;
   if (DECIMAL.test(text)) return Number(text);
-  if (INFINITY.test(text)) return text[0] === "-" ? -Infinity : Infinity;
+  if (!INFINITY.test(text)) return Number.NaN;
+  return text[0] === "-" ? -Infinity : Infinity;
+}
+
+/** Like {@link doubleOf}, but also reads a hexadecimal number, as C's `strtold` does. */
+export function longDoubleOf(text: string): number {
   const [, sign, whole, fraction = "", power = "0"] = HEXADECIMAL.exec(text) ?? [];
+  if (whole === undefined) return doubleOf(text);
   const size = Number(`0x${whole}${fraction}`) * 2 ** (Number(power) - 4 * fraction.length);
   return sign === "-" ? -size : size;
 }
 
-export function scoreOf(text: string): number {
+export function scoreOf(text: string, problem = NOT_FLOAT): number {
   const score = doubleOf(text);
   const hasOverflowed = !Number.isFinite(score) && !INFINITY.test(text);
-  const hasUnderflowed = score === 0 && /^[^ep]*[1-9]/i.test(text);
-  return hasOverflowed || hasUnderflowed ? fail(NOT_FLOAT) : score;
+  const hasUnderflowed = score === 0 && /^[^e]*[1-9]/i.test(text);
+  return hasOverflowed || hasUnderflowed ? fail(problem) : score;
 }
 
 export function doubleReply(value: number): Reply {
   return { type: "double", text: doubleText(value) };
-}
-
-/** Prints a number as C's format `%.17g` does. */
-export function doubleText(value: number): string {
-  if (Number.isSafeInteger(value)) return Object.is(value, -0) ? "-0" : String(value);
-  if (!Number.isFinite(value)) return String(value).replace("Infinity", "inf").toLowerCase();
-  // C rounds an exact tie to the even digit, and JavaScript rounds it up.
-  const isEvenTie =
-    EVEN_TIE.test(value.toExponential(17)) && EVEN_TIE.test(value.toExponential(100));
-  const dropped = Number(isEvenTie);
-  const cut = (text: string): string => withoutZeros(text.slice(0, text.length - dropped));
-  const [digits = "", power = ""] = value.toExponential(16 + dropped).split("e");
-  const exponent = Number(power);
-  if (exponent >= -4 && exponent < 17) return cut(value.toFixed(16 + dropped - exponent));
-  return `${cut(digits)}e${power[0]}${power.slice(1).padStart(2, "0")}`;
 }
 
 function withoutZeros(digits: string): string {

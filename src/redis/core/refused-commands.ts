@@ -1,54 +1,61 @@
 // The answers to commands that the server lacks.
 
+import { type CommandName, type CommandRecord, containerOf } from "./command-records.js";
 import { Refusal } from "./replies.js";
 
 const SEE_GUIDE = "docs/guides/redis-protocol.md lists the commands";
 
-/**
- * The commands of Redis 7.0 that the server lacks, and what to do instead. Each pattern matches only whole names, because
- * the log shows them, and any other word may be a password.
- */
-const ADVICE: readonly [RegExp, string][] = [
-  [/^pf(add|count|merge|debug|selftest)$/, "there are no HyperLogLogs, so use a set"],
-  [
-    /^geo(add|dist|hash|pos|radius(bymember)?(_ro)?|search(store)?)$/,
-    "keep positions in a database",
-  ],
-  [/^(fcall(_ro)?|function(\|(load|delete|dump|restore|kill|stats))?)$/, "use EVAL"],
-  [/^(cluster|sentinel|readonly|readwrite|asking)$/, "connect as to a single Redis server"],
-  [/^(dump|restore|migrate|p?sync|(bg)?save|bgrewriteaof)$/, "use gossip store export and import"],
-  [/^(replicaof|slaveof|replconf|failover)$/, "the agents replicate the keys themselves"],
-  [/^acl$/, "there is one password"],
-  [/^client\|(tracking(info)?|caching|getredir)$/, "there is no client-side caching"],
-  [/^client\|no-evict$/, "the memory of all connections is limited, so read replies promptly"],
-  [/^object\|idletime$/, "the agents keep the order of the keys' use, but no times"],
-  [/^(debug|shutdown|module|lolwut|lastsave|config\|rewrite|script\|debug)$/, SEE_GUIDE],
-  [/^(client\|(un)?pause|command\|getkeysandflags)$/, SEE_GUIDE],
-  [/^(latency|memory)\|(doctor|graph|history|reset|(malloc-)?stats|purge)$/, SEE_GUIDE],
-];
-/** The log names these unknown commands: those of later versions of Redis, and the prefixes of well-known modules. */
-const NEWER =
-  /^(hp?(expire(at|time)?|ttl)|hpersist|hget(ex|del)|hsetex|waitaof|client\|no-touch)$|^(json|ft|ts|bf|cf|cms|topk|tdigest|cl)\./;
-/** These commands are answered by a client's own agent, so the primary cannot run them. */
-const OF_AGENTS = /^(info|pubsub|command|slowlog)$/;
+const SINGLE_SERVER = "connect as to a single Redis server";
+const EXPORT = "use gossip store export and import";
+const REPLICATED = "the agents replicate the keys themselves";
+const NO_TRACKING = "there is no client-side caching";
+
+/** What to do in place of a missing command, or of all missing subcommands of a command. */
+const ADVICE: { readonly [Name in CommandName]?: string } = {
+  acl: "there is one password",
+  asking: SINGLE_SERVER,
+  bgrewriteaof: EXPORT,
+  bgsave: EXPORT,
+  "client|caching": NO_TRACKING,
+  "client|getredir": NO_TRACKING,
+  "client|no-evict": "the memory of all connections is limited, so read replies promptly",
+  "client|tracking": NO_TRACKING,
+  "client|trackinginfo": NO_TRACKING,
+  cluster: SINGLE_SERVER,
+  dump: EXPORT,
+  failover: REPLICATED,
+  fcall: "use EVAL",
+  fcall_ro: "use EVAL",
+  function: "use EVAL",
+  migrate: EXPORT,
+  "object|idletime": "the agents keep the order of the keys' use, but no times",
+  psync: EXPORT,
+  readonly: SINGLE_SERVER,
+  readwrite: SINGLE_SERVER,
+  replconf: REPLICATED,
+  replicaof: REPLICATED,
+  restore: EXPORT,
+  save: EXPORT,
+  slaveof: REPLICATED,
+  sync: EXPORT,
+};
+/** The log names the unknown commands of these well-known modules by their prefix. Any other word may be a password. */
+const MODULES = /^(json|ft|ts|bf|cf|cms|topk|tdigest|cl)\./;
 
 export function shownName(name: string): string {
   return name.toUpperCase().replace("|", " ");
 }
 
-/** Returns the refusal of a command that Redis would run, or undefined if Redis does not know it either. */
-export function refusalOf(name: string, isInScript: boolean): Refusal | undefined {
-  if (isInScript && OF_AGENTS.test(name))
-    return new Refusal(`${shownName(name)} in a script`, "send it as a command of its own");
-  const [, advice] = ADVICE.find(([pattern]) => pattern.test(name)) ?? [];
+/** Returns the refusal of a command of Valkey that the server lacks. */
+export function refusalOf({ name }: CommandRecord): Refusal {
+  const advice = ADVICE[name] ?? ADVICE[containerOf(name) as CommandName] ?? SEE_GUIDE;
   // Clients recognise a missing command by Redis's first words.
-  const opening = `ERR unknown command '${shownName(name)}':`;
-  return advice === undefined ? undefined : new Refusal(shownName(name), advice, opening);
+  return new Refusal(shownName(name), advice, `ERR unknown command '${shownName(name)}':`);
 }
 
 /** Returns Redis's error for an unknown command. It counts as a refusal, because a module may have the command. */
 export function unknownCommand([name = "", ...args]: readonly string[]): Refusal {
-  const known = NEWER.exec(name.toLowerCase())?.[0].replace(/\.$/, ".*");
+  const known = MODULES.exec(name.toLowerCase())?.[0].replace(/\.$/, ".*");
   const kind = known === undefined ? "an unknown command" : shownName(known);
   const refusal = new Refusal(kind, SEE_GUIDE);
   const upToNull = (word: string, length: number): string =>

@@ -148,6 +148,10 @@ export function flatten<Name, Value>(pairs: Iterable<readonly [Name, Value]>): (
   return items;
 }
 
+export function mapReply(fields: Readonly<Record<string, Reply>>): Reply {
+  return { type: "map", items: flatten(Object.entries(fields)) };
+}
+
 function encodeLine(mark: string, text: string): string {
   return `${mark}${text.replace(/[\r\n]/g, " ")}\r\n`;
 }

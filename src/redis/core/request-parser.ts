@@ -10,9 +10,8 @@ const MAX_DECLARED = { words: 2 ** 31 - 1, bytes: 512 * 1_048_576 };
 const MAX_BEFORE_PASSWORD = { words: 10, bytes: 16_384 };
 const HTTP_REQUEST = /^([A-Z]+ \S+ HTTP\/\d|post |host:)/i;
 const TLS_HANDSHAKE = "\x16\x03";
-/** One word of an inline command: plain characters, and then optionally a quoted part. */
-const INLINE_WORD =
-  /([^ \t\r\n"']*)(?:"((?:\\.|[^"\\])*)"|'((?:\\'|\\(?!')|[^'\\])*)')?(?:\s+|$)/sy;
+/** One part of an inline command's word: plain or quoted characters. Spaces after it end the word. */
+const INLINE_PART = /(?:([^ \t\r\n"']+)|"((?:\\.|[^"\\])*)"|'((?:\\'|\\(?!')|[^'\\])*)')(\s*)/sy;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", b: "\b", a: "\x07" };
 
 /** Input that is not in Redis's protocol. The connection cannot go on after it. */
@@ -165,10 +164,14 @@ function inlineWords(line: string): string[] {
   // Reject HTTP, because a web page could otherwise make a browser send commands in the body of a request.
   if (HTTP_REQUEST.test(line)) throw new ProtocolError("this port does not speak HTTP");
   const words: string[] = [];
-  for (INLINE_WORD.lastIndex = line.search(/\S/); INLINE_WORD.lastIndex < line.length;) {
-    const [match, plain, double = "", single = ""] = INLINE_WORD.exec(line) ?? [];
+  let word = "";
+  for (INLINE_PART.lastIndex = line.search(/\S/); INLINE_PART.lastIndex < line.length;) {
+    const [match, plain = "", double = "", single = "", spaces] = INLINE_PART.exec(line) ?? [];
     if (match === undefined) throw new ProtocolError("unbalanced quotes in request");
-    words.push(plain + unescaped(double) + single.replaceAll("\\'", "'"));
+    word += plain + unescaped(double) + single.replaceAll("\\'", "'");
+    if (spaces === "" && INLINE_PART.lastIndex < line.length) continue;
+    words.push(word);
+    word = "";
   }
   return words;
 }

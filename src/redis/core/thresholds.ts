@@ -3,13 +3,15 @@
 
 import { integerIn } from "./numbers.js";
 
-/** Redis 7.0's defaults. Those of lists show in no reply. */
+/** Valkey's defaults. */
 export const DEFAULT_THRESHOLDS = {
   "hash-max-listpack-entries": 512,
   "hash-max-listpack-value": 64,
   "list-compress-depth": 0,
   "list-max-listpack-size": -2,
   "set-max-intset-entries": 512,
+  "set-max-listpack-entries": 128,
+  "set-max-listpack-value": 64,
   "stream-node-max-entries": 100,
   "zset-max-listpack-entries": 128,
   "zset-max-listpack-value": 64,

@@ -5,6 +5,7 @@
 // code a small stack, which overflows into the engine's data without an error.
 
 import { createHash } from "node:crypto";
+import { doubleText } from "../core/double-text.js";
 import { doubleOf, doubleReply } from "../core/numbers.js";
 import {
   ErrorReply,
@@ -15,7 +16,7 @@ import {
   type Reply,
 } from "../core/replies.js";
 import type { OnCall } from "../core/script-engine.js";
-import { PRELUDE_REFUSALS, REFUSE, SET_PROTOCOL } from "./lua-prelude.js";
+import { PRELUDE_REFUSALS, PRINT_NUMBER, REFUSE, SET_PROTOCOL } from "./lua-prelude.js";
 
 const STACK_BYTES = 8 * 1_048_576;
 /**
@@ -184,6 +185,7 @@ export class LuaEngine {
     const [name, argument = ""] = words;
     const refusal = name === REFUSE ? PRELUDE_REFUSALS[argument] : undefined;
     if (refusal !== undefined) throw new Refusal(...refusal);
+    if (name === PRINT_NUMBER) return doubleText(doubleOf(argument));
     if (name !== SET_PROTOCOL) return this.#onCall(words, this.#protocol);
     this.#protocol = argument === "3" ? 3 : 2;
     return null;

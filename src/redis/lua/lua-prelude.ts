@@ -32,6 +32,8 @@ export const PRELUDE_REFUSALS: Readonly<Record<string, readonly [kind: string, a
   width: ["a script that passes an integer of over 32 bits to a library", "use a double, or %d"],
   depth: ["a script's reply with over 50 levels", "return it with cjson.encode"],
 };
+/** The prelude calls this command to print a number as Valkey does. */
+export const PRINT_NUMBER = "|number";
 /** The prelude calls this command for `redis.setresp`. */
 export const SET_PROTOCOL = "|resp";
 /**
@@ -52,9 +54,11 @@ local floor, remove = math.floor, table.remove
 
 local function refuse(name) error(hostCall('${REFUSE}', name)) end
 
--- The engine would pass a number with 14 digits, and Redis passes 17. Printing an integer as such is much faster.
+-- The engine would pass a number with 14 digits, and Valkey passes all. Printing an integer as such is much faster.
 local function digitsOf(number)
-  if number % 1 ~= 0 or number <= -2 ^ 31 or number >= 2 ^ 53 or number == 0 then return format('%.17g', number) end
+  if number % 1 ~= 0 or number <= -2 ^ 31 or number >= 2 ^ 53 then
+    return plainCall('${PRINT_NUMBER}', format('%.17g', number))
+  end
   if number < 2 ^ 31 then return format('%d', number) end
   local low = number % 1e9
   return format('%d%09d', (number - low) / 1e9, low)
@@ -69,13 +73,13 @@ end
 
 local function protectedCall(...)
   local words, count, hasNumbers = { ... }, select('#', ...), false
-  if count == 0 then return { err = 'ERR Please specify at least one argument for this redis lib call' } end
+  if count == 0 then return { err = 'ERR Please specify at least one argument for this call' } end
   for index = 1, count do
     local kind = type(words[index])
     if kind == 'number' then
       words[index], hasNumbers = digitsOf(words[index]), true
     elseif kind ~= 'string' then
-      return { err = 'ERR Lua redis lib command arguments must be strings or integers' }
+      return { err = 'ERR Command arguments must be strings or integers' }
     end
   end
   -- No more values fit into unpack, so the engine must print their numbers.
@@ -126,7 +130,7 @@ function redis.sha1hex(...)
   return (sha1hex((kind == 'string' or kind == 'number') and (...) or ''))
 end
 redis.REPL_NONE, redis.REPL_AOF, redis.REPL_SLAVE, redis.REPL_REPLICA, redis.REPL_ALL = 0, 1, 2, 2, 3
-redis.REDIS_VERSION, redis.REDIS_VERSION_NUM = '7.0.15', 0x07000f
+redis.REDIS_VERSION, redis.REDIS_VERSION_NUM = '7.2.4', 0x070204
 
 -- Gives an error of the engine or of this prelude the words and the place that it has in Redis.
 local function reworded(text, place)
@@ -309,7 +313,6 @@ local function replyOf(value, depth)
 end
 
 -- Adds the script's line to an error. Without the library debug, only the function error can tell it.
-local sha
 local function located(problem)
   local line
   for level = 3, 12 do
@@ -317,7 +320,7 @@ local function located(problem)
   end
   local isReply = type(problem) == 'table' and type(problem.err) == 'string'
   local text = isReply and problem.err or 'ERR ' .. reworded(tostring(problem), 'user_script:' .. (line or '?') .. ': ')
-  return { err = text .. ' script: ' .. sha .. ', on @user_script:' .. (line or '?') .. '.' }
+  return { err = text .. ' script: on @user_script:' .. (line or '?') .. '.' }
 end
 
 local host, secret, compiled = {}, ARGV[3], {}
@@ -341,8 +344,8 @@ end
 
 local thread
 function host.run()
-  sha, isResp3, hostCall, thread = remove(ARGV), false, plainCall, nil
-  return resultOf(xpcall(compiled[sha], located))
+  isResp3, hostCall, thread = false, plainCall, nil
+  return resultOf(xpcall(compiled[remove(ARGV)], located))
 end
 
 local threadName
@@ -362,7 +365,8 @@ end
 -- Each call of the engine replaces the globals KEYS and ARGV, so the script gets them as locals.
 function host.start()
   local source = 'local KEYS, ARGV = KEYS, ARGV ' .. remove(ARGV)
-  sha, isResp3, hostCall = remove(ARGV), false, pausingCall
+  remove(ARGV)
+  isResp3, hostCall = false, pausingCall
   thread = coroutine.create(loadstring(source, '@user_script'))
   threadName = tostring(thread)
   return host.resume()

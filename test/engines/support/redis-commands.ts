@@ -46,7 +46,7 @@ const ANY_TYPE = `${basic.LIFETIME_TEMPLATES}; TYPE key; DEL|UNLINK|EXISTS|TOUCH
   RENAME|RENAMENX key other|other|anykey; COPY key other|anykey [DB database] [REPLACE|x]; MOVE key database
   OBJECT FREQ key; OBJECT REFCOUNT nokey; OBJECT ENCODING nokey; MEMORY USAGE nokey [SAMPLES small]`;
 const WITHOUT_KEY = `PING [text]; ECHO text; TIME; PUBLISH|SPUBLISH text value; PUBSUB NUMSUB|SHARDNUMSUB {text}; UNWATCH
-  PUBSUB CHANNELS|SHARDCHANNELS [pattern]; PUBSUB NUMPAT; CLIENT SETNAME text; CLIENT GETNAME; CLIENT SETINFO lib-name a
+  PUBSUB CHANNELS|SHARDCHANNELS [pattern]; PUBSUB NUMPAT; CLIENT SETNAME a|b|\xff; CLIENT GETNAME; CLIENT SETINFO lib-name|LIB-VER|x a|\xff
   SCRIPT EXISTS text {text}; SCRIPT LOAD text; SCRIPT KILL; EVAL_RO text 0; EVALSHA_RO text 0; NOSUCH {text}`;
 const SEVERAL_KEYS = `DEL|UNLINK|EXISTS|TOUCH|MGET anykey {anykey}; MSET anykey value {anykey value}
   KEYS pattern; DBSIZE; SCAN 0 COUNT 1000000 [MATCH pattern] [TYPE type]; SCAN abc; SCAN 0 COUNT 0|x; RANDOMKEY
@@ -220,7 +220,7 @@ export class CommandMaker {
       float: () => choose(this.#pick([INTEGERS, FLOATS]), WIDE_INTEGERS, NOT_NUMBERS),
       bound: () =>
         this.#pick(["", "", "("]) + choose(["-inf", "+inf", ...INTEGERS], FLOATS, NOT_NUMBERS),
-      cursor: () => choose(["0"], ["abc", " 1"]),
+      cursor: () => choose(["0"], ["abc", "1 ", "-1", ""]),
       count: () => choose(["1000000"], ["0", "x"]),
       pattern: () =>
         this.#pick(["*", "a*", "?", "[a-h]?", "[^s]*", "x*x", "a\\*", "", "*\xff*", "s1"]),

@@ -60,7 +60,10 @@ test("each new entry of a stream goes to one of the blocked consumers of a group
 
 test.each([
   ["DEL s", "-UNBLOCKED the stream key no longer exists"],
-  ["XGROUP DESTROY s g", "-NOGROUP the consumer group this client was blocked on no longer exists"],
+  [
+    "XGROUP DESTROY s g",
+    "-NOGROUP No such key 's' or consumer group 'g' in XREADGROUP with GROUP option",
+  ],
 ])("%s fails a blocked XREADGROUP", async (command, error) => {
   const { sim, run, client, other } = await twoClients();
   const replies = other.call(

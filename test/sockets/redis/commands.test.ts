@@ -5,19 +5,19 @@ import { startRedisServers } from "../../support/redis/servers.js";
 
 const range = (length) => Array.from({ length }, (_, index) => index);
 
-test("SSCAN returns a small set of strings in steps, and a small set of integers at once", async () => {
+test("SSCAN returns a set of 129 strings in steps, and as many integers at once", async () => {
   const { client } = await startRedisServers(1);
-  await client.call("SADD", "integers", ...range(65));
-  await client.call("SADD", "strings", ...range(65).map((index) => `job:${index}`));
+  await client.call("SADD", "integers", ...range(129));
+  await client.call("SADD", "strings", ...range(129).map((index) => `job:${index}`));
   const step = async (key, from) => {
-    const [, cursor, [, ...members]] = await client.call("SSCAN", key, from, "COUNT", 50);
+    const [, cursor, [, ...members]] = await client.call("SSCAN", key, from, "COUNT", 100);
     return { cursor: cursor.slice(1), members };
   };
   const first = await step("strings", 0);
   const second = await step("strings", first.cursor);
-  expect([first.members.length, second.members.length, second.cursor]).toEqual([50, 15, "0"]);
-  expect(new Set([...first.members, ...second.members]).size).toBe(65);
-  expect((await step("integers", 0)).members).toHaveLength(65);
+  expect([first.members.length, second.members.length, second.cursor]).toEqual([100, 29, "0"]);
+  expect(new Set([...first.members, ...second.members]).size).toBe(129);
+  expect((await step("integers", 0)).members).toHaveLength(129);
 });
 
 test("an approximate XTRIM removes only whole nodes, even after an exact XTRIM has split a node", async () => {

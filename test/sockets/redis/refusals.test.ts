@@ -15,15 +15,15 @@ const HALF = "x".repeat(600_000);
 test("an unsupported command gets an error that suggests an alternative, and is logged once", async () => {
   const { client, logger } = await startRedisServers(1);
   expect(
-    await client.pipeline(["PFADD seen a", "pfadd seen b", "CLIENT SETINFO a b", "PING"]),
+    await client.pipeline(["FCALL a 0", "fcall b 0", "CLIENT MAINT_NOTIFICATIONS on", "PING"]),
   ).toEqual([
-    expect.stringMatching(/^-ERR unknown command 'PFADD'.*use a set/),
+    expect.stringMatching(/^-ERR unknown command 'FCALL'.*use EVAL/),
     REFUSED,
     expect.stringMatching(/^-ERR unknown subcommand/),
     "+PONG",
   ]);
   expect(logger.messages.filter((text) => text.startsWith("redis:"))).toEqual([
-    expect.stringContaining("refused PFADD"),
+    expect.stringContaining("refused FCALL"),
   ]);
 });
 
@@ -41,7 +41,7 @@ test("the log names a refused command only if it is a known one, because any oth
 });
 
 test.each([
-  ["catches the refusal of a command", "pcall(redis.call, 'PFADD', 'b', 'c') return 1"],
+  ["catches the refusal of a command", "pcall(redis.call, 'DUMP', 'b') return 1"],
   ["prints a negative number in hexadecimal", "return string.format('%x', -1)"],
   ["aligns 64 bits", "return struct.pack('!bl', 1, 2^40)"],
   ["repeats a string without end", "return string.rep('', 2e9)"],

@@ -17,13 +17,15 @@ function withoutTimes(reply) {
   if (!Array.isArray(reply)) return /^:\d{13}$/.test(reply) ? ":time" : reply;
   const isPending = reply.length === 5 && /^\$\d+-\d+$/.test(reply[1]) && reply[3][0] === ":";
   return reply.map((item, at) => {
-    const isHidden = /^\$(idle|radix-tree-\w+)$/.test(reply[at - 1]) || (isPending && at === 3);
+    const isHidden =
+      (/^\$(idle|inactive|radix-tree-\w+)$/.test(reply[at - 1]) && item !== ":-1") ||
+      (isPending && at === 3);
     return isHidden ? ":hidden" : withoutTimes(item);
   });
 }
 
 /** Removes from a reply what may differ: an unspecified order, a random choice, and a time. */
-function comparable([given], reply) {
+function comparable([given, ...args], reply) {
   const name = given.toLowerCase();
   // An error repeats the command's name as it was sent.
   const plain = mapLeaves(reply, (leaf) => (leaf[0] === "-" ? leaf.toLowerCase() : leaf));
@@ -39,7 +41,8 @@ function comparable([given], reply) {
   if (/^(keys|smembers|s(inter|union|diff)|hkeys|hvals)$/.test(name)) return sorted(plain);
   if (name === "hgetall") return sorted(plain, 2);
   if (!name.endsWith("scan") || !Array.isArray(plain)) return plain;
-  return [plain[1], sorted(plain[2], /^[hz]/.test(name) ? 2 : 1)];
+  const hasPairs = /^[hz]/.test(name) && !/^no/i.test(args.at(-1));
+  return [plain[1], sorted(plain[2], hasPairs ? 2 : 1)];
 }
 
 /** Pairs each reply of a pipeline with its command, also those within the reply to EXEC. */

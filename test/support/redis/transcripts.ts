@@ -1,5 +1,5 @@
-// Commands with the replies of Redis 7.0, so that the quick tests need no Redis server. Each transcript starts with a new
-// connection and no keys. test/engines/redis-transcripts.test.ts checks the replies against a real Redis.
+// Commands with the replies of Valkey 9, so that the quick tests need no Redis server. Each transcript starts with a new
+// connection and no keys. test/engines/redis-transcripts.test.ts checks the replies against a real Valkey.
 
 import { readFileSync } from "node:fs";
 

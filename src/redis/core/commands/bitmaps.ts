@@ -5,7 +5,7 @@ import type { Value } from "../data/value.js";
 import { exactOf, indexOf } from "../numbers.js";
 import { fail, failSyntax, type Reply } from "../replies.js";
 import { bitfield, bitfieldReadOnly, bitOffsetOf } from "./bitfield.js";
-import { type Args, type Commands, grow, read } from "./command.js";
+import type { Args, Commands } from "./command.js";
 import type { Session } from "./session.js";
 import { isReversed, replace, spanOf } from "./strings.js";
 
@@ -67,15 +67,13 @@ function countOnes(value: Value, from: number, to: number): number {
 }
 
 function bitCount(db: Session, args: Args): Reply {
-  const value = db.get(args[0], "string");
-  if (value === undefined) return 0;
-  const bits = 8 * lengthOf(value);
-  if (args.length === 1) return countOnes(value, 0, bits);
-  if (args.length === 2 || args.length > 4) failSyntax();
-  const [start, end] = [exactOf(args[1]), exactOf(args[2])];
-  if (isReversed(start, end)) return 0;
+  if (args.length > 4) failSyntax();
+  const start = exactOf(args.at(1) ?? "0");
   const unit = unitOf(args.at(3));
-  const [from, to] = spanOf(start, end, bits / unit);
+  const end = exactOf(args.at(2) ?? "-1");
+  const value = db.get(args[0], "string");
+  if (value === undefined || isReversed(start, end)) return 0;
+  const [from, to] = spanOf(start, end, (8 * lengthOf(value)) / unit);
   return countOnes(value, from * unit, to * unit);
 }
 
@@ -99,12 +97,12 @@ function findBit(value: Value, bit: number, from: number, to: number): number {
 function bitPosition(db: Session, args: Args): Reply {
   const bit = indexOf(args[1]);
   if (bit !== 0 && bit !== 1) fail("The bit argument must be 1 or 0.");
-  const value = db.get(args[0], "string");
-  if (value === undefined) return bit === 1 ? -1 : 0;
   if (args.length > 5) failSyntax();
   const start = indexOf(args.at(2) ?? "0");
   const unit = unitOf(args.at(4));
   const end = indexOf(args.at(3) ?? "-1");
+  const value = db.get(args[0], "string");
+  if (value === undefined) return bit === 1 ? -1 : 0;
   const [from, to] = spanOf(start, end, (8 * lengthOf(value)) / unit);
   if (from >= to) return -1;
   const position = findBit(value, bit, from * unit, to * unit);
@@ -147,11 +145,11 @@ function bitOperation(db: Session, [given, target, ...keys]: Args): Reply {
 }
 
 export const BITMAP_COMMANDS: Commands = {
-  getbit: read(3, getBit),
-  bitcount: read(-2, bitCount),
-  bitpos: read(-3, bitPosition),
-  bitfield_ro: read(-2, bitfieldReadOnly),
-  setbit: grow(4, setBit),
-  bitop: grow(-4, bitOperation),
-  bitfield: grow(-2, bitfield),
+  getbit: getBit,
+  bitcount: bitCount,
+  bitpos: bitPosition,
+  bitfield_ro: bitfieldReadOnly,
+  setbit: setBit,
+  bitop: bitOperation,
+  bitfield: bitfield,
 };

@@ -3,30 +3,30 @@
 import { globTest } from "../../../base/core/glob.js";
 import { randomIndex } from "../../../base/core/random.js";
 import { type Entry, NameMap } from "../data/name-map.js";
+import { TYPES, type Type } from "../data/stored-format.js";
 import type { Value } from "../data/value.js";
 import { LIMITS } from "../limits.js";
-import { doubleOf, indexOf, integerIn, integerOf, MAX_INTEGER } from "../numbers.js";
-import { fail, failSyntax, flatten, pairsOf, Refusal, type Reply } from "../replies.js";
+import { indexOf, integerIn, integerOf, longDoubleOf, MAX_INTEGER } from "../numbers.js";
+import { fail, failSyntax, flatten, Refusal, type Reply } from "../replies.js";
 import { Blocked, type Wait } from "./command.js";
 import type { Session } from "./session.js";
 
-/** Whether Redis would keep a new value with this content in a listpack or an intset. */
-export function isCompact(db: Session, value: Value, type: "hash" | "set" | "zset"): boolean {
+/** Returns the encoding that Valkey would give a new value with this content, unless that is a hash table. */
+export function compactEncodingOf(
+  db: Session,
+  value: Value,
+  type: "hash" | "set" | "zset",
+): "intset" | "listpack" | undefined {
   const { thresholds } = db.host;
   const map = new NameMap(value);
-  const limit =
-    type === "set" ? "set-max-intset-entries" : (`${type}-max-listpack-entries` as const);
-  if (map.size > thresholds[limit]) return false;
-  for (let index = 0; index < map.size; index += 1) {
-    const [name, text] = map.at(index);
-    const fits =
-      type === "set"
-        ? integerIn(name) !== undefined
-        : Math.max(name.length, type === "hash" ? text.length : 0) <=
-          thresholds[`${type}-max-listpack-value`];
-    if (!fits) return false;
-  }
-  return true;
+  const isEvery = (limit: number, test: (entry: Entry) => boolean): boolean =>
+    map.size <= limit && map[Symbol.iterator]().every(test);
+  const isInteger = ([name]: Entry): boolean => integerIn(name) !== undefined;
+  if (type === "set" && isEvery(thresholds["set-max-intset-entries"], isInteger)) return "intset";
+  const isShort = ([name, text]: Entry): boolean =>
+    Math.max(name.length, type === "hash" ? text.length : 0) <=
+    thresholds[`${type}-max-listpack-value`];
+  return isEvery(thresholds[`${type}-max-listpack-entries`], isShort) ? "listpack" : undefined;
 }
 
 /** Converts an inclusive range, whose negative indexes count from the end, to a start and an end within `length`. */
@@ -48,26 +48,44 @@ export function patternTest(pattern: string): (name: string) => boolean {
 }
 
 export function cursorOf(text: string): number {
-  const isCursor = /^([+-]?\d{1,20})?$/.test(text) && Math.abs(Number(text)) <= 2 ** 64;
-  return isCursor ? Math.abs(Number(text)) : fail("invalid cursor");
+  const [, sign, digits] = /^[ \t-\r]*([+-]?)(\d+)$/.exec(text) ?? fail("invalid cursor");
+  const cursor = BigInt((digits as string).slice(0, 100));
+  return cursor < (sign === "-" ? 1n : 2n ** 64n) ? Number(cursor) : fail("invalid cursor");
 }
 
 export interface ScanOptions {
   match: string;
   count: number;
-  type?: string;
+  type?: Type;
+  /** False after NOVALUES or NOSCORES. */
+  hasTexts: boolean;
 }
 
-export function scanOptionsOf(words: readonly string[], allowsType: boolean): ScanOptions {
-  const options: ScanOptions = { match: "*", count: 10 };
-  for (const [given, value] of pairsOf(words)) {
-    const name = given.toLowerCase();
-    if (name === "match") options.match = value;
-    else if (name === "count" && indexOf(value) >= 1) options.count = indexOf(value);
-    else if (name === "type" && allowsType) options.type = value.toLowerCase();
-    else failSyntax();
+/** The options that leave out the texts, with the type that allows each. */
+const NAMES_ONLY = new Map<string, Type>([
+  ["novalues", "hash"],
+  ["noscores", "zset"],
+]);
+
+/** `scanned` is the type of the scanned collection, or undefined for the keys of a database. */
+export function scanOptionsOf(words: readonly string[], scanned?: Type): ScanOptions {
+  const options: ScanOptions = { match: "*", count: 10, hasTexts: true };
+  for (let at = 0; at < words.length; at += 1) {
+    const name = (words[at] as string).toLowerCase();
+    const next = (): string => words[++at] ?? failSyntax();
+    const allowing = NAMES_ONLY.get(name);
+    if (name === "match") options.match = next();
+    else if (name === "count") options.count = Math.max(0, indexOf(next())) || failSyntax();
+    else if (name === "type" && scanned === undefined) options.type = typeNamed(next());
+    else if (allowing === undefined) failSyntax();
+    else if (allowing === scanned) options.hasTexts = false;
+    else fail(`${name.toUpperCase()} option can only be used in ${allowing[0]?.toUpperCase()}SCAN`);
   }
-  return words.length % 2 === 1 ? failSyntax() : options;
+  return options;
+}
+
+function typeNamed(name: string): Type {
+  return TYPES.find((type) => type === name.toLowerCase()) ?? fail(`unknown type name '${name}'`);
 }
 
 /** HSCAN, SSCAN and ZSCAN. `itemsOf` converts the matching entries of one step to the items of the reply. */
@@ -75,20 +93,27 @@ export function scanCollection(
   db: Session,
   type: "hash" | "set" | "zset",
   [key = "", given = "", ...words]: readonly string[],
-  itemsOf: (entries: Entry[]) => Reply[],
+  itemsOf: (entries: Entry[], hasTexts: boolean) => Reply[],
 ): Reply {
   const start = cursorOf(given);
   const value = db.get(key, type);
   if (value === undefined) return ["0", []];
-  const { match, count } = scanOptionsOf(words, false);
+  const { match, count, hasTexts } = scanOptionsOf(words, type);
   const matches = patternTest(match);
   const map = new NameMap(value);
   // As in Redis, a compact collection is returned in one step.
-  const isWhole = start === 0 && (map.size <= count || isCompact(db, value, type));
+  const isWhole =
+    start === 0 && (map.size <= count || compactEncodingOf(db, value, type) !== undefined);
   const { cursor, entries } = isWhole
     ? { cursor: 0, entries: map.entries() }
     : map.scan(start, count);
-  return [String(cursor), itemsOf(entries.filter(([name]) => matches(name)))];
+  return [
+    String(cursor),
+    itemsOf(
+      entries.filter(([name]) => matches(name)),
+      hasTexts,
+    ),
+  ];
 }
 
 /** Parses the count of a command such as SRANDMEMBER. Like Redis, it rejects -2^63, which cannot be negated. */
@@ -135,12 +160,15 @@ export function randomEntries(
 }
 
 /** Parses a blocking command's timeout in seconds, and returns milliseconds. */
-export function timeoutOf(text: string): number {
-  const seconds = doubleOf(text);
+export function timeoutOf(db: Session, text: string): number {
+  const seconds = longDoubleOf(text);
   if (Number.isNaN(seconds)) fail("timeout is not a float or out of range");
-  const timeoutMs = Math.ceil(1_000 * seconds);
-  // In Redis, a timeout beyond 64 bits overflows to a negative one.
-  return timeoutMs < 0 || timeoutMs >= 2 ** 63 ? fail("timeout is negative") : Math.abs(timeoutMs);
+  return checkedTimeout(db.nowMs, Math.ceil(1_000 * seconds));
+}
+
+export function checkedTimeout(nowMs: number, timeoutMs: number): number {
+  if (nowMs + timeoutMs >= 2 ** 63) fail("timeout is out of range");
+  return timeoutMs < 0 ? fail("timeout is negative") : Math.abs(timeoutMs);
 }
 
 /** Passes the first of the keys that has items to `pop`, or blocks. */

@@ -1,17 +1,17 @@
 // The table of the commands that run at the primary.
 
+import { type CommandRecord, nameOf, RECORDS, withRecords } from "../command-records.js";
 import { databaseOf } from "../numbers.js";
-import { refusalOf } from "../refused-commands.js";
-import { ErrorReply, hasArity, OK, pongOf } from "../replies.js";
+import { shownName } from "../refused-commands.js";
+import { ErrorReply, hasArity, OK, pongOf, Refusal } from "../replies.js";
 import { BITMAP_COMMANDS } from "./bitmaps.js";
-import { type Command, type Commands, read, write } from "./command.js";
+import type { Commands, Run } from "./command.js";
 import { HASH_COMMANDS } from "./hashes.js";
 import { KEY_COMMANDS } from "./keys.js";
 import { LIFETIME_COMMANDS } from "./lifetimes.js";
 import { LIST_COMMANDS } from "./lists.js";
 import { OBJECT_COMMANDS } from "./objects.js";
 import { scriptCommands } from "./scripts.js";
-import type { NamedCommand } from "./session.js";
 import { SET_COMMANDS } from "./sets.js";
 import { SORT_COMMANDS } from "./sort.js";
 import { SORTED_SET_COMMANDS } from "./sorted-sets.js";
@@ -19,27 +19,25 @@ import { STREAM_GROUP_COMMANDS } from "./stream-groups.js";
 import { STREAM_COMMANDS } from "./streams.js";
 import { STRING_COMMANDS } from "./strings.js";
 
-export interface PrimaryCommand extends Command, NamedCommand {
-  readonly isScript: boolean;
+export interface PrimaryCommand extends CommandRecord {
+  readonly isAtPrimary: true;
+  readonly run: Run;
 }
 
 /** The agent answers PING, ECHO and SELECT itself, unless they are in a transaction or a script. */
 const CONNECTION_COMMANDS: Commands = {
-  ping: read(-1, (_, args) => pongOf(args)),
-  echo: read(2, (_, [text]) => text),
-  select: read(2, (db, [index]) => {
+  ping: (_, args) => pongOf(args),
+  echo: (_, [text]) => text,
+  select: (db, [index]) => {
     db.database = databaseOf(index);
     return OK;
-  }),
-  time: read(1, ({ host }) => [
-    String(Math.floor(host.nowMicros / 1e6)),
-    String(host.nowMicros % 1e6),
-  ]),
+  },
+  time: ({ host }) => [String(Math.floor(host.nowMicros / 1e6)), String(host.nowMicros % 1e6)],
 };
 
 const MESSAGE_COMMANDS: Commands = {
-  publish: write(3, ({ host }, [channel, message]) => host.publish(channel, message, false)),
-  spublish: write(3, ({ host }, [channel, message]) => host.publish(channel, message, true)),
+  publish: ({ host }, [channel, message]) => host.publish(channel, message, false),
+  spublish: ({ host }, [channel, message]) => host.publish(channel, message, true),
 };
 
 /** The commands by group, as the guide lists them. */
@@ -57,45 +55,19 @@ export const PRIMARY_GROUPS: Readonly<Record<string, Commands>> = {
   messages: MESSAGE_COMMANDS,
 };
 
-export const PRIMARY_COMMANDS: ReadonlyMap<string, PrimaryCommand> = new Map(
-  Object.values(PRIMARY_GROUPS)
-    .flatMap((group) => Object.entries(group))
-    .map(([name, { arity, access, run }]) => {
-      return [name, { name, arity, access, run, isScript: name.startsWith("eval") }];
-    }),
+export const PRIMARY_COMMANDS: ReadonlyMap<string, PrimaryCommand> = withRecords(
+  Object.values(PRIMARY_GROUPS),
+  (run: Run) => ({ isAtPrimary: true as const, run }),
 );
 
-const CONTAINERS = containersOf(PRIMARY_COMMANDS.keys());
-/** The commands that Redis does not allow in scripts. */
-const NOT_IN_SCRIPTS =
-  /^(eval|script|b[lr]pop|blmove|bzpop|[ps]?(un)?subscribe$|multi$|exec$|discard$|(un)?watch$|auth$|hello$|client|config|reset$|quit$|wait$|monitor$|role$|debug$|cluster|function|fcall|(bg)?save$|replicaof$|slaveof$|acl$|shutdown$)/;
-
-/** Returns the names of the commands that have subcommands. */
-export function containersOf(names: Iterable<string>): ReadonlySet<string> {
-  return new Set(
-    [...names].filter((name) => name.includes("|")).map((name) => name.replace(/\|.*/, "")),
-  );
-}
-
-/** Returns the name under which a table lists the command that these words begin with. */
-export function nameOf(words: readonly string[], containers = CONTAINERS): string {
-  const name = (words[0] ?? "").toLowerCase();
-  if (words.length > 1 && containers.has(name)) return `${name}|${words[1]?.toLowerCase()}`;
-  return name.includes("|") ? "" : name;
-}
-
-const IN_SCRIPTS = new Map([...PRIMARY_COMMANDS].filter(([name]) => !NOT_IN_SCRIPTS.test(name)));
-
-function findInScript(words: readonly string[]): NamedCommand | ErrorReply {
+function findInScript(words: readonly string[]): CommandRecord | ErrorReply {
   const name = nameOf(words);
-  const command = IN_SCRIPTS.get(name);
-  if (command !== undefined) return command;
-  // The caller reports a wrong number of arguments first.
-  const known = PRIMARY_COMMANDS.get(name);
-  if (known !== undefined && !hasArity(known.arity, words.length)) return known;
-  if (NOT_IN_SCRIPTS.test(name))
-    return new ErrorReply("ERR This Redis command is not allowed from script");
-  const refusal = refusalOf(name, true);
-  if (refusal !== undefined) throw refusal;
-  return new ErrorReply("ERR Unknown Redis command called from script");
+  const record = PRIMARY_COMMANDS.get(name) ?? RECORDS.get(name);
+  if (record === undefined) return new ErrorReply("ERR Unknown command called from script");
+  if (!hasArity(record.arity, words.length))
+    return new ErrorReply("ERR Wrong number of args calling command from script");
+  if (record.flags.has("noscript"))
+    return new ErrorReply("ERR This Valkey command is not allowed from script");
+  if ("run" in record) return record;
+  throw new Refusal(`${shownName(name)} in a script`, "send it as a command of its own");
 }

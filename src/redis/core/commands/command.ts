@@ -1,42 +1,21 @@
 // The type of a command that runs at the primary, and of a blocking command's result.
 
+import type { CommandName } from "../command-records.js";
 import type { Reply } from "../replies.js";
 import { Paused, type Steps } from "../steps.js";
 import type { Session } from "./session.js";
 
 /** The words after the command's name. The first five are typed as present, so use only as many as the arity requires. */
 export type Args = readonly [string, string, string, string, string, ...string[]];
+
+/**
+ * Runs a command, or throws an `ErrorReply`. As in Redis, an error rolls nothing back, so a command must validate before
+ * it writes.
+ */
 export type Run = (db: Session, args: Args) => Reply | Blocked | Paused<Reply>;
 
-export interface Command {
-  /** The number of words, including the command's name. As in Redis, -n means at least n. */
-  readonly arity: number;
-  /**
-   * A `read` changes nothing. A full store refuses a command that can `grow`, which has Redis's flag `denyoom`, and
-   * still runs a `write`.
-   */
-  readonly access: "read" | "write" | "grow";
-  /**
-   * Runs the command, or throws an `ErrorReply`. As in Redis, an error rolls nothing back, so a command must validate
-   * before it writes.
-   */
-  readonly run: Run;
-}
-
-/** Commands by their names in lower case. A subcommand is named as in `xgroup|create`, and gets the words after both. */
-export type Commands = Readonly<Record<string, Command>>;
-
-export function read(arity: number, run: Run): Command {
-  return { arity, access: "read", run };
-}
-
-export function write(arity: number, run: Run): Command {
-  return { arity, access: "write", run };
-}
-
-export function grow(arity: number, run: Run): Command {
-  return { arity, access: "grow", run };
-}
+/** A subcommand is named as in `xgroup|create`, and gets the words after both names. */
+export type Commands = { readonly [Name in CommandName]?: Run };
 
 /** Wraps long-running work as a command, which pauses whenever the primary has used up its time slice. */
 export function inSteps(start: (db: Session, args: Args) => Steps<Reply>): Run {

@@ -5,7 +5,7 @@ import { checkFiniteFloat, exactOf, floatSum, integerSum } from "../numbers.js";
 import { failArity, flatten, OK, pairsOf, type Reply } from "../replies.js";
 import { each, type Steps } from "../steps.js";
 import { randomEntries, scanCollection } from "./collections.js";
-import { type Args, type Commands, grow, inSteps, read, write } from "./command.js";
+import { type Args, type Commands, inSteps } from "./command.js";
 import type { Session } from "./session.js";
 
 export function mapAt(db: Session, key: string, type: "hash" | "set"): NameMap | undefined {
@@ -61,47 +61,41 @@ function getFields(db: Session, args: Args): Reply {
 }
 
 export const HASH_COMMANDS: Commands = {
-  hget: read(3, (db, args) => fieldAt(db, args) ?? null),
-  hmget: read(-3, getFields),
-  hexists: read(3, (db, args) => Number(fieldAt(db, args) !== undefined)),
-  hstrlen: read(3, (db, args) => fieldAt(db, args)?.length ?? 0),
-  hlen: read(2, (db, [key]) => db.get(key, "hash")?.size ?? 0),
-  hgetall: read(2, (db, [key]) => ({
+  hget: (db, args) => fieldAt(db, args) ?? null,
+  hmget: getFields,
+  hexists: (db, args) => Number(fieldAt(db, args) !== undefined),
+  hstrlen: (db, args) => fieldAt(db, args)?.length ?? 0,
+  hlen: (db, [key]) => db.get(key, "hash")?.size ?? 0,
+  hgetall: (db, [key]) => ({
     type: "map",
     items: flatten<string, string>(mapAt(db, key, "hash")?.entries() ?? []),
-  })),
-  hkeys: read(2, (db, [key]) => mapAt(db, key, "hash")?.names() ?? []),
-  hvals: read(2, (db, [key]) => (mapAt(db, key, "hash")?.entries() ?? []).map(([, text]) => text)),
-  hscan: read(-3, (db, args) => scanCollection(db, "hash", args, (entries) => flatten(entries))),
-  hrandfield: read(-2, (db, args) => randomEntries(db, "hash", args, "withvalues", (text) => text)),
-  hset: grow(-4, inSteps(setFields)),
-  hmset: grow(
-    -4,
-    inSteps(function* (db, args) {
-      yield* setFields(db, args);
-      return OK;
-    }),
-  ),
-  hsetnx: grow(
-    4,
-    inSteps(function* (db, args) {
-      return fieldAt(db, args) === undefined ? yield* setFields(db, args) : 0;
-    }),
-  ),
-  hdel: write(
-    -3,
-    inSteps((db, args) => removeNames(db, "hash", args)),
-  ),
-  hincrby: grow(4, (db, args) => {
+  }),
+  hkeys: (db, [key]) => mapAt(db, key, "hash")?.names() ?? [],
+  hvals: (db, [key]) => (mapAt(db, key, "hash")?.entries() ?? []).map(([, text]) => text),
+  hscan: (db, args) =>
+    scanCollection(db, "hash", args, (entries, hasTexts) =>
+      hasTexts ? flatten(entries) : entries.map(([field]) => field),
+    ),
+  hrandfield: (db, args) => randomEntries(db, "hash", args, "withvalues", (text) => text),
+  hset: inSteps(setFields),
+  hmset: inSteps(function* (db, args) {
+    yield* setFields(db, args);
+    return OK;
+  }),
+  hsetnx: inSteps(function* (db, args) {
+    return fieldAt(db, args) === undefined ? yield* setFields(db, args) : 0;
+  }),
+  hdel: inSteps((db, args) => removeNames(db, "hash", args)),
+  hincrby: (db, args) => {
     const amount = exactOf(args[2]);
     return increment(db, args, "hincrby", (old) =>
       integerSum(exactOf(old, "hash value is not an integer"), amount),
     );
-  }),
-  hincrbyfloat: grow(4, (db, args) => {
+  },
+  hincrbyfloat: (db, args) => {
     checkFiniteFloat(args[2]);
     return increment(db, args, "hincrbyfloat", (old) =>
       floatSum(old, args[2], "hash value is not a float"),
     );
-  }),
+  },
 };

@@ -7,7 +7,7 @@ import { databaseOf, indexOf } from "../numbers.js";
 import { fail, failSyntax, OK, type Reply } from "../replies.js";
 import { each } from "../steps.js";
 import { cursorOf, patternTest, scanOptionsOf } from "./collections.js";
-import { type Args, type Commands, grow, inSteps, type Run, read, write } from "./command.js";
+import { type Args, type Commands, inSteps, type Run } from "./command.js";
 import type { Session } from "./session.js";
 
 /** A step of SCAN visits at least this many records to find its keys, because others may belong to other databases. */
@@ -62,7 +62,7 @@ function allKeys({ keyspace }: Session, database: number): Found[] {
 
 function scan(db: Session, [given, ...words]: Args): Reply {
   let cursor = cursorOf(given);
-  const { match, count, type } = scanOptionsOf(words, true);
+  const { match, count, type } = scanOptionsOf(words);
   const matches = patternTest(match);
   const keys: string[] = [];
   let foundCount = 0;
@@ -134,42 +134,32 @@ function counting(test: (db: Session, key: string) => boolean | Value | undefine
   });
 }
 
-const DELETE = write(
-  -2,
-  counting((db, key) => db.delete(key)),
-);
+const DELETE = counting((db, key) => db.delete(key));
 
 export const KEY_COMMANDS: Commands = {
   del: DELETE,
   unlink: DELETE,
-  exists: read(
-    -2,
-    counting((db, key) => db.keyspace.inspect(db.database, key)),
-  ),
-  touch: read(
-    -2,
-    counting((db, key) => db.find(key)),
-  ),
-  type: read(2, (db, [key]) => ({
+  exists: counting((db, key) => db.keyspace.inspect(db.database, key)),
+  touch: counting((db, key) => db.find(key)),
+  type: (db, [key]) => ({
     type: "status",
     text: db.keyspace.inspect(db.database, key)?.type ?? "none",
-  })),
-  rename: write(3, (db, args) => {
+  }),
+  rename: (db, args) => {
     rename(db, args, true);
     return OK;
-  }),
-  renamenx: write(3, (db, args) => Number(rename(db, args, false))),
-  move: write(3, move),
-  copy: grow(-3, copy),
-  keys: read(2, (db, [pattern]) =>
+  },
+  renamenx: (db, args) => Number(rename(db, args, false)),
+  move: move,
+  copy: copy,
+  keys: (db, [pattern]) =>
     allKeys(db, db.database)
       .map(({ key }) => key)
       .filter(patternTest(pattern)),
-  ),
-  scan: read(-2, scan),
-  randomkey: read(1, randomKey),
-  dbsize: read(1, ({ keyspace, database }) => keyspace.countsOf(database).keys),
-  swapdb: write(3, swapDatabases),
-  flushdb: write(-1, (db, args) => flush(db, args, [db.database])),
-  flushall: write(-1, (db, args) => flush(db, args, [...Array(DATABASE_COUNT).keys()])),
+  scan: scan,
+  randomkey: randomKey,
+  dbsize: ({ keyspace, database }) => keyspace.countsOf(database).keys,
+  swapdb: swapDatabases,
+  flushdb: (db, args) => flush(db, args, [db.database]),
+  flushall: (db, args) => flush(db, args, [...Array(DATABASE_COUNT).keys()]),
 };

@@ -3,7 +3,7 @@
 import type { Value } from "../data/value.js";
 import { exactOf, type Integer, isInteger, narrowed } from "../numbers.js";
 import { fail } from "../replies.js";
-import { type Command, type Commands, read, write } from "./command.js";
+import type { Commands, Run } from "./command.js";
 import type { Session } from "./session.js";
 
 export interface TimeUnit {
@@ -75,8 +75,8 @@ function isMet(condition: string, oldMs: Integer | undefined, newMs: Integer): b
   return condition === "gt" ? newMs > (oldMs ?? Infinity) : newMs < (oldMs ?? Infinity);
 }
 
-function expire(unit: TimeUnit): Command {
-  return write(-3, (db, args) => {
+function expire(unit: TimeUnit): Run {
+  return (db, args) => {
     const conditions = conditionsOf(args.slice(2));
     const atMs = expiryOf(db, unit, exactOf(args[1]));
     const value = db.find(args[0]);
@@ -84,11 +84,11 @@ function expire(unit: TimeUnit): Command {
     for (const condition of conditions) if (!isMet(condition, value.expiresAtMs, atMs)) return 0;
     expireOrDelete(db, value, atMs);
     return 1;
-  });
+  };
 }
 
-function timeLeft({ unitMs, isAbsolute }: TimeUnit): Command {
-  return read(2, (db, [key]) => {
+function timeLeft({ unitMs, isAbsolute }: TimeUnit): Run {
+  return (db, [key]) => {
     const value = db.keyspace.inspect(db.database, key);
     if (value === undefined) return -2;
     const atMs = value.expiresAtMs;
@@ -97,7 +97,7 @@ function timeLeft({ unitMs, isAbsolute }: TimeUnit): Command {
     if (typeof atMs === "number" && atMs < SMALL_MS) return Math.round((atMs - baseMs) / unitMs);
     const unit = BigInt(unitMs);
     return narrowed((BigInt(atMs) - BigInt(baseMs) + unit / 2n) / unit);
-  });
+  };
 }
 
 export const LIFETIME_COMMANDS: Commands = {
@@ -109,5 +109,5 @@ export const LIFETIME_COMMANDS: Commands = {
   pttl: timeLeft(MILLISECONDS),
   expiretime: timeLeft(UNIX_SECONDS),
   pexpiretime: timeLeft(UNIX_MILLISECONDS),
-  persist: write(2, (db, [key]) => Number(persist(db, db.find(key)))),
+  persist: (db, [key]) => Number(persist(db, db.find(key))),
 };

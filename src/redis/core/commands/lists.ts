@@ -12,15 +12,7 @@ import {
   sliceOf,
   timeoutOf,
 } from "./collections.js";
-import {
-  type Args,
-  type Blocked,
-  type Command,
-  type Commands,
-  grow,
-  read,
-  write,
-} from "./command.js";
+import type { Args, Blocked, Commands, Run } from "./command.js";
 import type { Session } from "./session.js";
 
 const ENDS = ["left", "right"] as const;
@@ -66,34 +58,34 @@ function move(db: Session, source: Value, targetKey: string, from: End, to: End)
   return item;
 }
 
-function pushing(end: End, needsList: boolean): Command {
-  return grow(-3, (db, args) => {
+function pushing(end: End, needsList: boolean): Run {
+  return (db, args) => {
     const value = needsList ? db.get(args[0], "list") : db.open(args[0], "list");
     if (value === undefined) return 0;
     push(db, value, end, args.slice(1));
     return value.size;
-  });
+  };
 }
 
-function popping(end: End): Command {
-  return write(-2, (db, args) => {
+function popping(end: End): Run {
+  return (db, args) => {
     if (args.length > 2) failArity(db.name);
     const count = args.length === 2 ? countOf(args[1]) : undefined;
     const value = db.get(args[0], "list");
     if (value === undefined) return count === undefined ? null : NULL_ARRAY;
     if (count === undefined) return pop(db, value, end, 1)[0] as string;
     return count === 0 ? [] : pop(db, value, end, count);
-  });
+  };
 }
 
-function blockingPop(end: End): Command {
-  return write(-3, (db, args) => {
-    const wait = { keys: args.slice(0, -1), timeoutMs: timeoutOf(args.at(-1) as string) };
+function blockingPop(end: End): Run {
+  return (db, args) => {
+    const wait = { keys: args.slice(0, -1), timeoutMs: timeoutOf(db, args.at(-1) as string) };
     return popOrBlock(db, "list", wait, (value) => [
       value.address.key,
       pop(db, value, end, 1)[0] as string,
     ]);
-  });
+  };
 }
 
 function moveNow(db: Session, [sourceKey, targetKey]: Args, from: End, to: End): Reply {
@@ -102,7 +94,7 @@ function moveNow(db: Session, [sourceKey, targetKey]: Args, from: End, to: End):
 }
 
 function moveOrBlock(db: Session, args: Args, from: End, to: End): Reply | Blocked {
-  const timeoutMs = timeoutOf(args.at(-1) as string);
+  const timeoutMs = timeoutOf(db, args.at(-1) as string);
   const wait = { keys: [args[0]], target: args[1], timeoutMs, atOnce: null };
   return popOrBlock(db, "list", wait, (source) => move(db, source, args[1], from, to));
 }
@@ -122,7 +114,7 @@ function multiPop(db: Session, args: Args): Reply {
 
 function multiPopOrBlock(db: Session, args: Args): Reply | Blocked {
   const request = multiPopOf(args.slice(1), ENDS);
-  const wait = { keys: request.keys, timeoutMs: timeoutOf(args[0]) };
+  const wait = { keys: request.keys, timeoutMs: timeoutOf(db, args[0]) };
   return popOrBlock(db, "list", wait, (value) => popSeveral(db, value, request));
 }
 
@@ -228,33 +220,33 @@ function trim(db: Session, args: Args): Reply {
 }
 
 export const LIST_COMMANDS: Commands = {
-  llen: read(2, (db, [key]) => db.get(key, "list")?.size ?? 0),
-  lindex: read(3, (db, [key, index]) => {
+  llen: (db, [key]) => db.get(key, "list")?.size ?? 0,
+  lindex: (db, [key, index]) => {
     const list = db.get(key, "list")?.sequence(0);
     return list?.at(absoluteIndexOf(list, index)) ?? null;
-  }),
-  lrange: read(4, (db, args) => {
+  },
+  lrange: (db, args) => {
     const [start, end] = [indexOf(args[1]), indexOf(args[2])];
     const list = db.get(args[0], "list")?.sequence(0);
     return list === undefined ? [] : list.slice(...sliceOf(start, end, list.size));
-  }),
-  lpos: read(-3, position),
+  },
+  lpos: position,
   lpush: pushing("left", false),
   rpush: pushing("right", false),
   lpushx: pushing("left", true),
   rpushx: pushing("right", true),
-  lset: grow(4, setItem),
-  linsert: grow(5, insert),
-  lrem: write(4, remove),
-  ltrim: write(4, trim),
+  lset: setItem,
+  linsert: insert,
+  lrem: remove,
+  ltrim: trim,
   lpop: popping("left"),
   rpop: popping("right"),
   blpop: blockingPop("left"),
   brpop: blockingPop("right"),
-  lmpop: write(-4, multiPop),
-  blmpop: write(-5, multiPopOrBlock),
-  lmove: grow(5, (db, args) => moveNow(db, args, endOf(args[2]), endOf(args[3]))),
-  blmove: grow(6, (db, args) => moveOrBlock(db, args, endOf(args[2]), endOf(args[3]))),
-  rpoplpush: grow(3, (db, args) => moveNow(db, args, "right", "left")),
-  brpoplpush: grow(4, (db, args) => moveOrBlock(db, args, "right", "left")),
+  lmpop: multiPop,
+  blmpop: multiPopOrBlock,
+  lmove: (db, args) => moveNow(db, args, endOf(args[2]), endOf(args[3])),
+  blmove: (db, args) => moveOrBlock(db, args, endOf(args[2]), endOf(args[3])),
+  rpoplpush: (db, args) => moveNow(db, args, "right", "left"),
+  brpoplpush: (db, args) => moveOrBlock(db, args, "right", "left"),
 };

@@ -1,9 +1,10 @@
 // The commands for Lua scripts.
 
+import type { CommandRecord } from "../command-records.js";
 import { indexOf } from "../numbers.js";
-import { ErrorReply, fail, hasArity, OK, outOfMemory } from "../replies.js";
+import { ErrorReply, fail, OK, outOfMemory } from "../replies.js";
 import type { Script, ScriptCall } from "../script-engine.js";
-import { type Args, type Command, type Commands, read, write } from "./command.js";
+import type { Args, Commands, Run } from "./command.js";
 import { checkFlushMode } from "./keys.js";
 import {
   BY_DIGEST,
@@ -14,12 +15,12 @@ import {
   store,
   storedScripts,
 } from "./script-cache.js";
-import { type NamedCommand, Session } from "./session.js";
+import { Session } from "./session.js";
 
 const FLAGS = ["no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"];
 
 /** Returns the command that a script's words name, or the error for them. It throws a refusal. */
-export type FindCommand = (words: readonly string[]) => NamedCommand | ErrorReply;
+export type FindCommand = (words: readonly string[]) => CommandRecord | ErrorReply;
 
 /** Compiles and stores a script. */
 function load(db: Session, source: string): Script {
@@ -35,7 +36,7 @@ function load(db: Session, source: string): Script {
 function find(db: Session, given: string): Script {
   const sha = given.toLowerCase();
   const source = sourceIn(db, BY_DIGEST, sha) ?? promote(db, sha);
-  if (source === undefined) throw new ErrorReply("NOSCRIPT No matching script. Please use EVAL.");
+  if (source === undefined) throw new ErrorReply("NOSCRIPT No matching script.");
   return { sha, source };
 }
 
@@ -75,14 +76,7 @@ function rightsOf(db: Session, { source }: Script, isReadOnly: boolean): Rights 
   return { mayWrite, mayOverfill: true };
 }
 
-function problemOf(
-  db: Session,
-  { arity, access }: NamedCommand,
-  wordCount: number,
-  rights: Rights,
-): ErrorReply | undefined {
-  if (!hasArity(arity, wordCount))
-    return new ErrorReply("ERR Wrong number of args calling Redis command from script");
+function problemOf(db: Session, { access }: CommandRecord, rights: Rights): ErrorReply | undefined {
   if (access === "read") return undefined;
   if (!rights.mayWrite)
     return new ErrorReply("ERR Write commands are not allowed from read-only scripts.");
@@ -95,8 +89,8 @@ function evaluating(
   findCommand: FindCommand,
   scriptOf: (db: Session, word: string) => Script,
   isReadOnly: boolean,
-): Command {
-  return write(-3, (db, args: Args) => {
+): Run {
+  return (db, args: Args) => {
     const keyCount = indexOf(args[1]);
     if (keyCount > args.length - 2) fail("Number of keys can't be greater than number of args");
     if (keyCount < 0) fail("Number of keys can't be negative");
@@ -109,11 +103,11 @@ function evaluating(
       const command = findCommand(words);
       if (command instanceof ErrorReply) return command;
       inner.protocol = protocol;
-      return problemOf(db, command, words.length, rights) ?? db.host.call(inner, command, words);
+      return problemOf(db, command, rights) ?? db.host.call(inner, command, words);
     };
     const { scripts, wantsPause } = db.host;
     return scripts.run({ script, keyCount, words: args.slice(2), onCall, wantsPause });
-  });
+  };
 }
 
 export function scriptCommands(findCommand: FindCommand): Commands {
@@ -122,17 +116,15 @@ export function scriptCommands(findCommand: FindCommand): Commands {
     eval_ro: evaluating(findCommand, load, true),
     evalsha: evaluating(findCommand, find, false),
     evalsha_ro: evaluating(findCommand, find, true),
-    "script|load": write(3, (db, [source]) => find(db, load(db, source).sha).sha),
-    "script|exists": read(-3, (db, shas) =>
-      shas.map((sha) => Number(isStored(db, sha.toLowerCase()))),
-    ),
-    "script|flush": write(-2, ({ keyspace }, args) => {
+    "script|load": (db, [source]) => find(db, load(db, source).sha).sha,
+    "script|exists": (db, shas) => shas.map((sha) => Number(isStored(db, sha.toLowerCase()))),
+    "script|flush": ({ keyspace }, args) => {
       checkFlushMode(args, "SCRIPT FLUSH only support SYNC|ASYNC option");
       for (const scripts of storedScripts(keyspace)) keyspace.delete(scripts);
       return OK;
-    }),
+    },
     // SCRIPT KILL never finds a script, because no command runs while a script does. The time limit ends a script
     // instead.
-    "script|kill": read(2, () => new ErrorReply("NOTBUSY No scripts in execution right now.")),
+    "script|kill": () => new ErrorReply("NOTBUSY No scripts in execution right now."),
   };
 }

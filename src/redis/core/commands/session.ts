@@ -1,6 +1,7 @@
 // The keyspace as the commands of one client see it.
 
 import type { Random } from "../../../base/core/random.js";
+import type { CommandRecord } from "../command-records.js";
 import type { Keyspace } from "../data/keyspace.js";
 import type { Type } from "../data/stored-format.js";
 import type { Value } from "../data/value.js";
@@ -11,14 +12,6 @@ import type { Thresholds } from "../thresholds.js";
 
 /** The classes of keyspace notifications: `generic`, or the type whose command it is. */
 export type EventClass = Type | "generic" | "expired" | "evicted" | "new";
-
-/** What a session's host needs to know of a command. */
-export interface NamedCommand {
-  /** In lower case, with a subcommand as in `xgroup|create`. */
-  readonly name: string;
-  readonly arity: number;
-  readonly access: "read" | "write" | "grow";
-}
 
 /** What commands need from the primary, apart from keys. */
 export interface SessionHost {
@@ -40,7 +33,7 @@ export interface SessionHost {
   /** Whether the running command should pause now. */
   isTurnOver(): boolean;
   /** Runs a command of a script. */
-  call(db: Session, command: NamedCommand, words: readonly string[]): Reply | Paused<Reply>;
+  call(db: Session, command: CommandRecord, words: readonly string[]): Reply | Paused<Reply>;
 }
 
 export class Session {

@@ -7,7 +7,7 @@ import { fail, failSyntax, type Reply } from "../replies.js";
 import { each, mapped, type Steps } from "../steps.js";
 import { DEFAULT_THRESHOLDS } from "../thresholds.js";
 import { positiveOf, sample, scanCollection, signedCountOf } from "./collections.js";
-import { type Args, type Command, type Commands, grow, inSteps, read, write } from "./command.js";
+import { type Args, type Commands, inSteps, type Run } from "./command.js";
 import { mapAt, removeNames } from "./hashes.js";
 import type { Session } from "./session.js";
 
@@ -115,21 +115,21 @@ function* difference([first, ...others]: readonly (NameMap | undefined)[]): Step
   return [...members];
 }
 
-function replying(operation: Operation): Command {
+function replying(operation: Operation): Run {
   function* reply(db: Session, keys: Args): Steps<Reply> {
     return { type: "set", items: ordered(yield* operation(setsAt(db, keys))) };
   }
-  return read(-2, inSteps(reply));
+  return inSteps(reply);
 }
 
-function storing(operation: Operation, event: string): Command {
+function storing(operation: Operation, event: string): Run {
   function* store(db: Session, [target, ...keys]: Args): Steps<Reply> {
     const members = yield* operation(setsAt(db, keys));
     if (members.length === 0) db.delete(target);
     else yield* add(db, db.create(target, "set"), members, event);
     return members.length;
   }
-  return grow(-3, inSteps(store));
+  return inSteps(store);
 }
 
 function* intersectionSize(db: Session, [given, ...words]: Args): Steps<Reply> {
@@ -144,32 +144,26 @@ function* intersectionSize(db: Session, [given, ...words]: Args): Steps<Reply> {
 }
 
 export const SET_COMMANDS: Commands = {
-  scard: read(2, (db, [key]) => db.get(key, "set")?.size ?? 0),
-  sismember: read(3, (db, [key, member]) => (mapAt(db, key, "set")?.has(member) ? 1 : 0)),
-  smismember: read(-3, (db, args) => {
+  scard: (db, [key]) => db.get(key, "set")?.size ?? 0,
+  sismember: (db, [key, member]) => (mapAt(db, key, "set")?.has(member) ? 1 : 0),
+  smismember: (db, args) => {
     const set = mapAt(db, args[0], "set");
     return args.slice(1).map((member) => (set?.has(member) ? 1 : 0));
-  }),
-  smembers: read(2, (db, [key]) => ({
+  },
+  smembers: (db, [key]) => ({
     type: "set",
     items: ordered(mapAt(db, key, "set")?.names() ?? []),
-  })),
-  sscan: read(-3, (db, args) => scanCollection(db, "set", args, (some) => ordered(namesOf(some)))),
-  srandmember: read(-2, randomMembers),
+  }),
+  sscan: (db, args) => scanCollection(db, "set", args, (some) => ordered(namesOf(some))),
+  srandmember: randomMembers,
   sinter: replying(intersection),
   sunion: replying(union),
   sdiff: replying(difference),
-  sintercard: read(-3, inSteps(intersectionSize)),
-  sadd: grow(
-    -3,
-    inSteps((db, args) => add(db, db.open(args[0], "set"), args.slice(1), "sadd")),
-  ),
-  srem: write(
-    -3,
-    inSteps((db, args) => removeNames(db, "set", args)),
-  ),
-  smove: write(4, inSteps(move)),
-  spop: write(-2, inSteps(pop)),
+  sintercard: inSteps(intersectionSize),
+  sadd: inSteps((db, args) => add(db, db.open(args[0], "set"), args.slice(1), "sadd")),
+  srem: inSteps((db, args) => removeNames(db, "set", args)),
+  smove: inSteps(move),
+  spop: inSteps(pop),
   sinterstore: storing(intersection, "sinterstore"),
   sunionstore: storing(union, "sunionstore"),
   sdiffstore: storing(difference, "sdiffstore"),

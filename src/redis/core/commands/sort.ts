@@ -5,15 +5,12 @@ import { SortedSet } from "../data/sorted-set.js";
 import { textOf } from "../data/text.js";
 import type { Value } from "../data/value.js";
 import { indexOf, scoreOf } from "../numbers.js";
-import { caught, fail, failSyntax, type Reply } from "../replies.js";
+import { failSyntax, type Reply } from "../replies.js";
 import { compareTexts, each, mapped, type Steps, sorted } from "../steps.js";
-import { type Args, type Commands, grow, inSteps, read } from "./command.js";
+import { type Args, type Commands, inSteps } from "./command.js";
 import { failType, type Session } from "./session.js";
 import { ordered } from "./sets.js";
-import { beforeNul, lenientNumber, mirrored, type Span } from "./sorted-set-bounds.js";
-
-/** For a smaller number, `strtod` reports an underflow. */
-const MIN_NORMAL_DOUBLE = 2 ** -1_022;
+import { beforeNul, mirrored, type Span } from "./sorted-set-bounds.js";
 
 /** Returns the text that a pattern of BY or GET names for an item, or null. */
 type Lookup = (item: string) => string | null;
@@ -93,10 +90,7 @@ function itemsOf(value: Value, [start, end]: Span): string[] {
 }
 
 function numberOf(text: string): number {
-  const score = caught(() => scoreOf(lenientNumber(text)));
-  if (typeof score === "number" && (score === 0 || Math.abs(score) >= MIN_NORMAL_DOUBLE))
-    return score;
-  fail("One or more scores can't be converted into double");
+  return scoreOf(beforeNul(text), "One or more scores can't be converted into double");
 }
 
 function weighted(item: string, weight: string | null, { isAlpha, target }: Options): Weighted {
@@ -162,12 +156,6 @@ function* sort(db: Session, [key, ...words]: Args, mayStore: boolean): Steps<Rep
 }
 
 export const SORT_COMMANDS: Commands = {
-  sort: grow(
-    -2,
-    inSteps((db, args) => sort(db, args, true)),
-  ),
-  sort_ro: read(
-    -2,
-    inSteps((db, args) => sort(db, args, false)),
-  ),
+  sort: inSteps((db, args) => sort(db, args, true)),
+  sort_ro: inSteps((db, args) => sort(db, args, false)),
 };

@@ -3,9 +3,9 @@
 import { NameMap } from "../data/name-map.js";
 import { compareScored, decodeScore, type Scored } from "../data/sorted-set.js";
 import { indexOf, integerOf, scoreOf } from "../numbers.js";
-import { caught, fail, failSyntax, type Reply } from "../replies.js";
+import { fail, failSyntax, type Reply } from "../replies.js";
 import { each, type Steps, sorted } from "../steps.js";
-import { type Args, type Command, type Commands, grow, inSteps, read } from "./command.js";
+import { type Args, type Commands, inSteps, type Run } from "./command.js";
 import { failType, type Session } from "./session.js";
 import { scoredReply, storeScored } from "./sorted-set-results.js";
 
@@ -84,7 +84,7 @@ function setOption(query: Query, name: string, values: readonly string[]): void 
     query.aggregate = AGGREGATES.get(text.toLowerCase()) ?? failSyntax();
   } else {
     for (const [index, input] of query.inputs.entries())
-      input.weight = weightOf(values[index] as string);
+      input.weight = scoreOf(values[index] as string, "weight value is not a float");
   }
 }
 
@@ -92,11 +92,6 @@ function limitOf(text: string): number {
   const problem = "LIMIT can't be negative";
   const limit = Number(integerOf(text, problem));
   return limit < 0 ? fail(problem) : limit || Infinity;
-}
-
-function weightOf(text: string): number {
-  const weight = caught(() => scoreOf(text));
-  return typeof weight === "number" ? weight : fail("weight value is not a float");
 }
 
 function zeroIfNaN(score: number): number {
@@ -150,21 +145,21 @@ function* difference({ inputs: [first, ...others] }: Query): Steps<Scored[]> {
   return [...left];
 }
 
-function replying(operation: Operation, options: readonly string[]): Command {
+function replying(operation: Operation, options: readonly string[]): Run {
   const allowed = [...options, "withscores"];
   function* reply(db: Session, words: Args): Steps<Reply> {
     const query = queryOf(db, words, allowed);
     const entries = yield* sorted(yield* operation(query), compareScored);
     return query.hasScores ? scoredReply(entries) : entries.map(([member]) => member);
   }
-  return read(-3, inSteps(reply));
+  return inSteps(reply);
 }
 
-function storing(operation: Operation, options: readonly string[], event: string): Command {
+function storing(operation: Operation, options: readonly string[], event: string): Run {
   function* store(db: Session, [target, ...words]: Args): Steps<Reply> {
     return yield* storeScored(db, target, yield* operation(queryOf(db, words, options)), event);
   }
-  return grow(-4, inSteps(store));
+  return inSteps(store);
 }
 
 function* intersectionSize(db: Session, words: Args): Steps<Reply> {
@@ -178,5 +173,5 @@ export const ALGEBRA_COMMANDS: Commands = {
   zunionstore: storing(union, WEIGHTING, "zunionstore"),
   zinterstore: storing(intersection, WEIGHTING, "zinterstore"),
   zdiffstore: storing(difference, [], "zdiffstore"),
-  zintercard: read(-3, inSteps(intersectionSize)),
+  zintercard: inSteps(intersectionSize),
 };

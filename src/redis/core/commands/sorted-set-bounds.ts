@@ -63,14 +63,9 @@ export function beforeNul(text: string): string {
   return end < 0 ? text : text.slice(0, end);
 }
 
-/** Prepares a number that Redis passes straight to `strtod`, which skips leading spaces and reads nothing as 0. */
-export function lenientNumber(text: string): string {
-  const digits = beforeNul(text) || "0";
-  return digits.charCodeAt(0) > 32 ? digits : digits.replace(/^[ \t-\r]+/, "");
-}
-
 function scoreBoundOf(text: string): number {
-  const bound = doubleOf(lenientNumber(text[0] === "(" ? text.slice(1) : text));
+  // Valkey reads an empty bound as 0.
+  const bound = doubleOf(beforeNul(text[0] === "(" ? text.slice(1) : text) || "0");
   return Number.isNaN(bound) ? fail("min or max is not a float") : bound;
 }
 

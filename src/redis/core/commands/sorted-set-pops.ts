@@ -6,7 +6,7 @@ import { countOf } from "../numbers.js";
 import { failSyntax, NULL_ARRAY, pairsOf, type Reply } from "../replies.js";
 import { atOnce, type Steps } from "../steps.js";
 import { type MultiPop, multiPopOf, popOrBlock, timeoutOf } from "./collections.js";
-import { type Args, type Command, type Commands, inSteps, write } from "./command.js";
+import { type Args, type Commands, inSteps, type Run } from "./command.js";
 import type { Session } from "./session.js";
 import { scoredItems, scoredReply } from "./sorted-set-results.js";
 
@@ -25,7 +25,7 @@ function* take(db: Session, value: Value, end: End, count: number): Steps<Scored
   return end === "min" ? entries : entries.reverse();
 }
 
-function pop(end: End): Command {
+function pop(end: End): Run {
   function* run(db: Session, args: Args): Steps<Reply> {
     if (args.length > 2) failSyntax();
     const hasCount = args.length === 2;
@@ -35,17 +35,17 @@ function pop(end: End): Command {
     const entries = yield* take(db, value, end, count);
     return hasCount ? scoredReply(entries) : scoredItems(entries);
   }
-  return write(-2, inSteps(run));
+  return inSteps(run);
 }
 
-function blockingPop(end: End): Command {
-  return write(-3, (db, args) => {
-    const wait = { keys: args.slice(0, -1), timeoutMs: timeoutOf(args.at(-1) as string) };
+function blockingPop(end: End): Run {
+  return (db, args) => {
+    const wait = { keys: args.slice(0, -1), timeoutMs: timeoutOf(db, args.at(-1) as string) };
     return popOrBlock(db, "zset", wait, (value) => [
       value.address.key,
       ...scoredItems(atOnce(take(db, value, end, 1))),
     ]);
-  });
+  };
 }
 
 function* popMany(db: Session, value: Value, { isFirstEnd, count }: MultiPop): Steps<Reply> {
@@ -67,10 +67,10 @@ export const POP_COMMANDS: Commands = {
   zpopmax: pop("max"),
   bzpopmin: blockingPop("min"),
   bzpopmax: blockingPop("max"),
-  zmpop: write(-4, inSteps(popFromFirst)),
-  bzmpop: write(-5, (db, [timeout, ...words]) => {
+  zmpop: inSteps(popFromFirst),
+  bzmpop: (db, [timeout, ...words]) => {
     const request = multiPopOf(words, ENDS);
-    const wait = { keys: request.keys, timeoutMs: timeoutOf(timeout) };
+    const wait = { keys: request.keys, timeoutMs: timeoutOf(db, timeout) };
     return popOrBlock(db, "zset", wait, (value) => atOnce(popMany(db, value, request)));
-  }),
+  },
 };

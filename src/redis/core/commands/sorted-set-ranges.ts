@@ -4,7 +4,7 @@ import { SortedSet } from "../data/sorted-set.js";
 import { indexOf } from "../numbers.js";
 import { fail, failSyntax } from "../replies.js";
 import type { Steps } from "../steps.js";
-import { type Args, type Command, type Commands, grow, inSteps, read, write } from "./command.js";
+import { type Args, type Commands, inSteps, type Run } from "./command.js";
 import type { Session } from "./session.js";
 import {
   byLex,
@@ -80,8 +80,8 @@ function spanOf(zset: SortedSet, { range, isReverse, offset, count }: Query): Sp
   return [from, from + length];
 }
 
-function readRange(form: Form): Command {
-  return read(-4, (db, [key, first, last, ...words]) => {
+function readRange(form: Form): Run {
+  return (db, [key, first, last, ...words]) => {
     const query = queryOf(first, last, words, form);
     const value = db.get(key, "zset");
     if (value === undefined) return [];
@@ -89,23 +89,23 @@ function readRange(form: Form): Command {
     const [start, end] = spanOf(zset, query);
     if (query.hasScores) return scoredReply(ordered(zset.entries(start, end), query));
     return ordered(zset.members(start, end), query);
-  });
+  };
 }
 
 function ordered<Item>(items: Item[], { isReverse }: Query): Item[] {
   return isReverse ? items.reverse() : items;
 }
 
-function countRange(by: RangeParser): Command {
-  return read(4, (db, [key, min, max]) => {
+function countRange(by: RangeParser): Run {
+  return (db, [key, min, max]) => {
     const range = by(min, max, false);
     const value = db.get(key, "zset");
     const [start, end] = value === undefined ? EMPTY_SPAN : range(new SortedSet(value), 0);
     return end - start;
-  });
+  };
 }
 
-function removeRange(by: RangeParser, event: string): Command {
+function removeRange(by: RangeParser, event: string): Run {
   function* remove(db: Session, [key, first, last]: Args): Steps<number> {
     const range = by(first, last, false);
     const value = db.get(key, "zset");
@@ -117,7 +117,7 @@ function removeRange(by: RangeParser, event: string): Command {
     db.changed(value, event);
     return end - start;
   }
-  return write(4, inSteps(remove));
+  return inSteps(remove);
 }
 
 export const RANGE_COMMANDS: Commands = {
@@ -127,16 +127,13 @@ export const RANGE_COMMANDS: Commands = {
   zrevrangebyscore: readRange({ by: byScore, isReverse: true }),
   zrangebylex: readRange({ by: byLex, isReverse: false }),
   zrevrangebylex: readRange({ by: byLex, isReverse: true }),
-  zrangestore: grow(
-    -5,
-    inSteps((db, [target, key, first, last, ...words]) => {
-      const query = queryOf(first, last, words, { isStore: true });
-      const value = db.get(key, "zset");
-      const zset = value && new SortedSet(value);
-      const entries = zset === undefined ? [] : zset.entries(...spanOf(zset, query));
-      return storeScored(db, target, entries, "zrangestore");
-    }),
-  ),
+  zrangestore: inSteps((db, [target, key, first, last, ...words]) => {
+    const query = queryOf(first, last, words, { isStore: true });
+    const value = db.get(key, "zset");
+    const zset = value && new SortedSet(value);
+    const entries = zset === undefined ? [] : zset.entries(...spanOf(zset, query));
+    return storeScored(db, target, entries, "zrangestore");
+  }),
   zcount: countRange(byScore),
   zlexcount: countRange(byLex),
   zremrangebyrank: removeRange(byRank, "zremrangebyrank"),

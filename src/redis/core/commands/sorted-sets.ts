@@ -2,11 +2,12 @@
 
 import { compareScored, decodeScore, type Scored, SortedSet } from "../data/sorted-set.js";
 import type { Value } from "../data/value.js";
-import { doubleReply, doubleText, scoreOf } from "../numbers.js";
-import { fail, failSyntax, flatten, type Reply } from "../replies.js";
+import { doubleText } from "../double-text.js";
+import { doubleReply, scoreOf } from "../numbers.js";
+import { fail, failArity, failSyntax, flatten, NULL_ARRAY, type Reply } from "../replies.js";
 import { each, type Steps } from "../steps.js";
 import { randomEntries, scanCollection } from "./collections.js";
-import { type Args, type Command, type Commands, grow, inSteps, read, write } from "./command.js";
+import { type Args, type Commands, inSteps, type Run } from "./command.js";
 import type { Session } from "./session.js";
 import { ALGEBRA_COMMANDS } from "./sorted-set-algebra.js";
 import { MAX_LISTED_MEMBERS } from "./sorted-set-bounds.js";
@@ -89,55 +90,43 @@ function scoreReply(value: Value | undefined, member: string): Reply {
   return score === undefined ? null : doubleReply(score);
 }
 
-function rank(isReverse: boolean): Command {
-  return read(3, (db, [key, member]) => {
-    const value = db.get(key, "zset");
-    if (value === undefined) return null;
-    const found = new SortedSet(value).rankOf(member);
-    if (found === undefined) return null;
-    return isReverse ? value.size - 1 - found : found;
-  });
+function rank(isReverse: boolean): Run {
+  return (db, [key, member, option, ...extra]: readonly string[]) => {
+    if (extra.length > 0) failArity(db.name);
+    if (option !== undefined && option.toLowerCase() !== "withscore") failSyntax();
+    const value = db.get(key as string, "zset");
+    const found = value && new SortedSet(value).rankOf(member as string);
+    if (value === undefined || found === undefined) return option === undefined ? null : NULL_ARRAY;
+    const place = isReverse ? value.size - 1 - found : found;
+    return option === undefined ? place : [place, scoreReply(value, member as string)];
+  };
 }
 
 function scan(db: Session, args: Args): Reply {
-  return scanCollection(db, "zset", args, (found) => {
+  return scanCollection(db, "zset", args, (found, hasScores) => {
     const entries = found.map(([member, text]): Scored => [member, decodeScore(text)]);
-    const isListed = (db.find(args[0]) as Value).size <= MAX_LISTED_MEMBERS;
-    if (isListed) entries.sort(compareScored);
-    const textOf = isListed ? listedScoreText : doubleText;
-    return flatten(entries.map(([member, score]) => [member, textOf(score)] as const));
+    if ((db.find(args[0]) as Value).size <= MAX_LISTED_MEMBERS) entries.sort(compareScored);
+    if (!hasScores) return entries.map(([member]) => member);
+    return flatten(entries.map(([member, score]) => [member, doubleText(score)] as const));
   });
-}
-
-/** In a small sorted set, Redis keeps a whole score as an integer, so ZSCAN prints it without an exponent. */
-function listedScoreText(score: number): string {
-  const isWhole = Number.isInteger(score) && Math.abs(score) <= 2 ** 62;
-  return isWhole ? String(BigInt(score)) : doubleText(score);
 }
 
 export const SORTED_SET_COMMANDS: Commands = {
   ...RANGE_COMMANDS,
   ...POP_COMMANDS,
   ...ALGEBRA_COMMANDS,
-  zadd: grow(
-    -4,
-    inSteps((db, args) => add(db, args[0], additionOf(args, false))),
-  ),
-  zincrby: grow(
-    4,
-    inSteps((db, args) => add(db, args[0], additionOf(args, true))),
-  ),
-  zrem: write(-3, inSteps(remove)),
-  zcard: read(2, (db, [key]) => db.get(key, "zset")?.size ?? 0),
-  zscore: read(3, (db, [key, member]) => scoreReply(db.get(key, "zset"), member)),
-  zmscore: read(-3, (db, [key, ...members]) => {
+  zadd: inSteps((db, args) => add(db, args[0], additionOf(args, false))),
+  zincrby: inSteps((db, args) => add(db, args[0], additionOf(args, true))),
+  zrem: inSteps(remove),
+  zcard: (db, [key]) => db.get(key, "zset")?.size ?? 0,
+  zscore: (db, [key, member]) => scoreReply(db.get(key, "zset"), member),
+  zmscore: (db, [key, ...members]) => {
     const value = db.get(key, "zset");
     return members.map((member) => scoreReply(value, member));
-  }),
+  },
   zrank: rank(false),
   zrevrank: rank(true),
-  zscan: read(-3, scan),
-  zrandmember: read(-2, (db, args) =>
+  zscan: scan,
+  zrandmember: (db, args) =>
     randomEntries(db, "zset", args, "withscores", (text) => doubleReply(decodeScore(text))),
-  ),
 };

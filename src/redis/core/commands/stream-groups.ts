@@ -5,7 +5,7 @@ import { Group } from "../data/stream-group.js";
 import { MIN_ID } from "../data/stream-id.js";
 import { integerOf } from "../numbers.js";
 import { ErrorReply, fail, OK, type Reply } from "../replies.js";
-import { type Args, type Commands, grow, read, write } from "./command.js";
+import type { Args, Commands } from "./command.js";
 import type { Session } from "./session.js";
 import { STREAM_INFO_COMMANDS } from "./stream-info.js";
 import { xack, xautoclaim, xclaim, xpending } from "./stream-pending.js";
@@ -13,29 +13,11 @@ import { xreadgroup } from "./stream-reads.js";
 import {
   failGroup,
   failSubcommand,
-  helpReply,
   idOf,
   idOrEdgeOf,
   streamAt,
   touchConsumer,
 } from "./stream-shared.js";
-
-const HELP = [
-  "CREATE <key> <groupname> <id|$> [option]",
-  "    Create a new consumer group. Options are:",
-  "    * MKSTREAM",
-  "      Create the empty stream if it does not exist.",
-  "    * ENTRIESREAD entries_read",
-  "      Set the group's entries_read counter (internal use).",
-  "CREATECONSUMER <key> <groupname> <consumer>",
-  "    Create a new consumer in the specified group.",
-  "DELCONSUMER <key> <groupname> <consumer>",
-  "    Remove the specified consumer.",
-  "DESTROY <key> <groupname>",
-  "    Remove the specified group.",
-  "SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]",
-  "    Set the current group ID and entries_read counter.",
-];
 
 interface Options {
   mayCreate: boolean;
@@ -114,16 +96,15 @@ function deleteConsumer(db: Session, [key, name, consumer]: Args): Reply {
 }
 
 export const STREAM_GROUP_COMMANDS: Commands = {
-  "xgroup|create": grow(-5, create),
-  "xgroup|setid": write(-5, setId),
-  "xgroup|destroy": write(4, destroy),
-  "xgroup|createconsumer": grow(5, createConsumer),
-  "xgroup|delconsumer": write(5, deleteConsumer),
-  "xgroup|help": read(2, () => helpReply("XGROUP", HELP)),
-  xreadgroup: write(-7, xreadgroup),
-  xack: write(-4, xack),
-  xpending: read(-3, xpending),
-  xclaim: write(-6, xclaim),
-  xautoclaim: write(-6, xautoclaim),
+  "xgroup|create": create,
+  "xgroup|setid": setId,
+  "xgroup|destroy": destroy,
+  "xgroup|createconsumer": createConsumer,
+  "xgroup|delconsumer": deleteConsumer,
+  xreadgroup: xreadgroup,
+  xack: xack,
+  xpending: xpending,
+  xclaim: xclaim,
+  xautoclaim: xautoclaim,
   ...STREAM_INFO_COMMANDS,
 };

@@ -4,32 +4,14 @@ import { type Stream, UNKNOWN_COUNT } from "../data/stream.js";
 import { Group } from "../data/stream-group.js";
 import { idText, MIN_ID } from "../data/stream-id.js";
 import { indexOf, narrowed } from "../numbers.js";
-import { flatten, type Reply } from "../replies.js";
-import { type Args, type Commands, read } from "./command.js";
+import { mapReply, type Reply } from "../replies.js";
+import type { Args, Commands } from "./command.js";
 import type { Session } from "./session.js";
-import {
-  entryReply,
-  existingStream,
-  failGroup,
-  failSubcommand,
-  helpReply,
-} from "./stream-shared.js";
+import { entryReply, existingStream, failGroup, failSubcommand } from "./stream-shared.js";
 
 const DEFAULT_FULL_COUNT = 10;
-const HELP = [
-  "CONSUMERS <key> <groupname>",
-  "    Show consumers of <groupname>.",
-  "GROUPS <key>",
-  "    Show the stream consumer groups.",
-  "STREAM <key> [FULL [COUNT <count>]",
-  "    Show information about the stream.",
-];
 
 type Fields = Readonly<Record<string, Reply>>;
-
-function mapReply(fields: Fields): Reply {
-  return { type: "map", items: flatten(Object.entries(fields)) };
-}
 
 function streamFields(stream: Stream): Fields {
   // There is no radix tree here, so the count of its inner nodes is an estimate.
@@ -94,6 +76,7 @@ function describeFully(stream: Stream, count: number): Reply {
         mapReply({
           name,
           "seen-time": group.seenAtMs(name) as number,
+          "active-time": group.activeAtMs(name),
           ...pendingFields(group, count, name),
         }),
       ),
@@ -127,13 +110,14 @@ function describeConsumers(db: Session, [key, groupName]: Args): Reply {
   const group = Group.find(existingStream(db, key), groupName) ?? failGroup(key, groupName);
   return group.consumers().map((name) => {
     const idle = Math.max(0, db.nowMs - (group.seenAtMs(name) as number));
-    return mapReply({ name, pending: group.pendingCount(name), idle });
+    const activeAtMs = group.activeAtMs(name);
+    const inactive = activeAtMs < 0 ? -1 : Math.max(0, db.nowMs - activeAtMs);
+    return mapReply({ name, pending: group.pendingCount(name), idle, inactive });
   });
 }
 
 export const STREAM_INFO_COMMANDS: Commands = {
-  "xinfo|stream": read(-3, describeStream),
-  "xinfo|groups": read(3, describeGroups),
-  "xinfo|consumers": read(4, describeConsumers),
-  "xinfo|help": read(2, () => helpReply("XINFO", HELP)),
+  "xinfo|stream": describeStream,
+  "xinfo|groups": describeGroups,
+  "xinfo|consumers": describeConsumers,
 };

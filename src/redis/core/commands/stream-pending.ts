@@ -82,11 +82,11 @@ function summaryOf(group: Group): Reply {
 }
 
 /** Gives a pending entry to the claim's consumer. `entry` is the stream's entry. */
-function transfer(db: Session, group: Group, old: Pending, entry: string, claim: Claim): Reply {
+function transfer(group: Group, old: Pending, entry: string, claim: Claim): Reply {
   const { consumer, deliveredAtMs, isJustId } = claim;
   const counted = isJustId ? old.deliveries : old.deliveries + 1n;
   const deliveries = claim.deliveries < 0n ? counted : claim.deliveries;
-  touchConsumer(db, group, consumer);
+  group.markActive(consumer);
   group.setPending({ id: old.id, consumer, deliveredAtMs, deliveries });
   return isJustId ? idText(entry) : entryReply(entry);
 }
@@ -98,6 +98,7 @@ export function xclaim(db: Session, [key, name, consumer, minIdle, ...words]: Ar
   const options = claimOptionsOf(db, consumer, words.slice(ids.length));
   const { lastId, entriesRead } = group.progress;
   if (options.lastId > lastId) group.progress = { lastId: options.lastId, entriesRead };
+  touchConsumer(db, group, consumer);
   const claimed: Reply[] = [];
   for (const id of ids) {
     const entry = group.stream.find(id);
@@ -108,7 +109,7 @@ export function xclaim(db: Session, [key, name, consumer, minIdle, ...words]: Ar
     const old = group.findPending(id);
     if (old === undefined ? !options.isForced : idleMsOf(db, old) < minIdleMs) continue;
     const pending = old ?? { id, consumer, deliveredAtMs: db.nowMs, deliveries: 1n };
-    claimed.push(transfer(db, group, pending, entry, options));
+    claimed.push(transfer(group, pending, entry, options));
   }
   return claimed;
 }
@@ -161,6 +162,7 @@ export function xautoclaim(db: Session, args: Args): Reply {
   const start = startOf(first);
   const { count, isJustId } = autoclaimOptionsOf(words);
   const group = existingGroup(db, key, name);
+  touchConsumer(db, group, consumer);
   const idle: [pending: Pending, entry: string][] = [];
   const deletedIds: string[] = [];
   let attemptsLeft = count * AUTOCLAIM.attempts;
@@ -177,7 +179,7 @@ export function xautoclaim(db: Session, args: Args): Reply {
   }
   for (const id of deletedIds) group.deletePending(id);
   const claim: Claim = { consumer, deliveredAtMs: db.nowMs, deliveries: -1n, isJustId };
-  const claimed = idle.map(([pending, entry]) => transfer(db, group, pending, entry, claim));
+  const claimed = idle.map(([pending, entry]) => transfer(group, pending, entry, claim));
   return [idText(cursor), claimed, deletedIds.map(idText)];
 }
 

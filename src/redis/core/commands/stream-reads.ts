@@ -3,8 +3,9 @@
 import { Stream } from "../data/stream.js";
 import { Group } from "../data/stream-group.js";
 import { ID_BYTES, idText, MAX_ID, MIN_ID, stepped } from "../data/stream-id.js";
-import { indexOf, integerOf } from "../numbers.js";
+import { indexOf } from "../numbers.js";
 import { ErrorReply, fail, failSyntax, flatten, NULL_ARRAY, type Reply } from "../replies.js";
+import { checkedTimeout } from "./collections.js";
 import { type Args, Blocked } from "./command.js";
 import type { Session } from "./session.js";
 import { entryReply, failKeyOrGroup, idOf, streamAt, touchConsumer } from "./stream-shared.js";
@@ -41,7 +42,9 @@ function requestOf(db: Session, args: Args, isForGroup: boolean): Request {
   const keyCount = (args.length - at - 1) / 2;
   if (keyCount === 0) failSyntax();
   if (!Number.isInteger(keyCount))
-    fail("Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.");
+    fail(
+      `Unbalanced '${db.name}' list of streams: for each stream key an ID or '${isForGroup ? ">" : "$"}' must be specified.`,
+    );
   request.keys = args.slice(at + 1, -keyCount);
   request.ids = args.slice(-keyCount);
   if (db.isRetry) request.count = countAfterWait(request);
@@ -79,9 +82,7 @@ function failGroupOption(option: string): never {
 }
 
 function blockTimeOf(db: Session, text: string): number {
-  if (db.isInScript) fail(`${db.name} command is not allowed with BLOCK option from scripts`);
-  const timeoutMs = Number(integerOf(text, "timeout is not an integer or out of range"));
-  return timeoutMs < 0 ? fail("timeout is negative") : timeoutMs;
+  return checkedTimeout(db.nowMs, indexOf(text, "timeout is not an integer or out of range"));
 }
 
 function countAfterWait({ count }: Request): number {
@@ -129,6 +130,7 @@ export function xread(db: Session, args: Args): Reply | Blocked {
 
 function readIdOf(text: string, stream: Stream | undefined): string {
   if (text === "$") return stream?.lastId ?? MIN_ID;
+  if (text === "+") return stream?.size ? (stepped(stream.lastId, -1) as string) : MIN_ID;
   if (text !== ">") return idOf(text);
   fail(
     "The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.",
@@ -147,6 +149,7 @@ export function xreadgroup(db: Session, args: Args): Reply | Blocked {
   }));
   const results: Result[] = [];
   for (const { key, group, id } of sources) {
+    touchConsumer(db, group, request.consumer);
     if (id !== UNDELIVERED) {
       results.push([key, redeliver(db, group, id, request)]);
       continue;
@@ -167,17 +170,17 @@ function groupToRead(db: Session, key: string, name: string): Group {
   const stream = db.isRetry ? findStream(db, key) : streamAt(db, key);
   const group = Group.find(stream, name);
   if (group !== undefined) return group;
-  if (!db.isRetry) failKeyOrGroup(key, name, " in XREADGROUP with GROUP option");
-  if (stream === undefined) throw new ErrorReply("UNBLOCKED the stream key no longer exists");
-  throw new ErrorReply("NOGROUP the consumer group this client was blocked on no longer exists");
+  if (db.isRetry && stream === undefined)
+    throw new ErrorReply("UNBLOCKED the stream key no longer exists");
+  failKeyOrGroup(key, name, " in XREADGROUP with GROUP option");
 }
 
 function groupIdOf(text: string): string {
   if (text === ">") return UNDELIVERED;
-  if (text !== "$") return idOf(text);
+  if (text !== "$" && text !== "+") return idOf(text);
   fail(
-    "The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this " +
-      "consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would " +
+    `The ${text} ID is meaningless in the context of XREADGROUP: you want to read the history of this ` +
+      `consumer by specifying a proper ID, or use the > ID to get new messages. The ${text} ID would ` +
       "just return an empty result set.",
   );
 }
@@ -189,7 +192,6 @@ function batchesLeft({ stream, progress }: Group, request: Request): number {
 
 /** Gives a consumer the next entries that the group has not read. */
 function deliver(db: Session, group: Group, { consumer, count, needsAck }: Request): Reply {
-  touchConsumer(db, group, consumer);
   const { stream } = group;
   let { progress } = group;
   const from = stream.indexAfter(progress.lastId);
@@ -200,12 +202,12 @@ function deliver(db: Session, group: Group, { consumer, count, needsAck }: Reque
     if (needsAck) group.setPending({ id, consumer, deliveredAtMs: db.nowMs, deliveries: 1n });
   }
   group.progress = progress;
+  if (needsAck) group.markActive(consumer);
   return entries.map(entryReply);
 }
 
 /** Gives a consumer its own pending entries after an id, which must not be the highest. */
 function redeliver(db: Session, group: Group, after: string, { consumer, count }: Request): Reply {
-  touchConsumer(db, group, consumer);
   const start = stepped(after, 1) as string;
   return group.listPending(start, count, consumer).map(({ id, deliveries }): Reply => {
     const entry = group.stream.find(id);

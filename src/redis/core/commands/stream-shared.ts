@@ -59,13 +59,6 @@ export function entryReply(entry: string): Reply {
   return [idText(entry), unpack(entry, ID_BYTES)];
 }
 
-/** The reply of a HELP subcommand. */
-export function helpReply(command: string, lines: readonly string[]): Reply {
-  const opening = `${command} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`;
-  const all = [opening, ...lines, "HELP", "    Prints this help."];
-  return all.map((text): Reply => ({ type: "status", text }));
-}
-
 /** Quotes a word for an error message. As in Redis, a zero byte ends it. */
 export function quoted(word: string): string {
   return `'${word.split("\0", 1)[0]}'`;

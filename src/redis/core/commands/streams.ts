@@ -13,7 +13,7 @@ import {
 } from "../data/stream-id.js";
 import { indexOf, integerOf } from "../numbers.js";
 import { fail, failArity, failSyntax, NULL_ARRAY, OK, type Reply } from "../replies.js";
-import { type Args, type Commands, grow, read, write } from "./command.js";
+import type { Args, Commands } from "./command.js";
 import type { Session } from "./session.js";
 import { xread } from "./stream-reads.js";
 import { endOf, entryReply, existingStream, idOf, startOf, streamAt } from "./stream-shared.js";
@@ -175,6 +175,8 @@ function xsetid(db: Session, [key, given, ...words]: Args): Reply {
       fail("The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
   }
   const stream = existingStream(db, key);
+  if (id < stream.maxDeletedId)
+    fail("The ID specified in XSETID is smaller than current max_deleted_entry_id");
   if (stream.indexAfter(id) < stream.size)
     fail("The ID specified in XSETID is smaller than the target stream top item");
   if (added !== undefined && added < stream.size)
@@ -186,12 +188,12 @@ function xsetid(db: Session, [key, given, ...words]: Args): Reply {
 }
 
 export const STREAM_COMMANDS: Commands = {
-  xadd: grow(-5, xadd),
-  xtrim: write(-4, xtrim),
-  xdel: write(-3, xdel),
-  xsetid: grow(-3, xsetid),
-  xlen: read(2, (db, [key]) => db.get(key, "stream")?.size ?? 0),
-  xrange: read(-4, (db, args) => range(db, args, false)),
-  xrevrange: read(-4, (db, args) => range(db, args, true)),
-  xread: read(-4, xread),
+  xadd: xadd,
+  xtrim: xtrim,
+  xdel: xdel,
+  xsetid: xsetid,
+  xlen: (db, [key]) => db.get(key, "stream")?.size ?? 0,
+  xrange: (db, args) => range(db, args, false),
+  xrevrange: (db, args) => range(db, args, true),
+  xread: xread,
 };

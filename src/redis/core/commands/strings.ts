@@ -5,7 +5,7 @@ import type { Value } from "../data/value.js";
 import { exactOf, floatSum, type Integer, indexOf, integerSum, isInteger } from "../numbers.js";
 import { fail, failArity, failSyntax, OK, pairsOf, type Reply } from "../replies.js";
 import { each, type Steps } from "../steps.js";
-import { type Args, type Command, type Commands, grow, inSteps, read, write } from "./command.js";
+import { type Args, type Commands, inSteps, type Run } from "./command.js";
 import { lcs } from "./lcs.js";
 import {
   expireOrDelete,
@@ -98,12 +98,12 @@ function set(db: Session, args: Args): Reply {
   return reply;
 }
 
-function setWithLifetime(unit: TimeUnit): Command {
-  return grow(4, (db, [key, amount, text]) => {
+function setWithLifetime(unit: TimeUnit): Run {
+  return (db, [key, amount, text]) => {
     const atMs = positiveExpiryOf(db, unit, amount);
     setExpiry(db, replace(db, key, text), atMs);
     return OK;
-  });
+  };
 }
 
 /** Returns the reply of MSET, or without `mayReplace` that of MSETNX. */
@@ -121,10 +121,11 @@ function* setAll(db: Session, args: Args, mayReplace: boolean): Steps<Reply> {
 
 function getAndExpire(db: Session, args: Args): Reply {
   const { hasTimeFlag, unit, amount } = optionsOf(args, false);
+  const atMs = unit === undefined ? undefined : positiveExpiryOf(db, unit, amount);
   const value = db.get(args[0], "string");
   if (value === undefined) return null;
   const text = textOf(value);
-  if (unit !== undefined) expireOrDelete(db, value, positiveExpiryOf(db, unit, amount));
+  if (atMs !== undefined) expireOrDelete(db, value, atMs);
   else if (hasTimeFlag) persist(db, value);
   return text;
 }
@@ -144,12 +145,12 @@ export function spanOf(start: Integer, end: Integer, length: number): [number, n
   return [positionOf(start), Math.min(length, positionOf(end) + 1)];
 }
 
-const GET_RANGE = read(4, (db, args) => {
+const GET_RANGE: Run = (db, args) => {
   const [start, end] = [exactOf(args[1]), exactOf(args[2])];
   const value = db.get(args[0], "string");
   if (value === undefined || isReversed(start, end)) return "";
   return readRange(value, ...spanOf(start, end, lengthOf(value)));
-});
+};
 
 function checkGrowth(length: number): void {
   if (length > REDIS_MAX_BYTES) fail("string exceeds maximum allowed size (proto-max-bulk-len)");
@@ -203,51 +204,41 @@ function negated(amount: Integer): Integer {
 }
 
 export const STRING_COMMANDS: Commands = {
-  get: read(2, (db, args) => get(db, args[0])),
-  mget: read(-2, (db, keys) =>
+  get: (db, args) => get(db, args[0]),
+  mget: (db, keys) =>
     keys.map((key) => {
       const value = db.find(key);
       return value?.type === "string" ? textOf(value) : null;
     }),
-  ),
   getrange: GET_RANGE,
   substr: GET_RANGE,
-  strlen: read(2, (db, [key]) => {
+  strlen: (db, [key]) => {
     const value = db.get(key, "string");
     return value === undefined ? 0 : lengthOf(value);
-  }),
-  lcs: read(-3, lcs),
-  getex: write(-2, getAndExpire),
-  getdel: write(2, (db, [key]) => {
+  },
+  lcs: lcs,
+  getex: getAndExpire,
+  getdel: (db, [key]) => {
     const text = get(db, key);
     db.delete(key);
     return text;
-  }),
-  getset: grow(3, (db, [key, text]) => {
+  },
+  getset: (db, [key, text]) => {
     const old = get(db, key);
     replace(db, key, text);
     return old;
-  }),
-  set: grow(-3, set),
+  },
+  set: set,
   setex: setWithLifetime(SECONDS),
   psetex: setWithLifetime(MILLISECONDS),
-  setnx: grow(
-    3,
-    inSteps((db, args) => setAll(db, args, false)),
-  ),
-  msetnx: grow(
-    -3,
-    inSteps((db, args) => setAll(db, args, false)),
-  ),
-  mset: grow(
-    -3,
-    inSteps((db, args) => setAll(db, args, true)),
-  ),
-  setrange: grow(4, setRange),
-  append: grow(3, append),
-  incr: grow(2, (db, [key]) => increment(db, key, 1)),
-  decr: grow(2, (db, [key]) => increment(db, key, -1)),
-  incrby: grow(3, (db, [key, amount]) => increment(db, key, exactOf(amount))),
-  decrby: grow(3, (db, [key, amount]) => increment(db, key, negated(exactOf(amount)))),
-  incrbyfloat: grow(3, incrementByFloat),
+  setnx: inSteps((db, args) => setAll(db, args, false)),
+  msetnx: inSteps((db, args) => setAll(db, args, false)),
+  mset: inSteps((db, args) => setAll(db, args, true)),
+  setrange: setRange,
+  append: append,
+  incr: (db, [key]) => increment(db, key, 1),
+  decr: (db, [key]) => increment(db, key, -1),
+  incrby: (db, [key, amount]) => increment(db, key, exactOf(amount)),
+  decrby: (db, [key, amount]) => increment(db, key, negated(exactOf(amount))),
+  incrbyfloat: incrementByFloat,
 };

@@ -117,7 +117,12 @@ export class Group {
     this.#groups.set(this.#key, lastId + String(entriesRead));
   }
 
+  get #inactive(): Section {
+    return new Section(this.stream, "inactive", this.#key);
+  }
+
   destroy(): void {
+    this.#inactive.clear();
     new Section(this.stream, "owned", this.#key).clear();
     this.#pending.clear();
     this.#consumers.clear();
@@ -138,9 +143,24 @@ export class Group {
     return text === undefined ? undefined : Number(text);
   }
 
+  /** When the consumer last got an entry to acknowledge, or -1. It must exist. */
+  activeAtMs(consumer: string): number {
+    return Number(this.#inactive.get(packOne(consumer)) ?? this.seenAtMs(consumer));
+  }
+
   /** Returns whether the consumer is new. */
   markSeen(consumer: string, nowMs: number): boolean {
-    return this.#consumers.set(packOne(consumer), String(nowMs)) === undefined;
+    const key = packOne(consumer);
+    const old = this.#consumers.set(key, String(nowMs));
+    if (old === undefined || this.#inactive.get(key) === undefined)
+      this.#inactive.set(key, old ?? "-1");
+    return old === undefined;
+  }
+
+  /** Records that the consumer got an entry at the time when it was last seen. */
+  markActive(consumer: string): void {
+    const key = packOne(consumer);
+    if (this.#inactive.get(key) !== undefined) this.#inactive.delete(key);
   }
 
   /** Deletes an existing consumer with its pending entries, and returns their number. */
@@ -149,6 +169,7 @@ export class Group {
     const { size } = owned;
     for (const id of owned.from(MIN_ID)) this.#pending.delete(id);
     owned.clear();
+    this.markActive(consumer);
     this.#consumers.delete(packOne(consumer));
     return size;
   }

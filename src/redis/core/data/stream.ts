@@ -11,6 +11,8 @@
 //    delivery, and the decimal count of deliveries.
 // 4. An index of the pending entries: the group's name, the consumer's name, and the id.
 // 5. The id at which each node begins, except the first node. No node is empty.
+// 6. The consumers that got no entry when they were last seen: the group's name, the consumer's name, and the time at
+//    which it last got one, or -1. Format 3 has added this sequence.
 
 import { pack } from "../packing.js";
 import type { Sequence } from "./sequence.js";
@@ -25,6 +27,7 @@ export const SEQUENCES = {
   pending: 3,
   owned: 4,
   nodes: 5,
+  inactive: 6,
 } as const;
 /** It sorts after every byte. So a prefix with this ending sorts after all items that have the prefix. */
 export const AFTER_BYTES = "\u0100";
@@ -124,8 +127,8 @@ export class Stream {
   }
 
   /** Returns a group's progress after it has read the next entry, which has this id. */
-  advanced({ entriesRead }: Progress, id: string): Progress {
-    if (entriesRead !== UNKNOWN_COUNT && !this.#hasGapFrom(id))
+  advanced({ lastId, entriesRead }: Progress, id: string): Progress {
+    if (entriesRead !== UNKNOWN_COUNT && lastId >= this.firstId && !this.#hasGapFrom(lastId))
       return { lastId: id, entriesRead: entriesRead + 1n };
     return { lastId: id, entriesRead: this.#addedUpTo(id) };
   }
@@ -166,10 +169,10 @@ export class Stream {
     starts.splice(Math.max(0, node - 1), 1);
   }
 
-  /** Whether XDEL has left a gap at or after `id`. A deleted entry before the stream's first entry does not count. */
+  /** Whether XDEL has left a gap at or after `id`. */
   #hasGapFrom(id: string): boolean {
     const deleted = this.maxDeletedId;
-    return deleted >= id && this.size > 0 && deleted >= this.firstId;
+    return deleted >= id && deleted !== MIN_ID && this.size > 0;
   }
 
   /** Counts the entries ever added with an id up to this one. As in Redis, that is known only at the stream's ends. */
@@ -177,7 +180,9 @@ export class Stream {
     const { entriesAdded, lastId, firstId, size } = this;
     if (entriesAdded === 0n) return 0n;
     if (id > lastId) return UNKNOWN_COUNT;
-    if (id === lastId || size === 0) return entriesAdded;
+    if (size === 0) return entriesAdded;
+    if (id !== MIN_ID && id < this.maxDeletedId) return UNKNOWN_COUNT;
+    if (id === lastId) return entriesAdded;
     if (id > firstId || this.#hasGapFrom(firstId)) return UNKNOWN_COUNT;
     return entriesAdded - BigInt(id === firstId ? size - 1 : size);
   }

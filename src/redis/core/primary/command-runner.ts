@@ -5,14 +5,10 @@
 import type { Random } from "../../../base/core/random.js";
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { EVENT } from "../batch-format.js";
+import { type CommandRecord, nameOf } from "../command-records.js";
 import { type Args, Blocked, type Run } from "../commands/command.js";
-import { nameOf, PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
-import {
-  type EventClass,
-  type NamedCommand,
-  Session,
-  type SessionHost,
-} from "../commands/session.js";
+import { PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
+import { type EventClass, Session, type SessionHost } from "../commands/session.js";
 import { Keyspace } from "../data/keyspace.js";
 import { HIDDEN_DATABASE } from "../data/stored-format.js";
 import { LIMITS } from "../limits.js";
@@ -186,7 +182,7 @@ export class CommandRunner implements SessionHost {
     return replies;
   }
 
-  call(db: Session, command: NamedCommand, words: readonly string[]): Reply | Paused<Reply> {
+  call(db: Session, command: CommandRecord, words: readonly string[]): Reply | Paused<Reply> {
     const result = this.#execute(db, command as PrimaryCommand, words);
     if (!(result instanceof Blocked)) return result;
     return result.wait.atOnce === undefined ? NULL_ARRAY : result.wait.atOnce;
@@ -277,7 +273,7 @@ export class CommandRunner implements SessionHost {
   }
 
   #execute(db: Session, command: PrimaryCommand, words: readonly string[]): ReturnType<Run> {
-    const args = words.slice(command.name.includes("|") ? 2 : 1) as unknown as Args;
+    const args = words.slice(command.nameLength) as unknown as Args;
     db.name = command.name;
     if (db.isInScript) this.#host.onScriptCall(command.name, db.database, words);
     return this.#advance(command, words, this.#host.nowMicros(), () => command.run(db, args));
@@ -297,7 +293,7 @@ export class CommandRunner implements SessionHost {
     const { hits, misses } = keyspace;
     const result = caught(run);
     if (result instanceof Refusal) throw result;
-    if (command.access === "read") {
+    if (command.flags.has("readonly") && !command.isScript) {
       host.counts.hits += keyspace.hits - hits;
       host.counts.misses += keyspace.misses - misses;
     }

@@ -5,8 +5,9 @@
 
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { BLOCKED, decodeUnit, HELD, SIGNAL, UNIT, type Unit } from "../batch-format.js";
+import { nameOf, RECORDS } from "../command-records.js";
 import { Blocked } from "../commands/command.js";
-import { nameOf, PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
+import { PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
 import { LIMITS } from "../limits.js";
 import { detached, pack, packOne } from "../packing.js";
 import { caught, ErrorReply, encodeReply, Failure, Refusal, type Reply } from "../replies.js";
@@ -26,9 +27,6 @@ import { mayBeHeld } from "./woken-waiters.js";
 const BATCH = { micros: 20_000, bytes: 1_048_576 };
 /** An entry of the log that is larger is not sent as a signal. The agents fetch it. */
 const SIGNALLED_BYTES = 256 * 1_024;
-
-/** Matches a unit whose command may block. The name follows the header and one byte of its length. */
-const MAY_BLOCK = /^[cr]..(b[lrz]|xread)/is;
 
 export class Primary {
   readonly #view: AtomicView;
@@ -111,8 +109,7 @@ export class Primary {
       const bytes = batch.replyBytes + runner.events.length;
       const isSpent = bytes > BATCH.bytes || runner.nowMicros > batch.endMicros;
       if (runner.flushing.isRunning || (isSpent && batch.index > 0)) return;
-      // A waiter keeps its command's words, which must not keep the whole request alive.
-      const unit = decodeUnit(MAY_BLOCK.test(text) ? detached(text) : text);
+      const unit = unitIn(text);
       if (mayBeHeld(unit)) {
         this.#waiters.wake(runner.session, woken);
         if (this.#waiters.woken.holds(batch.ticket, unit, runner.nowMicros)) {
@@ -251,6 +248,13 @@ export class Primary {
 /** A string beyond JavaScript's maximum length can only be a reply. */
 function isTooLong(error: unknown): boolean {
   return Object(error).name === "RangeError";
+}
+
+/** A waiter keeps its command's words, so those of a blocking command must not keep the whole request alive. */
+function unitIn(text: string): Unit {
+  const unit = decodeUnit(text);
+  const mayBlock = isCommand(unit) && RECORDS.get(nameOf(unit.words))?.flags.has("blocking");
+  return mayBlock ? decodeUnit(detached(text)) : unit;
 }
 
 function isCommand({ kind }: Unit): boolean {

@@ -4,6 +4,7 @@
 // a command that could see the item in between is held back.
 
 import { UNIT, type Unit } from "../batch-format.js";
+import { type CommandName, type CommandRecord, RECORDS } from "../command-records.js";
 import { detached, unpack } from "../packing.js";
 import type { Waiter } from "./waiter.js";
 import { nameOf } from "./watches.js";
@@ -12,12 +13,21 @@ import { nameOf } from "./watches.js";
  * The commands that are never held. Producers and workers send them for each job, so holding them would limit a queue
  * to one job for each round trip. Blocking commands keep their order through the waiting lines.
  */
-const NEVER_HELD = /^([lr]pushx?|[xz]add|xack|xread.*|b[lrz].*|eval.*)$/i;
-const FOR_ALL_KEYS = /^(dbsize|keys|scan|randomkey|flushall|flushdb|swapdb)$/i;
+const NEVER_HELD = new Set<string>([
+  ...(["lpush", "lpushx", "rpush", "rpushx", "xack", "xadd", "zadd"] satisfies CommandName[]),
+  ...namesWhere(({ flags, isScript }) => isScript || flags.has("blocking")),
+]);
+const FOR_ALL_KEYS = new Set(
+  namesWhere(({ categories, keySpecs }) => categories.includes("keyspace") && !keySpecs.length),
+);
+
+function namesWhere(test: (record: CommandRecord) => boolean): string[] {
+  return [...RECORDS.values()].filter(test).map(({ name }) => name);
+}
 
 /** A quick test before {@link WokenWaiters.holds}. */
 export function mayBeHeld({ kind, words }: Unit): boolean {
-  if (kind === UNIT.command) return !NEVER_HELD.test(words[0] ?? "");
+  if (kind === UNIT.command) return !NEVER_HELD.has(words[0]?.toLowerCase() ?? "");
   return kind === UNIT.watch || kind === UNIT.transaction;
 }
 
@@ -61,9 +71,9 @@ export class WokenWaiters {
 
   /** Any argument may be a key. A value that equals a key only delays its command. */
   #isAffected(database: number, [name = "", ...args]: string[], sinceMicros: number): boolean {
-    if (NEVER_HELD.test(name)) return false;
+    if (NEVER_HELD.has(name.toLowerCase())) return false;
     const isEarlier = ({ arrivedMicros }: Waiter): boolean => arrivedMicros <= sinceMicros;
-    if (FOR_ALL_KEYS.test(name)) return [...this.times.keys()].some(isEarlier);
+    if (FOR_ALL_KEYS.has(name.toLowerCase())) return [...this.times.keys()].some(isEarlier);
     return args.some((key) => [...(this.#byKey.get(nameOf(database, key)) ?? [])].some(isEarlier));
   }
 }

@@ -27,7 +27,7 @@ export const TEMPLATES = {
   hash: `HSET|HMSET key text value {text value}; HSET|HMSET key text value text; HSETNX key text value
     HGET|HEXISTS|HSTRLEN key text; HMGET|HDEL key text {text}; HLEN|HGETALL|HKEYS|HVALS key
     HINCRBY key text integer; HINCRBYFLOAT key text float
-    HSCAN key cursor [MATCH pattern] COUNT count; HRANDFIELD key [small [WITHVALUES]]`,
+    HSCAN key cursor [MATCH pattern] COUNT count [NOVALUES|NOVALUES|NOSCORES]; HRANDFIELD key [small [WITHVALUES]]`,
   set: `SADD key text {text}; SADD key value {value}; SADD key|other integer {integer}
     SREM|SMISMEMBER key text|integer {text|integer}; SISMEMBER key text|integer; SCARD|SMEMBERS key
     SSCAN key cursor [MATCH pattern] COUNT count; SRANDMEMBER|SPOP key [small]
@@ -36,7 +36,7 @@ export const TEMPLATES = {
     SINTERCARD 2 key other|anykey {LIMIT small}; SINTERCARD small key {other} [LIMIT]`,
   list: `LPUSH|RPUSH key text {text}; RPUSH key text text text {text}; LPUSHX|RPUSHX key text {text}
     LPOP|RPOP key [integer]; LLEN key; LINDEX key integer; LRANGE|LTRIM key integer integer; LRANGE key 0 -1
-    LSET key integer text; LINSERT key BEFORE|AFTER text text; LREM key small text
+    LSET key small|1000 text; LINSERT key BEFORE|AFTER text text; LREM key small text
     LPOS key text [RANK small] [COUNT integer] [MAXLEN integer]
     LMOVE key other|anykey LEFT|RIGHT LEFT|RIGHT; RPOPLPUSH key other|anykey
     BLMOVE key other|anykey LEFT|RIGHT LEFT|RIGHT waitseconds; BRPOPLPUSH key other|anykey waitseconds

@@ -10,8 +10,8 @@ const LIMIT = "[LIMIT offset integer]";
 
 const MEMBERS = `ZADD key float text {float text}; ZADD key small text small text {small text}
   ZADD key {NX|XX|GT|LT|CH|INCR} float text [float text]; ZADD key NX|XX|GT|LT [CH|INCR] small text
-  ZINCRBY key float text; ZSCORE|ZRANK|ZREVRANK key text; ZMSCORE|ZREM key text {text}; ZCARD key
-  ZSCAN key cursor [MATCH pattern] COUNT count; ZRANDMEMBER key [small [WITHSCORES]]`;
+  ZINCRBY key float text; ZSCORE key text; ZRANK|ZREVRANK key text [WITHSCORE]; ZMSCORE|ZREM key text {text}; ZCARD key
+  ZSCAN key cursor [MATCH pattern] COUNT count [NOSCORES|NOSCORES|NOVALUES]; ZRANDMEMBER key [small [WITHSCORES]]`;
 
 const RANGES = `ZCOUNT|ZREMRANGEBYSCORE key bound bound; ZREMRANGEBYRANK key integer integer
   ZRANGE|ZREVRANGE key integer integer [REV] [LIMIT small small] [WITHSCORES]; ZRANGE key 0 -1 WITHSCORES

@@ -14,11 +14,11 @@ export const TEMPLATES = {
     XTRIM key LIMIT small; XDEL key streamid {streamid}; XLEN key; XRANGE key - +; XREVRANGE key + - COUNT small
     XRANGE|XREVRANGE key idbound idbound [COUNT integer]
     XSETID key streamid [ENTRIESADDED small] [MAXDELETEDID streamid]
-    XREAD [COUNT integer] [BLOCK small] STREAMS key streamid|0|$; XREAD [NOACK] [GROUP group consumer] STREAMS key [0]
+    XREAD [COUNT integer] [BLOCK small] STREAMS key streamid|0|$|+; XREAD [NOACK] [GROUP group consumer] STREAMS key [0]
     XREAD [COUNT small] STREAMS key other streamid|0|$ streamid|0|$
     XGROUP CREATE key group 0 MKSTREAM; XGROUP CREATE key group streamid|0|$ [MKSTREAM] [ENTRIESREAD small]
     XGROUP SETID key group streamid|0|$ [ENTRIESREAD small]; XGROUP DESTROY key group
-    XGROUP CREATECONSUMER|DELCONSUMER key group consumer; XGROUP|XINFO HELP
+    XGROUP CREATECONSUMER|DELCONSUMER key group consumer
     XREADGROUP GROUP group consumer COUNT 1|2 STREAMS key >; XREADGROUP GROUP group consumer STREAMS key >
     XREADGROUP GROUP group consumer [COUNT integer] [BLOCK small] [NOACK] STREAMS key streamid|0|>
     XREADGROUP GROUP group consumer [COUNT small] STREAMS key other streamid|> streamid|>
