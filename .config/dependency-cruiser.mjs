@@ -142,7 +142,7 @@ export default {
       comment: "A core imports only other cores: no driver, no package and no Node module.",
       severity: "error",
       from: { path: "^src/.+/core/", pathNot: tests },
-      to: { pathNot: "^src/.+/core/" },
+      to: { pathNot: ["^src/.+/core/", "^src/gen/version[.]ts$"] },
     },
     {
       name: "legacy-has-one-user",

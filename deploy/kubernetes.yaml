@@ -109,7 +109,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: agent
-          image: gossip:0.12.0
+          image: gossip:0.13.0
           args: ["agent"]
           env:
             # As a variable it also serves the commands with --join that kubectl exec runs.

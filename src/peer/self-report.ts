@@ -61,8 +61,8 @@ export interface SelfReport {
   /** The seed sources whose latest poll failed, each with its error. */
   readonly sourceFaults?: readonly string[] | undefined;
   readonly queues: Readonly<Record<string, { readonly length: number; readonly limit: number }>>;
-  /** Always empty. The doctor of 0.11.0 refuses a report without it. */
-  readonly warnings: readonly string[];
+  /** Always empty. The doctor of 0.12.0 refuses a report without it. */
+  readonly warnings?: readonly string[];
   readonly warningDetails: readonly MemberWarning[];
   /** The member's latest reports of lost shard state, from the last hour. */
   readonly losses?: readonly { readonly message: string; readonly at: number }[] | undefined;

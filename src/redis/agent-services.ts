@@ -118,7 +118,7 @@ export class AgentServices implements Services {
     });
     for (const answer of [answerClientQuestions, answerMessageQuestions, answerInfoQuestions])
       answer(this);
-    this.#upgrade = new Upgrade(peer, this.roster, new RedisKeys(this.link), options.store ?? {});
+    this.#upgrade = new Upgrade(peer, new RedisKeys(this.link), options.store ?? {});
     peer.runtime.redis = this.figures;
   }
 

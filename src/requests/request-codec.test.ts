@@ -97,7 +97,7 @@ const messages: fc.Arbitrary<RequestMessage> = fc.oneof(
   fc.record({
     type: of("request"),
     process: count,
-    id: count.map((id) => id - (id % 2)),
+    id: count,
     asker: fc.constantFrom("", ADDRESS),
     name: text,
     payload,

@@ -40,10 +40,7 @@ export interface RequestOptions<Result extends StandardSchema | undefined = unde
   readonly codec?: Codec | undefined;
   /** A different codec for the answer. Default: `codec`. */
   readonly answerCodec?: Codec | undefined;
-  /**
-   * Text headers, which the handler receives in its context. If the member runs a release that does not support
-   * headers, the request fails as `unsupported`.
-   */
+  /** Text headers, which the handler receives in its context. */
   readonly headers?: MessageHeaders | undefined;
   /** Cancels the request, and aborts the handler's signal. */
   readonly signal?: AbortSignal | undefined;

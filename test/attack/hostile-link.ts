@@ -143,6 +143,7 @@ function helloOf(address: string): Hello {
     address,
     generation: now,
     minVersion: 1,
+    release: "",
     maxVersion: 1,
     originals: [],
     clock: now,

@@ -171,6 +171,7 @@ export const MEMBER_ATTACKS = {
       address: ME,
       generation: now,
       minVersion: 1,
+      release: "",
       maxVersion: 1,
       originals: [],
       clock: now,

@@ -86,6 +86,7 @@ export const drawnFrame: fc.Arbitrary<Frame> = fc.oneof(
     clusterIds: fc.array(fc.integer({ min: 1, max: 2 ** 52 })),
     isMerging: fc.boolean(),
     capabilities: fc.oneof(fc.nat(), fc.constant(2 ** 31 - 1)),
+    release: fc.string(),
   }),
   fc.record({
     type: fc.constant("probe" as const),

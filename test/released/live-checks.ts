@@ -4,6 +4,7 @@ import type { BuiltRevision } from "../../scripts/revision.js";
 import { joinLegacyPeers } from "./legacy-peers.js";
 import { shareOwnership } from "./ownership.js";
 import { runPrograms } from "./programs.js";
+import { rollRedis } from "./redis-upgrade.js";
 import { mixSocketServers } from "./socket-io.js";
 import { recoverJournals, reopenStore, rollStore } from "./store/upgrades.js";
 import { openStored, resumeCursor } from "./stored.js";
@@ -42,6 +43,7 @@ export const LIVE_CHECKS: readonly LiveCheck[] = [
     isLong: true,
     run: (release, build) => rollStore(release, build, { ending: "crash", hasDisks: true }),
   },
+  { title: "Redis port under load", run: rollRedis },
   { title: "files of three holders", run: reopenStore },
   { title: "journals after a crash of all holders", run: recoverJournals },
 ];

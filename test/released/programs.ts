@@ -21,6 +21,8 @@ const VARYING = [
   /\b[\da-f]{16,}\b|(?<= id: ).*/g,
   // Ignore long numbers (ports, times and heap sizes), and the name of a key's owner, which depends on the ports.
   /\d{5,}|(?<=belongs to ).*/g,
+  // Ignore how far the README's counter has come.
+  /(?<=^members: \d+, count: )\d+/gm,
   // Ignore the peers' log lines.
   /^\[peer\d\] .*/gm,
   // Ignore a simulation's trace hash and its reported changes of leader.
@@ -68,13 +70,14 @@ function examplesOf(release: string): [string, string][] {
 
 function readmeProgramsOf(release: string): [string, string][] {
   const readme = String(git("show", `${release}:README.md`));
-  return Array.from(readme.matchAll(/^```ts\n(.*?)^```/gms), ([, code = ""], index) => {
-    // Make each program listen on a free loopback port. Replace every other address with the program's first argument,
-    // which is the address of the test's agent.
-    const local = code.replaceAll(/(address: )?"[\w.]+:\d+"/g, (_, own) =>
-      own === undefined ? "String(process.argv[2])" : `${own}"127.0.0.1:0"`,
-    );
-    return [`readme-${index}.ts`, local];
+  return Array.from(readme.matchAll(/^```([jt]s)\n(.*?)^```/gms), ([, language, code], index) => {
+    // Each program listens on a free loopback port, and its seed is its first argument: the test's agent.
+    const local = code
+      .replaceAll(/(address: )?"[\w.]+:\d+"/g, (_, own) =>
+        own === undefined ? "String(process.argv[2])" : `${own}"127.0.0.1:0"`,
+      )
+      .replace("process.argv.slice(2)", '["127.0.0.1:0", process.argv[2]]');
+    return [`readme-${index}.${language}`, local];
   });
 }
 
@@ -89,7 +92,7 @@ async function run(folder: string, file: string, build: BuiltRevision): Promise<
   await using agent = await startAgent(build, ["--name", "agent", ...handler]);
   if (isPython) return await outputOf(start("python3", [path, `http://${agent.admin}`]));
   await using program = startNode([path, agent.address]);
-  const hasJoined = () => agent.child.stdout.includes('"member-joined"');
+  const hasJoined = () => agent.child.stdout.includes('"member-joined"') && program.stdout !== "";
   await settle(() => (program.hasEnded || hasJoined() ? [] : [`${file} did not join`]));
   await sleep(WATCH_MS);
   return program.hasEnded ? await outputOf(program) : program.stdout;

@@ -91,3 +91,33 @@ export async function checkRedisKeys(client: RespClient): Promise<void> {
     deepEqual(texts(await client.call("KEYS", "*")).sort(), names.sort());
   }
 }
+
+/** Streams have a database of their own, because the samples of release 0.11.0 have none. */
+const STREAM_DATABASE = 3;
+
+export async function writeRedisStream(client: RespClient): Promise<void> {
+  await client.pipeline([
+    ["SELECT", STREAM_DATABASE],
+    ...MANY.map((item, index) => ["XADD", "events", `${index + 1}-1`, BINARY, item]),
+    "XGROUP CREATE events workers 0",
+    "XREADGROUP GROUP workers ada COUNT 3 STREAMS events >",
+    "XACK events workers 1-1",
+    `XDEL events ${MANY.length}-1`,
+  ]);
+}
+
+/** Throws unless the server has the stream of {@link writeRedisStream}, with its group and its latest ID. */
+export async function checkRedisStream(client: RespClient): Promise<void> {
+  const [, entries, pending, added, read] = await client.pipeline([
+    ["SELECT", STREAM_DATABASE],
+    "XRANGE events - +",
+    "XPENDING events workers",
+    `XADD events ${MANY.length}-1 a b`,
+    "XINFO GROUPS events",
+  ]);
+  const entryOf = (item, index) => ["*", `$${index + 1}-1`, ["*", `$${BINARY}`, `$${item}`]];
+  deepEqual(entries, ["*", ...MANY.slice(0, -1).map(entryOf)]);
+  deepEqual(pending, ["*", ":2", "$2-1", "$3-1", ["*", ["*", "$ada", "$2"]]]);
+  ok(added.startsWith("-ERR The ID specified"), added);
+  ok(read[1].includes("$3-1"), String(read));
+}

@@ -1,2 +1,2 @@
-/** The commit of the latest release, 0.11.0. */
-export const RELEASE = "bdc4338";
+/** The commit of the latest release, 0.12.0. */
+export const RELEASE = "a4822f9";

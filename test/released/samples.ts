@@ -7,7 +7,12 @@ import type { BuiltRevision } from "../../scripts/revision.js";
 import { atExit } from "../support/at-exit.js";
 import { RespClient } from "../support/redis/resp-client.js";
 import { gossip, load, outputOf, settle, simulatorOf, startAgent } from "./build.js";
-import { checkRedisKeys, writeRedisKeys } from "./redis-keys.js";
+import {
+  checkRedisKeys,
+  checkRedisStream,
+  writeRedisKeys,
+  writeRedisStream,
+} from "./redis-keys.js";
 import { readFiles, SAMPLES, samplesOf } from "./sample-files.js";
 import {
   FAILED_JOURNAL,
@@ -105,7 +110,9 @@ async function writeRedis(release: BuiltRevision, ending: Ending | "export"): Pr
   const { redis } = JSON.parse(await agent.child.lines.next((text) => text.includes('"redis":')));
   const client = await RespClient.connect(redis);
   await writeRedisKeys(client);
+  await writeRedisStream(client);
   await checkRedisKeys(client);
+  await checkRedisStream(client);
   client.socket.destroy();
   if (ending === "export") {
     const command = gossip(release, ["store", "export", "redis", "--admin", agent.admin]);

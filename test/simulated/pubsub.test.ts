@@ -248,7 +248,7 @@ test("a pub/sub channel's messages reach only the subscribing members, and are c
   expect(stats.slice(3).flat()).toEqual([]);
 });
 
-test("a new pub/sub subscriber gets a gap event for a paused member that runs release 0.5.0's client, but none for a member without pub/sub", async () => {
+test("a new pub/sub subscriber gets a gap event for a paused member whose client cannot say what it missed, but none for a member without pub/sub", async () => {
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
   const client = pubSubClient(sim.peer(0).peer);
   const [old, plain] = [sim.peer(1), sim.peer(2)];

@@ -1,6 +1,7 @@
 // Builds the hello of a scripted peer.
 
 import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
+import { VERSION } from "../../src/gen/version.js";
 import type { Hello } from "../../src/membership/core/links/frames.js";
 
 /** The cluster id of the scripted peers, and of the cores that they meet. */
@@ -20,5 +21,6 @@ export function helloOf(address: string, generation: number): Hello {
     clusterIds: CLUSTER_IDS,
     isMerging: false,
     capabilities: OWN_CAPABILITIES,
+    release: VERSION,
   };
 }

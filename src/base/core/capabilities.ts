@@ -1,7 +1,7 @@
 // The protocol features that a peer announces, as a bitmask: in its hello, the first frame on a link, and in its
 // metadata.
 
-/** The 16 bits of release 0.11.0. A peer that lacks one is refused, so no other code checks them. */
+/** The 16 bits that the latest release always announces. A peer that lacks one is refused, so no other code checks them. */
 export const REQUIRED_CAPABILITIES = 0b111_1110_1100_1111_1111;
 
 /** The features that a member may lack. The next new feature takes the bit 2 ** 19. */

@@ -242,6 +242,7 @@ function readHello(
     clusterIds,
     isMerging: fields.flag(HELLO.merging),
     capabilities: fields.uint32(HELLO.capabilities),
+    release: fields.text(HELLO.release),
   };
 }
 

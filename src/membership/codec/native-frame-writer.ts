@@ -123,6 +123,7 @@ function writeHello(writer: ByteWriter, hello: Hello): void {
   writeIds(writer, HELLO.clusterIds, hello.clusterIds);
   writer.flag(HELLO.merging, hello.isMerging);
   writer.number(HELLO.capabilities, hello.capabilities);
+  writer.text(HELLO.release, hello.release);
 }
 
 function writeProbe(writer: ByteWriter, { fingerprint }: Probe): void {

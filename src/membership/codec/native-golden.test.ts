@@ -301,6 +301,7 @@ const frames: fc.Arbitrary<Frame> = fc.oneof(
     clusterIds: fc.array(fc.integer({ min: 1, max: 2 ** 52 }), { maxLength: 4 }),
     isMerging: fc.boolean(),
     capabilities: fc.nat(),
+    release: text,
   }),
   fc.record({
     type: of("probe"),

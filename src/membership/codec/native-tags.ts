@@ -35,6 +35,7 @@ export const HELLO = {
   clusterIds: 0x4a,
   merging: 0x50,
   capabilities: 0x58,
+  release: 0x62,
 } as const;
 export const FINGERPRINT = { lanes: 0x0a, count: 0x10 } as const;
 export const PROBE = { fingerprint: 0x12 } as const;

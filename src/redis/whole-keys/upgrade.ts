@@ -1,8 +1,8 @@
-// Moves the keys of release 0.11.0, which kept them in the ordinary store `redis`, to the primary.
+// Moves the keys in the data directories of release 0.11.0, which kept them in the ordinary store `redis`, to the
+// primary.
 //
-// A new agent holds that old store too, so that its keys outlast the old agents. When the last of them has gone, one
-// agent copies the keys, and marks the new store as upgraded. No new agent serves before that, so a crash in the middle
-// only makes another agent copy again.
+// The agents open that old store. One of them copies the keys, and marks the new store as upgraded. No agent serves
+// before that, so a crash in the middle only makes another agent copy again.
 
 import { loggedText } from "../../base/core/thrown.js";
 import { warnOnce } from "../../base/logger.js";
@@ -10,7 +10,6 @@ import { AdapterHost, type RegistryTable } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import type { AtomicOptions } from "../../store/atomic-store.js";
 import type { Store } from "../../store/store.js";
-import type { AgentRoster } from "../cluster/agent-roster.js";
 import { REDIS_STORE } from "../core/batch-format.js";
 import { FOR_UPGRADE } from "../core/primary/whole-keys.js";
 import type { RedisKeys } from "./redis-keys.js";
@@ -22,18 +21,13 @@ const KEYS_AT_ONCE = 256;
 
 export class Upgrade {
   readonly #peer: Peer;
-  readonly #roster: AgentRoster;
   readonly #keys: RedisKeys;
   readonly #options: AtomicOptions;
   readonly #table: RegistryTable;
   readonly #ownFiles: Promise<readonly string[]>;
-  /** The members that have held the old store. */
-  readonly #holders = new Set<string>();
-  #hasCopies = false;
 
-  constructor(peer: Peer, roster: AgentRoster, keys: RedisKeys, options: AtomicOptions) {
+  constructor(peer: Peer, keys: RedisKeys, options: AtomicOptions) {
     this.#peer = peer;
-    this.#roster = roster;
     this.#keys = keys;
     this.#options = options;
     this.#table = new AdapterHost(peer).registryTable(FILES_TABLE);
@@ -53,13 +47,6 @@ export class Upgrade {
       ...this.#options,
       whenFull: whenFull === "evict" ? whenFull : "refuse",
     });
-    // This rejects only if the start is aborted or the peer stops, and either also ends the loop below.
-    store.ready({ signal }).then(
-      () => {
-        this.#hasCopies = true;
-      },
-      () => {},
-    );
     for (; !(await this.#isDone()); await this.#pause()) {
       signal?.throwIfAborted();
       await this.#step(store, signal).catch((error) => {
@@ -86,17 +73,6 @@ export class Upgrade {
   async #step(store: Store, signal: AbortSignal | undefined): Promise<void> {
     const peer = this.#peer;
     const { holders } = peer.runtime.usable.stores.table.viewOf(REDIS_STORE);
-    for (const address of holders.keys()) this.#holders.add(address);
-    const agents = this.#roster.addresses;
-    const old = [...this.#holders].filter(
-      (address) => peer.members().has(address) && !agents.includes(address),
-    );
-    if (old.length > 0) {
-      // Operators stop the old agents when they see this line, so it waits until that loses no key.
-      if (!this.#hasCopies) return;
-      const message = `redis: the port stays closed until no member of release 0.11.0 holds the store redis: replace ${old.join(", ")}`;
-      return warnOnce(peer.logger, message, "redis: old agents");
-    }
     if ([...holders.keys()].sort()[0] !== peer.address) return;
     const count = await this.#copy(store, signal);
     await this.#keys.call("markUpgraded", []);

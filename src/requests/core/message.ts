@@ -10,16 +10,16 @@ import { REQUEST_TIMEOUT_MS } from "./message-timing.js";
 export interface QuestionId {
   /** The number that identifies the requesting process, as sent in its hello frame. */
   readonly process: number;
-  /** A random number. It is even, because release 0.11.0 does not forward a request with an odd id. */
+  /** A random number. */
   readonly id: number;
 }
 
 /**
- * Generates a random even id. It must be unguessable, because a member that knew it could fetch the answer or cancel
+ * Generates a random id. It must be unguessable, because a member that knew it could fetch the answer or cancel
  * the request.
  */
 export function drawQuestionId(random: Random): number {
-  return 2 + 2 * Math.floor(random() * 2 ** 51);
+  return 1 + Math.floor(random() * 2 ** 52);
 }
 
 /** One member in the route of a request: a recipient, a relay, or both. */

@@ -10,7 +10,7 @@ import { settle } from "../support/settle.js";
 export const range = (length: number) => Array.from({ length }, (_, index) => index);
 
 /** A client. `call` pipelines commands, and resolves with their replies. Messages go to `pushed`. */
-export function connect(services) {
+function connect(services) {
   const [unsent, waiting, pushed] = [[], [], []];
   const advance = () => {
     while (client.isReady && unsent.length > 0) client.accept(unsent.shift());

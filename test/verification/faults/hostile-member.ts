@@ -3,6 +3,7 @@
 // frames.
 
 import { OWN_CAPABILITIES } from "../../../src/base/core/capabilities.js";
+import { VERSION } from "../../../src/gen/version.js";
 import type { Frame, Hello } from "../../../src/membership/core/links/frames.js";
 import { PROTOCOL_VERSION } from "../../../src/membership/core/links/hello-validation.js";
 import type { NodeEffect, NodeInput } from "../../../src/membership/core/links/node-io.js";
@@ -88,6 +89,7 @@ export class HostileMember {
       clusterIds,
       isMerging: false,
       capabilities: OWN_CAPABILITIES,
+      release: VERSION,
     };
   }
 

@@ -68,7 +68,6 @@ const REPORT = v.object({
   keyIds: v.optional(TEXTS),
   sourceFaults: v.optional(TEXTS),
   queues: v.record(TEXT, v.object({ length: v.number(), limit: v.number() })),
-  warnings: TEXTS,
   warningDetails: v.pipe(v.array(WARNING), v.maxLength(1_000)),
   seeking: v.optional(TEXT),
   setup: SETUP,

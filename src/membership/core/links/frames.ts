@@ -30,6 +30,8 @@ export interface Hello {
   readonly isMerging: boolean;
   /** The features that the sender supports besides membership, as a sum of capability bits. */
   readonly capabilities: number;
+  /** The version of the sender's package. Empty for releases before 0.13.0. */
+  readonly release: string;
 }
 
 /** Membership changes that are being gossiped through the cluster. */

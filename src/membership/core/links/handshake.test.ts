@@ -1,5 +1,6 @@
 // Tests how a hello is answered, and which peers are refused.
 
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { helloOf } from "../../../../test/support/hello.js";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
@@ -56,10 +57,21 @@ test("a peer adopts the clock of the peer that it dials if all other members are
   expect(parts.wallClock.wallMs(0)).toBe(clock);
 });
 
-test("a peer refuses the hello of a release before 0.11.0, and names the cure", () => {
+test("a peer names its release in its hello", () => {
   const parts = loneParts();
-  const hello = { ...helloOf(ALICE, GENERATION), isMerging: true, capabilities: 519_423 - 2 ** 18 };
+  const hello = parts.control.hello(parts.links.addOutbound(ALICE, 0), 0);
+  expect(hello.release).toBe(JSON.parse(readFileSync("package.json", "utf8")).version);
+});
+
+test.each([
+  [{ release: "", capabilities: 1 }, "runs a release before 0.13.0, which lacks"],
+  [{ release: "1.2.3", capabilities: 1 }, "runs release 1.2.3, which lacks"],
+  [{ release: "1\nforged line", capabilities: 1 }, "runs a release before 0.13.0, which lacks"],
+  [{ release: "2.0.0", minVersion: 2, maxVersion: 3 }, "release 2.0.0 speaks 2 to 3"],
+])("a peer that refuses the hello %j names the sender's release", (fields, text) => {
+  const parts = loneParts();
+  const hello = { ...helloOf(ALICE, GENERATION), isMerging: true, ...fields };
   parts.dispatcher.onFrame(parts.links.addInbound(-1, 0), hello, 0);
-  const reason = expect.stringContaining("upgrade all members to 0.11.0 first");
+  const reason = expect.stringContaining(text);
   expect(parts.effects).toContainEqual({ type: "refuse-link", linkId: -1, reason });
 });

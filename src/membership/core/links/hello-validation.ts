@@ -2,6 +2,7 @@
 
 import { REQUIRED_CAPABILITIES } from "../../../base/core/capabilities.js";
 import { parseAddress } from "../../../base/core/members/address.js";
+import { VERSION } from "../../../gen/version.js";
 import type { Hello } from "./frames.js";
 
 /** The protocol version that this peer speaks. */
@@ -14,11 +15,16 @@ export function helloRejectionReason(hello: Hello, ownCluster: string): string |
     return `this is cluster "${ownCluster}" and not "${cluster}": check the option cluster of both peers`;
   }
   if (minVersion > PROTOCOL_VERSION || maxVersion < PROTOCOL_VERSION) {
-    return `this peer speaks version ${PROTOCOL_VERSION} of the protocol, not ${minVersion} to ${maxVersion}: update the older peer`;
+    return `this peer, of release ${VERSION}, speaks version ${PROTOCOL_VERSION} of the protocol, and ${releaseOf(hello)} speaks ${minVersion} to ${maxVersion}: update the older peer`;
   }
   if (parseAddress(address) === undefined)
     return `"${address}" is not an address that can be dialled`;
   if ((capabilities & REQUIRED_CAPABILITIES) !== REQUIRED_CAPABILITIES)
-    return `the peer at ${address} runs a release before 0.11.0: upgrade all members to 0.11.0 first, and then to this release`;
+    return `the peer at ${address} runs ${releaseOf(hello)}, which lacks features that ${VERSION} needs: install each release in turn, or stop all members first`;
   return undefined;
+}
+
+/** The sender's text goes into logs, so only a version number is repeated. */
+function releaseOf({ release }: Hello): string {
+  return /^\d[\w.+-]{0,39}$/.test(release) ? `release ${release}` : "a release before 0.13.0";
 }

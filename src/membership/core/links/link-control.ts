@@ -3,6 +3,7 @@
 import { OWN_CAPABILITIES } from "../../../base/core/capabilities.js";
 import { parseAddress } from "../../../base/core/members/address.js";
 import { HELLO_GRACE_MS } from "../../../base/core/timing/native-timing.js";
+import { VERSION } from "../../../gen/version.js";
 import type { MemberRecord } from "../table/member-record.js";
 import type { TableChange } from "../table/membership-table.js";
 import { isOneOff } from "../table/one-off.js";
@@ -140,6 +141,7 @@ export class LinkControl implements Module {
       clusterIds: isMerging && isOneOff(table.own) ? [] : identity.clusterIds.all,
       isMerging,
       capabilities: OWN_CAPABILITIES,
+      release: VERSION,
     };
   }
 

@@ -20,7 +20,7 @@ function among(count: number) {
   return { table, capabilities };
 }
 
-test("a member has the capabilities in its metadata, or else those of release 0.11.0", () => {
+test("a member has the capabilities in its metadata, or else the required ones", () => {
   const { table, capabilities } = among(1);
   const metadata = new Map([[CAPABILITIES_KEY, { value: "7", version: 1 }]]);
   table.merge({ ...nativeRecord(addressOf(2)), metadata });

@@ -76,7 +76,7 @@ export class MemberCapabilities {
   }
 }
 
-/** Release 0.11.0 omits the key if the application's metadata is at its limits. */
+/** A record without a valid value stands for a member that has only the required capabilities. */
 function announcedIn({ metadata }: MemberRecord): number {
   const value = metadata.get(CAPABILITIES_KEY)?.value;
   return typeof value === "string" && /^[1-9]\d{0,8}$/.test(value)

@@ -392,10 +392,7 @@ export class StoreDirectory {
 
   placeOf(address: string): { zone: string | undefined; machine: string } {
     const { metadataOf, registry } = this.#sources;
-    const known = registry.ownersOf(MACHINES_TABLE, this.name);
-    // All holders must plan from the same facts, so use the detected machines only if every holder has announced one.
-    // Holders of release 0.11.0 announce none.
-    const detected = known.size >= this.candidates.size ? known.get(address) : undefined;
+    const detected = registry.ownersOf(MACHINES_TABLE, this.name).get(address);
     const machine = machineOf(address, metadataOf(address, "machine") || detected);
     return { zone: metadataOf(address, "zone"), machine };
   }
