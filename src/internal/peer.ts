@@ -116,6 +116,7 @@ export {
   type Setting,
   type SettingValues,
   SWITCH_SCHEMA,
+  single,
   TEXT_SCHEMA,
   text,
   toggle,
@@ -135,6 +136,7 @@ export { BLOCKED_REASON, SHUTDOWN_REASON } from "../routing/core/working-members
 export { stoppedShards } from "../shards/shard-stats.js";
 export { MAX_VALUE_BYTES } from "../store/core/model/store-frames.js";
 export { ITEM_BYTES } from "../store/core/model/store-record.js";
+export { DEFAULT_MAX_BYTES } from "../store/store-options.js";
 export type { Subscription, TopicEvent, TopicSubscription } from "../topics/subscription.js";
 export type { RetainedMessage } from "../topics/topic-stats.js";
 export { connectSocket, Dial } from "../transport/connections/dial.js";

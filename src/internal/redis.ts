@@ -1,7 +1,9 @@
 // The Redis server that the agent (src/agent) runs. This is not a public API, and may change in any release.
 
 export { AgentServices } from "../redis/agent-services.js";
-export { REDIS_STORE } from "../redis/core/batch-format.js";
+export { supportOf } from "../redis/commands/command-table.js";
+export { DATABASE_COUNT } from "../redis/core/data/stored-format.js";
+export { LIMITS } from "../redis/core/limits.js";
 export {
   checkRedisOptions,
   checkRedisPort,

@@ -20,7 +20,7 @@ export const STORE_OPTIONS: readonly string[] = [
   "onError",
 ];
 
-const DEFAULT_MAX_BYTES = 256 * 1_024 * 1_024;
+export const DEFAULT_MAX_BYTES = 256 * 1_024 * 1_024;
 const DEFAULT_NEAR_CACHE_BYTES = 8 * 1_024 * 1_024;
 export const DEFAULT_TIMEOUT_MS = 15_000;
 

@@ -1,4 +1,4 @@
-// `gossip redis copy` between a real redis-server and the Redis port.
+// `gossip redis copy` and `gossip redis check`, with a real Valkey or Redis.
 
 import { expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../bench/messages/brokers.js";
@@ -14,6 +14,7 @@ const WRITES = [
   ["ZADD", "zset", "-inf", "low", ...MEMBERS],
   "HSET hash a 1",
   "SADD set 1 2",
+  "PFADD visitors ada bob",
   "XADD stream 1-1 a 1",
   "XADD stream 2-1 a 2",
   "XDEL stream 2-1",
@@ -31,6 +32,8 @@ const READS = [
   "ZRANGE zset 0 -1 WITHSCORES",
   "HGETALL hash",
   "SMEMBERS set",
+  "PFADD visitors ada",
+  "PFCOUNT visitors",
   "XRANGE stream - +",
   "XPENDING stream crew",
   "XINFO GROUPS stream",
@@ -39,8 +42,8 @@ const READS = [
   "PERSIST session",
 ];
 
-async function startRedis() {
-  const { server, address } = await startBroker("redis");
+async function startRedis(system = "valkey") {
+  const { server, address } = await startBroker(system);
   onTestFinished(() => server[Symbol.asyncDispose]());
   return { address, client: await connectTo(address) };
 }
@@ -49,13 +52,19 @@ function copy(from, to, ...flags) {
   return gossip(["redis", "copy", `redis://${from}`, `redis://${to}`, ...flags]);
 }
 
-test("every type and database is copied to an agent and back", async () => {
-  const [first, last, ours] = await Promise.all([startRedis(), startRedis(), startRedisServers(1)]);
-  await first.client.pipeline(WRITES);
-  expect(await copy(first.address, ours.addresses[0])).toMatchObject({ code: 0 });
-  expect(await copy(ours.addresses[0], last.address)).toMatchObject({ stdout: "copied 8 keys\n" });
-  expect(await last.client.pipeline(READS)).toEqual(await first.client.pipeline(READS));
-});
+test.each(["valkey", "redis"])(
+  "every type and database is copied from %s to an agent and back",
+  async (system) => {
+    const [first, last] = await Promise.all([startRedis(system), startRedis(system)]);
+    const ours = await startRedisServers(1);
+    await first.client.pipeline(WRITES);
+    expect(await copy(first.address, ours.addresses[0])).toMatchObject({ code: 0 });
+    expect(await copy(ours.addresses[0], last.address)).toMatchObject({
+      stdout: "copied 9 keys\n",
+    });
+    expect(await last.client.pipeline(READS)).toEqual(await first.client.pipeline(READS));
+  },
+);
 
 test("an existing key is named and kept, unless --overwrite is given", async () => {
   const [from, to] = await Promise.all([startRedis(), startRedis()]);
@@ -116,4 +125,54 @@ test("a password that is not percent-encoded is refused, and is not printed", as
 test("a copy between two agents of one cluster is refused", async () => {
   const { addresses } = await startRedisServers(2);
   expect(await copy(...addresses, "--overwrite")).toMatchObject({ code: 2 });
+});
+
+const LIBRARY = "#!lua name=shop\nredis.register_function('total', function() return 1 end)";
+
+test("a copy names the functions and the pending records that it leaves behind", async () => {
+  const [from, ours] = await Promise.all([startRedis(), startRedisServers(1)]);
+  await from.client.pipeline([
+    ["FUNCTION", "LOAD", LIBRARY],
+    "XADD s 1-1 a 1",
+    "XGROUP CREATE s crew 0",
+    "XREADGROUP GROUP crew one STREAMS s >",
+    "XDEL s 1-1",
+  ]);
+  const { code, stdout } = await copy(from.address, ours.addresses[0]);
+  expect([code, stdout]).toEqual([1, expect.stringMatching(/: s: the pending.*\n.*library shop/)]);
+});
+
+test.each(["valkey", "redis"])(
+  "the check passes a %s with common commands and failed probes, also twice",
+  async (system) => {
+    const { client, address } = await startRedis(system);
+    await client.pipeline([...WRITES, "CLUSTER SLOTS", "FCALL absent 0", "LASTSAVE"]);
+    for (const _ of [1, 2]) {
+      const { code, stdout } = await gossip(["redis", "check", `redis://${address}`]);
+      expect([code, stdout]).toEqual([
+        0,
+        expect.stringMatching(/note: agents refuse LASTSAVE.*4 string/s),
+      ]);
+    }
+  },
+);
+
+test("the check names each command, function and value that does not fit", async () => {
+  const { client, address } = await startRedis();
+  await client.pipeline([
+    ["FUNCTION", "LOAD", LIBRARY],
+    "FCALL total 0",
+    `SETRANGE huge ${2 ** 25} x`,
+    "CONFIG SET maxmemory 1gb maxmemory-policy volatile-ttl",
+  ]);
+  const { code, stdout } = await gossip(["redis", "check", `redis://${address}`]);
+  expect([code, stdout.match(/(?<=does not fit: ).*/g)]).toEqual([
+    1,
+    [
+      ...stdout.match(/(FCALL|FUNCTION LOAD) \(1 call\)/g),
+      "a string of over 32 MiB: 1, such as huge",
+      "the functions of the library shop",
+    ],
+  ]);
+  expect(stdout).toMatch(/FCALL.*--redis-when-full evict-expiring/s);
 });

@@ -16,7 +16,7 @@ const SEED = Number(process.env["REDIS_SEED"] ?? 1);
 const INCIDENT_COMMANDS = Math.min(10_000, COUNT / 5);
 /** The commands that the random test need not cover. Later tests compare them, or their replies describe the server. */
 const NOT_RANDOM =
-  /subscribe|^(info|auth|command.*|client.(id|info|list|kill|reply|unblock)|config.*|slowlog.*|latency.*|function.*|.*help|monitor|role|wait|quit|reset)$/;
+  /subscribe|^(info|auth|command.*|client.(capa|id|info|list|kill|reply|unblock)|config.*|slowlog.*|latency.*|function.*|.*help|module.*|monitor|read(only|write)|role|wait|quit|reset)$/;
 
 async function startRedis() {
   const { server, address } = await startBroker("valkey");
@@ -32,6 +32,7 @@ async function connectBoth(ours, address, protocol) {
 
 async function startBoth(protocol) {
   const [address, ours] = [await startRedis(), await startRedisServers(2)];
+  await ours.client.pipeline(["QUIT", "PING"]);
   return { connect: () => connectBoth(ours, address, protocol) };
 }
 
@@ -242,11 +243,28 @@ test("inline commands are split as in Redis", async () => {
   }
 });
 
+test("CLIENT KILL selects by Valkey's filters, and the probes for a cluster get its answers", async () => {
+  const { connect } = await startBoth(2);
+  const pair = await connect();
+  const filters = `NAME a; NOT-NAME a; NAME a DB 1; DB 16; LIB-NAME x; NOT-LIB-VER 1; FLAGS N; FLAGS Q; NOT-FLAGS P
+    TYPE pubsub; NOT-TYPE x; MAXAGE 1000; IDLE 0; IP 127.0.0.1; CAPA r; USER x; ID 0; NOT-ID 1 2 NAME a; SKIPME x`;
+  for (const filter of filters.split(/\s*[;\n]\s*/)) {
+    const others = await connect();
+    await expectSame(others, [
+      ["CLIENT", "SETNAME", "a"],
+      ["CLIENT", "SETINFO", "lib-name", "x"],
+    ]);
+    await expectSame(pair, [`CLIENT KILL ${filter}`.split(" "), ["CLIENT", "KILL", "NAME", "a"]]);
+    await Promise.all(others.map(({ closed }) => closed));
+  }
+  await expectSame(pair, [["CLUSTER", "SLOTS"], ["ASKING"], ["READONLY"], ["SENTINEL", "masters"]]);
+});
+
 test("COMMAND GETKEYS finds the keys that Redis finds", async () => {
   const requests = `GET a; MSET a 1 b 2; BLPOP a b 0; EVAL x 2 a b c; EVAL x 0; ZUNIONSTORE a 2 b c WEIGHTS 1 2
     BLMPOP 0 1 a LEFT; ZINTER 5 a; XREAD COUNT 1 STREAMS a b 0 0; XREADGROUP GROUP streams c STREAMS a >
     SORT a BY store STORE b STORE c; XGROUP CREATE a g 0; MEMORY USAGE a; BITOP OR a b c; LCS a b; SPUBLISH a b
-    PING a; NOSUCH a; GET a b`;
+    GEORADIUS a 1 1 1 m STORE b; MSETEX 2 a 1 b 2 NX; PFMERGE a b c; PING a; NOSUCH a; GET a b`;
   const commands = requests
     .split(/\s*[;\n]\s*/)
     .map((text) => `COMMAND GETKEYS ${text}`.split(" "));

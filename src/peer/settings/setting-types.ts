@@ -226,7 +226,7 @@ export function record<T>(
   );
 }
 
-function single<T>(
+export function single<T>(
   basics: Basics,
   schema: v.GenericSchema<unknown, T>,
   show: (value: T) => string,

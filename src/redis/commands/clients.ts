@@ -3,19 +3,15 @@
 import type { Client } from "../clients/client.js";
 import type { Words } from "../clients/services.js";
 import type { Question } from "../cluster/agent-roster.js";
-import { positiveOf } from "../core/commands/collections.js";
 import { indexOf } from "../core/numbers.js";
-import { ErrorReply, fail, failSyntax, OK, pairsOf, type Reply } from "../core/replies.js";
+import { ErrorReply, fail, failSyntax, OK, type Reply } from "../core/replies.js";
 import { type AgentCommands, atOnce, inTurn, type Services } from "./agent-command.js";
+import { clientTestOf, fieldsIn } from "./client-filters.js";
 import { checkedName } from "./connection.js";
 
-/** Selects the clients that have all of these properties. */
+/** Selects some clients by their ids, or else all. */
 interface Filter {
-  ids?: number[];
-  exceptId?: number | undefined;
-  type?: string;
-  address?: string;
-  localAddress?: string;
+  readonly ids?: readonly number[];
 }
 
 const LIST: Question<Filter, string> = { name: "list" };
@@ -23,8 +19,8 @@ const KILL: Question<Filter, number> = { name: "kill" };
 const UNBLOCK: Question<{ id: number; isError: boolean }, number> = { name: "unblock" };
 
 export function answerClientQuestions({ roster, clients }: Services): void {
-  const select = (filter: Filter): Client[] =>
-    [...clients.values()].filter((each) => matches(each, filter));
+  const select = ({ ids }: Filter): Client[] =>
+    ids?.flatMap((id) => clients.get(id) ?? []) ?? [...clients.values()];
   roster.handle(LIST, (filter) => select(filter).map(lineOf).join(""));
   roster.handle(KILL, (filter) => {
     const killed = select(filter);
@@ -39,17 +35,6 @@ export function answerClientQuestions({ roster, clients }: Services): void {
     );
     return 1;
   });
-}
-
-function matches({ id, output, isSubscribed }: Client, filter: Filter): boolean {
-  const type = isSubscribed ? "pubsub" : "normal";
-  return (
-    (filter.ids?.includes(id) ?? true) &&
-    id !== filter.exceptId &&
-    (filter.type ?? type) === type &&
-    (filter.address ?? output.address) === output.address &&
-    (filter.localAddress ?? output.localAddress) === output.localAddress
-  );
 }
 
 function lineOf(client: Client): string {
@@ -68,6 +53,7 @@ function lineOf(client: Client): string {
     age: secondsSince(client.createdAtMs),
     idle: secondsSince(client.activeAtMs),
     flags: flags || "N",
+    capa: "",
     db: client.database,
     sub: names?.channels.size ?? 0,
     psub: names?.patterns.size ?? 0,
@@ -95,42 +81,22 @@ function lineOf(client: Client): string {
     .join(" ")}\n`;
 }
 
-function typeOf(text: string): string {
-  const isKnown = /^(normal|pubsub|master|replica|slave)$/i.test(text);
-  return isKnown ? text.toLowerCase() : fail(`Unknown client type '${text}'`);
+async function linesOf(client: Client, filters: Words, skipsOwn: boolean): Promise<string[]> {
+  const test = clientTestOf(filters, client.id, skipsOwn);
+  const lines = (await client.services.roster.ask(LIST, {})).join("").match(/.*\n/g) ?? [];
+  return filters.length === 0 ? lines : lines.filter((line) => test(fieldsIn(line)));
 }
 
-async function list({ services }: Client, [option = "", ...values]: Words): Promise<Reply> {
-  const filter: Filter = {};
-  if (/^type$/i.test(option) && values.length === 1) filter.type = typeOf(values[0] ?? "");
-  else if (/^id$/i.test(option) && values.length > 0)
-    filter.ids = values.map((id) => indexOf(id, "Invalid client ID"));
-  else if (option !== "") failSyntax();
-  return { type: "verbatim", text: (await services.roster.ask(LIST, filter)).join("") };
-}
-
-function killFilterOf({ id }: Client, args: Words): Filter {
-  const filter: Filter = { exceptId: id };
-  for (const [given, value] of args.length % 2 === 0 ? pairsOf(args) : failSyntax())
-    Object.assign(filter, killOptionOf(given.toLowerCase(), value, id));
-  return filter;
-}
-
-function killOptionOf(option: string, value: string, ownId: number): Filter {
-  if (option === "id") return { ids: [positiveOf(value, "client-id should be greater than 0")] };
-  if (option === "type") return { type: typeOf(value) };
-  if (option === "addr") return { address: value };
-  if (option === "laddr") return { localAddress: value };
-  if (option === "user") return value === "default" ? {} : fail(`No such user '${value}'`);
-  if (option !== "skipme" || !/^(yes|no)$/i.test(value)) failSyntax();
-  return { exceptId: /^yes$/i.test(value) ? ownId : undefined };
+async function list(client: Client, filters: Words): Promise<Reply> {
+  return { type: "verbatim", text: (await linesOf(client, filters, false)).join("") };
 }
 
 async function kill(client: Client, args: Words): Promise<Reply> {
-  const [address = ""] = args;
-  const filter = args.length === 1 ? { address } : killFilterOf(client, args);
-  const count = sumOf(await client.services.roster.ask(KILL, filter));
-  if (args.length > 1) return count;
+  const hasFilters = args.length > 1;
+  const lines = await linesOf(client, hasFilters ? args : ["addr", ...args], hasFilters);
+  const ids = lines.map((line) => Number(fieldsIn(line)["id"]));
+  const count = sumOf(await client.services.roster.ask(KILL, { ids }));
+  if (hasFilters) return count;
   return count > 0 ? OK : fail("No such client");
 }
 
@@ -174,6 +140,8 @@ export const CLIENT_COMMANDS: AgentCommands = {
     return OK;
   }),
   "client|setinfo": atOnce(setInfo),
+  // The only capability concerns redirections, which a primary never sends.
+  "client|capa": atOnce(() => OK),
   "client|reply": inTurn(setReplies),
   "client|list": inTurn(list),
   "client|kill": inTurn(kill),

@@ -105,3 +105,14 @@ export const COMMANDS: ReadonlyMap<string, AgentCommand | PrimaryCommand> = new 
     isAtPrimary: false as const,
   })),
 ]);
+
+/** The commands that look after a server, and that lack the flag `admin`. */
+const OPERATING: readonly string[] = ["acl", "cluster", "lastsave", "lolwut", "memory", "module"];
+
+/** Says whether the agent has a command of INFO's statistics. Before Redis 7.0, those name no subcommands. */
+export function supportOf(name: string): "present" | "operating" | "missing" {
+  if (COMMANDS.has(name) || NAMES.includes(name)) return "present";
+  const isOperating =
+    RECORDS.get(name)?.flags.has("admin") || OPERATING.includes(containerOf(name));
+  return isOperating ? "operating" : "missing";
+}

@@ -3,7 +3,7 @@
 import type { Client } from "../clients/client.js";
 import type { Words } from "../clients/services.js";
 import { indexOf } from "../core/numbers.js";
-import { fail, OK, type Reply } from "../core/replies.js";
+import { fail, OK, Refusal, type Reply } from "../core/replies.js";
 import { type AgentCommands, atOnce, inTurn } from "./agent-command.js";
 import { configGet, configSet } from "./config.js";
 import { info, RESET } from "./info.js";
@@ -22,6 +22,25 @@ async function slowCommands({ services }: Client, [given = "10"]: Words): Promis
   ]);
 }
 
+async function countSlowCommands({ services }: Client): Promise<Reply> {
+  return (await services.slowLog.entries()).length;
+}
+
+async function resetSlowCommands({ services }: Client): Promise<Reply> {
+  await services.slowLog.reset();
+  return OK;
+}
+
+/** Throws unless COMMANDLOG names the slow log, which is the only one here. */
+function slowLog(name = ""): true {
+  if (/^large-(request|reply)$/i.test(name))
+    throw new Refusal("COMMANDLOG of large requests and replies", "use MONITOR");
+  return (
+    /^slow$/i.test(name) ||
+    fail("type should be one of the following: slow, large-request, large-reply")
+  );
+}
+
 export const SERVER_COMMANDS: AgentCommands = {
   info: inTurn(info),
   "config|get": inTurn(configGet),
@@ -29,8 +48,17 @@ export const SERVER_COMMANDS: AgentCommands = {
   "config|resetstat": inTurn(({ services }) => services.roster.ask(RESET, null).then(() => OK)),
   role: atOnce(() => ["master", 0, []]),
   "slowlog|get": inTurn(slowCommands),
-  "slowlog|len": inTurn(async ({ services }) => (await services.slowLog.entries()).length),
-  "slowlog|reset": inTurn(({ services }) => services.slowLog.reset().then(() => OK)),
+  "slowlog|len": inTurn(countSlowCommands),
+  "slowlog|reset": inTurn(resetSlowCommands),
+  "commandlog|get": inTurn(
+    (client, [count = "", log]) => slowLog(log) && slowCommands(client, [count]),
+  ),
+  "commandlog|len": inTurn((client, [log]) => slowLog(log) && countSlowCommands(client)),
+  "commandlog|reset": inTurn((client, [log]) => slowLog(log) && resetSlowCommands(client)),
+  // Only a replica would act on these.
+  readonly: atOnce(() => OK),
+  readwrite: atOnce(() => OK),
+  "module|list": atOnce(() => []),
   monitor: inTurn(({ services, output }) => services.monitors.add(output).then(() => OK)),
   // Exporters and test tools send these unasked. Each gets Redis's answer for a feature that is off or unused.
   "latency|latest": atOnce(() => []),

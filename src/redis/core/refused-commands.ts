@@ -1,19 +1,17 @@
 // The answers to commands that the server lacks.
 
 import { type CommandName, type CommandRecord, containerOf } from "./command-records.js";
-import { Refusal } from "./replies.js";
+import { ErrorReply, Refusal } from "./replies.js";
 
 const SEE_GUIDE = "docs/guides/redis-protocol.md lists the commands";
 
-const SINGLE_SERVER = "connect as to a single Redis server";
-const EXPORT = "use gossip store export and import";
+const EXPORT = "use gossip store export redis, and gossip store import redis";
 const REPLICATED = "the agents replicate the keys themselves";
 const NO_TRACKING = "there is no client-side caching";
 
 /** What to do in place of a missing command, or of all missing subcommands of a command. */
 const ADVICE: { readonly [Name in CommandName]?: string } = {
   acl: "there is one password",
-  asking: SINGLE_SERVER,
   bgrewriteaof: EXPORT,
   bgsave: EXPORT,
   "client|caching": NO_TRACKING,
@@ -21,7 +19,6 @@ const ADVICE: { readonly [Name in CommandName]?: string } = {
   "client|no-evict": "the memory of all connections is limited, so read replies promptly",
   "client|tracking": NO_TRACKING,
   "client|trackinginfo": NO_TRACKING,
-  cluster: SINGLE_SERVER,
   dump: EXPORT,
   failover: REPLICATED,
   fcall: "use EVAL",
@@ -30,32 +27,40 @@ const ADVICE: { readonly [Name in CommandName]?: string } = {
   migrate: EXPORT,
   "object|idletime": "the agents keep the order of the keys' use, but no times",
   psync: EXPORT,
-  readonly: SINGLE_SERVER,
-  readwrite: SINGLE_SERVER,
   replconf: REPLICATED,
   replicaof: REPLICATED,
   restore: EXPORT,
   save: EXPORT,
   slaveof: REPLICATED,
   sync: EXPORT,
+  waitaof: "use WAIT, because the backup has each write, and the journals follow within a second",
 };
-/** The log names the unknown commands of these well-known modules by their prefix. Any other word may be a password. */
-const MODULES = /^(json|ft|ts|bf|cf|cms|topk|tdigest|cl)\./;
+/** A single server answers these commands with an error too. Clients send them to learn what kind of server it is. */
+const OF_CLUSTERS: readonly string[] = ["asking", "cluster", "clusterscan"];
+/** The commands that Redis 8 has and Valkey lacks, and the prefixes of well-known modules. */
+const ELSEWHERE =
+  /^(delex|digest|v(add|card|dim|emb|rem|sim)|x(ackdel|delex))$|^(json|ft|ts|bf|cf|cms|topk|tdigest|cl)\./;
 
 export function shownName(name: string): string {
   return name.toUpperCase().replace("|", " ");
 }
 
-/** Returns the refusal of a command of Valkey that the server lacks. */
-export function refusalOf({ name }: CommandRecord): Refusal {
-  const advice = ADVICE[name] ?? ADVICE[containerOf(name) as CommandName] ?? SEE_GUIDE;
+/** Returns the answer to a command of Valkey that the server lacks. */
+export function refusalOf({ name }: CommandRecord): ErrorReply {
+  const container = containerOf(name);
+  if (OF_CLUSTERS.includes(container))
+    return new ErrorReply("ERR This instance has cluster support disabled");
+  const advice = ADVICE[name] ?? ADVICE[container as CommandName] ?? SEE_GUIDE;
   // Clients recognise a missing command by Redis's first words.
   return new Refusal(shownName(name), advice, `ERR unknown command '${shownName(name)}':`);
 }
 
-/** Returns Redis's error for an unknown command. It counts as a refusal, because a module may have the command. */
-export function unknownCommand([name = "", ...args]: readonly string[]): Refusal {
-  const known = MODULES.exec(name.toLowerCase())?.[0].replace(/\.$/, ".*");
+/**
+ * Returns Valkey's error for an unknown command. It counts as a refusal only if another server may have the command.
+ * The log must not name any other word, which may be a password.
+ */
+export function unknownCommand([name = "", ...args]: readonly string[]): ErrorReply {
+  const known = ELSEWHERE.exec(name.toLowerCase())?.[0].replace(/\.$/, ".*");
   const kind = known === undefined ? "an unknown command" : shownName(known);
   const refusal = new Refusal(kind, SEE_GUIDE);
   const upToNull = (word: string, length: number): string =>

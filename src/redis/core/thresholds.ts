@@ -7,6 +7,7 @@ import { integerIn } from "./numbers.js";
 export const DEFAULT_THRESHOLDS = {
   "hash-max-listpack-entries": 512,
   "hash-max-listpack-value": 64,
+  "hll-sparse-max-bytes": 3_000,
   "list-compress-depth": 0,
   "list-max-listpack-size": -2,
   "set-max-intset-entries": 512,

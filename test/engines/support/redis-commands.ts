@@ -4,6 +4,7 @@
 // and `a|b` is a choice.
 
 import * as basic from "./templates/basic.js";
+import * as geo from "./templates/geo.js";
 import * as sortedSets from "./templates/sorted-sets.js";
 import * as streams from "./templates/streams.js";
 
@@ -35,7 +36,7 @@ const ODD_KEYS = [
 ];
 const TYPES = { string: "s", hash: "h", set: "t", list: "l", zset: "z", stream: "x" };
 
-const SOURCES = [basic, sortedSets, streams];
+const SOURCES = [basic, geo, sortedSets, streams];
 const KEY_TEMPLATES = Object.fromEntries(
   Object.keys(TYPES).map((type) => [
     type,
@@ -76,7 +77,7 @@ const UNSTABLE =
   /^([hsz]rand|spop|[hsz]scan|smembers|s(inter|union|diff)$|hkeys|hvals|hgetall|p?ttl|p?expiretime|xinfo|xpending)/i;
 /** A wrong argument in these commands could make a short lifetime, an endless reply or a refused value. */
 const NEVER_DAMAGED =
-  /^(p?set(ex|range|bit)?$|getex|p?expire|[hsz]rand|[hsz]scan|bitfield|object|memory)/i;
+  /^(p?set(ex|range|bit)?$|[hm]setex|h?getex|h?p?expire|[hsz]rand|[hsz]scan|bitfield|object|memory)/i;
 /** These commands run in a transaction, where they do not wait. */
 const BLOCKING = /^(b[lrz]|xread)/i;
 
@@ -156,10 +157,8 @@ export class CommandMaker {
     );
     const isMultiKey = /^(del|unlink|exists|touch|mget)$/i.test(words[0]);
     if (!NEVER_DAMAGED.test(words[0]) && !isMultiKey && this.#random() < 0.05) this.#damage(words);
-    // Redis expires keys lazily, so DBSIZE would count a key that SET gave a past expiry. EXISTS makes Redis delete it.
-    if (/^(set|getex)$/i.test(words[0])) return [words, ["EXISTS", key]];
-    // Redis's SORT fails if an earlier command has left C's `errno` set. Reading a score clears it.
-    if (/^sort/i.test(words[0])) return [["ZADD", "absent", "XX", "1.5", "a"], words];
+    // Redis expires keys lazily, so DBSIZE would count a key that MSETEX gave a past expiry. EXISTS makes Redis delete it.
+    if (/^msetex$/i.test(words[0])) return [words, ["EXISTS", ...words.slice(2)]];
     // The servers pop different members, so what remains cannot be compared.
     return /^spop$/i.test(words[0]) ? [words, ["SCARD", key], ["DEL", key]] : [words];
   }
@@ -171,14 +170,12 @@ export class CommandMaker {
   }
 
   #script(key, type) {
-    const commands = this.#forKey(key, type);
-    const earlier = commands[0][1] === "absent" ? commands.splice(0, commands.length - 1) : [];
-    const [[name, ...args], ...later] = commands;
+    const [[name, ...args], ...later] = this.#forKey(key, type);
     if (UNSTABLE.test(name)) return [["EVALSHA", "f".repeat(40), this.#pick(["0", "1", "-1"])]];
     const source = this.#pick(SCRIPTS);
     // `tonumber` can change an argument's text, which could then name another key, or give a short lifetime.
     const isRisky = source.includes("tonumber") && (args.includes("") || NEVER_DAMAGED.test(name));
-    return [...earlier, ["EVAL", isRisky ? SCRIPTS[0] : source, "1", key, name, ...args], ...later];
+    return [["EVAL", isRisky ? SCRIPTS[0] : source, "1", key, name, ...args], ...later];
   }
 
   #transaction(make) {
@@ -198,7 +195,7 @@ export class CommandMaker {
         : this.#pick(["", optional]);
     while (/[[{]/.test(text)) text = text.replace(/\[([^[\]]*)\]|\{([^{}]*)\}/, expand);
     const words = text.trim().split(/ +/);
-    return words.map((word) => this.#word(this.#pick(word.split("|")), key));
+    return words.flatMap((word) => this.#word(this.#pick(word.split("|")), key));
   }
 
   #word(word, key) {

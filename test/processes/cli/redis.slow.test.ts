@@ -19,12 +19,12 @@ async function startRedisAgent(flags = []) {
 test("the metrics and the doctor name a refused command, and gossip check fails", async () => {
   const { agent, client, run } = await startRedisAgent();
   await startRedisAgent(["--seed", agent.address]);
-  await client.pipeline(["SET a 1", "PFADD visitors a", ["EVAL", "return 1", 0]]);
+  await client.pipeline(["SET a 1", "DUMP a", ["EVAL", "return 1", 0]]);
   const metrics = await (await fetch(`http://${agent.admin}/metrics`)).text();
   expect(metrics).toContain('gossip_redis_commands_total{command="eval"} 1');
-  expect(metrics).toContain('gossip_redis_refusals_total{kind="PFADD"} 1');
+  expect(metrics).toContain('gossip_redis_refusals_total{kind="DUMP"} 1');
   expect(metrics).toContain("gossip_redis_connections 1");
-  expect((await run("doctor")).stdout).toMatch(/warning +redis-refusals .*refused PFADD/);
+  expect((await run("doctor")).stdout).toMatch(/warning +redis-refusals .*refused DUMP/);
   const check = await gossip(["check"], { env: { GOSSIP_SEEDS: agent.address } });
   expect(check).toMatchObject({ code: 1, stdout: expect.stringMatching(/redis-refusals/) });
 });

@@ -21,13 +21,20 @@ export interface AgentRedis {
 export async function redisOptionsOf(settings: FullSettings): Promise<RedisOptions | undefined> {
   const { redis: address, redisPasswordFile: path } = settings;
   if (address === undefined) return undefined;
-  const { checkRedisOptions, REDIS_STORE } = await import("gossip/internal/redis.js");
+  const { checkRedisOptions } = await import("gossip/internal/redis.js");
   const password = path && (await readPassword(path));
-  const store = settings.stores[REDIS_STORE];
+  const store = storeOptionsOf(settings);
   const notifications = settings.redisNotifications;
   const options = { address, password, store, notifications, enginePath: LUA_ENGINE };
   checkRedisOptions(options);
   return options;
+}
+
+function storeOptionsOf(settings: FullSettings): RedisOptions["store"] {
+  const given = settings.stores["redis"];
+  const { redisMaxBytes: maxBytes = given?.maxBytes, redisWhenFull: whenFull = given?.whenFull } =
+    settings;
+  return { ...given, maxBytes, whenFull };
 }
 
 async function readPassword(path: string): Promise<string> {
@@ -44,12 +51,13 @@ export async function probeRedisPort({ address }: RedisOptions): Promise<void> {
 }
 
 /** Makes an agent without a Redis port a holder of the store `redis`, so that it can be the primary or its backup. */
-export async function holdRedisKeys(
-  peer: Peer,
-  { stores, redisNotifications: notifications }: FullSettings,
-): Promise<void> {
-  const { AgentServices, REDIS_STORE } = await import("gossip/internal/redis.js");
-  const options = { store: stores[REDIS_STORE], notifications, enginePath: LUA_ENGINE };
+export async function holdRedisKeys(peer: Peer, settings: FullSettings): Promise<void> {
+  const { AgentServices } = await import("gossip/internal/redis.js");
+  const options = {
+    store: storeOptionsOf(settings),
+    notifications: settings.redisNotifications,
+    enginePath: LUA_ENGINE,
+  };
   // Ignore the rejection, which happens only when the peer stops.
   void kept(new AgentServices(peer, options, () => {}).ready({ signal: peer.runtime.shutdown }));
 }

@@ -23,7 +23,7 @@ import {
 import * as v from "valibot";
 import { DEFAULT_ADMIN_ADDRESS, DEFAULT_ADMIN_PORT } from "../../admin/common/options.js";
 import { LOG_FORMATS, LOG_LEVELS } from "./log-choices.js";
-import { STORES_SETTING } from "./store-settings.js";
+import { REDIS_LIMIT_SETTINGS, STORES_SETTING } from "./store-settings.js";
 
 const DEFAULT_REDIS_PORT = 6379;
 const SWITCH_AS_HOST = /^(none|off|false|no|on|true|yes):/i;
@@ -74,6 +74,7 @@ const SETTINGS = {
     },
     NOT_EMPTY,
   ),
+  ...REDIS_LIMIT_SETTINGS,
   redisNotifications: text(
     {
       flag: "--redis-notifications <flags>",

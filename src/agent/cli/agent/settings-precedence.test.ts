@@ -14,3 +14,11 @@ test("an agent accepts the variables that Kubernetes sets for a service named go
   const variables = Object.fromEntries(names.map((name) => [`GOSSIP_${name}`, "1"]));
   expect(() => refuseMistypedVariables(variables)).not.toThrow();
 });
+
+test.each([
+  ["GOSSIP_MAX_BYTES", "GOSSIP_REDIS_MAX_BYTES"],
+  ["GOSSIP_MAXMEMORY", "GOSSIP_REDIS_MAX_BYTES"],
+  ["GOSSIP_REDIS_MAXMEMORY_POLICY", "GOSSIP_REDIS_WHEN_FULL"],
+])("an agent refuses the guess %s, and names %s", (guess, name) => {
+  expect(() => refuseMistypedVariables({ [guess]: "1" })).toThrow(name);
+});

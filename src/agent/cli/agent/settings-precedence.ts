@@ -93,6 +93,15 @@ export function flagTextsOf(command: Command): FlagTexts {
  */
 const MAX_TYPO_SHARE = 0.3;
 
+/** Likely guesses at the names of settings, which do not resemble those names. */
+const GUESSED_NAMES = [
+  [/^GOSSIP_(REDIS_)?(WHEN_?FULL|(MAX_?MEMORY|EVICTION)_POLICY|EVICTION)$/, "REDIS_WHEN_FULL"],
+  [
+    /^GOSSIP_(REDIS_|STORE_)?MAX_?(BYTES|MEMORY|MEM|SIZE)$|^GOSSIP_REDIS_(MEMORY|SIZE)/,
+    "REDIS_MAX_BYTES",
+  ],
+] as const;
+
 /** Refuses an unknown environment variable whose name resembles that of a setting, unless that variable is set too. */
 export function refuseMistypedVariables(variables: Variables): void {
   refuseStrayCharacters(variables);
@@ -108,7 +117,8 @@ export function refuseMistypedVariables(variables: Variables): void {
     (name) => name.startsWith(PREFIX) && !known.includes(name),
   );
   for (const name of others.filter((each) => variables[each] && !hasStrayCharacters(each))) {
-    const likely = mostLike(name.slice(PREFIX.length), names, MAX_TYPO_SHARE);
+    const guessed = GUESSED_NAMES.find(([pattern]) => pattern.test(name))?.[1];
+    const likely = guessed ?? mostLike(name.slice(PREFIX.length), names, MAX_TYPO_SHARE);
     if (likely !== undefined && !variables[`${PREFIX}${likely}`])
       throw usage(`${name} is not a setting: is it ${PREFIX}${likely}?`);
   }

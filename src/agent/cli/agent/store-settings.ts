@@ -2,6 +2,7 @@
 
 import type { StoreOptions } from "gossip";
 import {
+  choice,
   DEFAULT_STORES,
   durationMsOf,
   itemsOf,
@@ -10,6 +11,7 @@ import {
   record,
   type Setting,
   SWITCH_SCHEMA,
+  single,
   wholeNumberOf,
 } from "gossip/internal/peer.js";
 import * as v from "valibot";
@@ -78,6 +80,24 @@ export const STORES_SETTING: Setting<HeldStores> = {
   ),
   ofFlags: (texts) => texts.flatMap((each) => (each.trim() === "" ? "" : itemsOf(each))),
   show: (stores) => printable(Object.entries(stores).map(storeText).join(" ")),
+};
+
+export const REDIS_LIMIT_SETTINGS = {
+  redisMaxBytes: single(
+    {
+      flag: "--redis-max-bytes <size>",
+      description: "the most that the Redis keys may take, such as 1GiB; by default 256MiB",
+    },
+    OPTIONS.maxBytes,
+    String,
+  ),
+  redisWhenFull: choice(
+    {
+      flag: "--redis-when-full <policy>",
+      description: "what happens when the Redis keys reach that size; by default refuse",
+    },
+    WHEN_FULL,
+  ),
 };
 
 function byName(input: unknown): unknown {

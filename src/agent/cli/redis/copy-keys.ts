@@ -13,17 +13,18 @@ export interface Outcome {
   readonly failures: { readonly key: Buffer; readonly reason: string }[];
 }
 
-type Copy = (from: Redis, to: Redis, key: Buffer) => Promise<unknown>;
+/** Resolves with a text if it has left a part of the key behind. */
+type Copy = (route: Route, key: Buffer) => Promise<unknown>;
 
 const COPIES: Readonly<Record<string, Copy>> = {
-  string: async (from, to, key) => {
+  string: async ({ from, to }, key) => {
     const value = await from.getBuffer(key);
     if (value !== null) await to.set(key, value);
   },
-  hash: scanning("HSCAN", "HSET", 2),
+  hash: copyHash,
   set: scanning("SSCAN", "SADD", 1),
   zset: scanning("ZSCAN", "ZADD", 2, (words) => words.reverse()),
-  list: async (from, to, key) => {
+  list: async ({ from, to }, key) => {
     const pages = pagesOf("0", async (start, count) => {
       const end = Number(start) + count;
       const items = await from.lrangeBuffer(key, start, end - 1);
@@ -49,7 +50,7 @@ export async function copyKeys(route: Route, keys: readonly Buffer[]): Promise<O
   const large = others.values();
   const work = async (): Promise<void> => {
     for (const key of large)
-      await copyKey(route, key).then(
+      await copyKey(route, key, (reason) => outcome.failures.push({ key, reason })).then(
         (isCopied) => {
           if (isCopied) outcome.copiedCount += 1;
         },
@@ -61,7 +62,12 @@ export async function copyKeys(route: Route, keys: readonly Buffer[]): Promise<O
 }
 
 /** Returns false if the key has expired. */
-async function copyKey({ from, to, overwrites }: Route, key: Buffer): Promise<boolean> {
+async function copyKey(
+  route: Route,
+  key: Buffer,
+  onLoss: (reason: string) => void,
+): Promise<boolean> {
+  const { from, to, overwrites } = route;
   const type = await from.type(key);
   if (type === "none") return false;
   const copy = COPIES[type];
@@ -69,7 +75,8 @@ async function copyKey({ from, to, overwrites }: Route, key: Buffer): Promise<bo
   if (overwrites) await to.del(key);
   else if (Number(await to.exists(key)) > 0) throw new Error(EXISTS);
   try {
-    await copy(from, to, key);
+    const loss = await copy(route, key);
+    if (typeof loss === "string") onLoss(loss);
     const ttlMs = Number(await from.pttl(key));
     // A key that has expired meanwhile has a negative lifetime, which deletes its copy.
     if (ttlMs !== -1) await to.pexpire(key, ttlMs);
@@ -86,12 +93,36 @@ function scanning(
   width: number,
   ordered = (words: Buffer[]): Buffer[] => words,
 ): Copy {
-  return async (from, to, key) => {
-    const pages = pagesOf("0", async (cursor, count) => {
-      const reply = await from.callBuffer(scan, key, cursor, "COUNT", count);
-      const [next, items] = reply as [Buffer, Buffer[]];
-      return { items, next: String(next) === "0" ? undefined : String(next) };
-    });
-    for await (const words of pages) await addItems(to, [add, key], ordered(words), width);
+  return async ({ from, to }, key) => {
+    for await (const words of scanned(from, scan, key))
+      await addItems(to, [add, key], ordered(words), width);
   };
+}
+
+function scanned(from: Redis, scan: string, key: Buffer): AsyncGenerator<Buffer[]> {
+  return pagesOf("0", async (cursor, count) => {
+    const reply = await from.callBuffer(scan, key, cursor, "COUNT", count);
+    const [next, items] = reply as [Buffer, Buffer[]];
+    return { items, next: String(next) === "0" ? undefined : String(next) };
+  });
+}
+
+async function copyHash({ from, to, hasFieldLifetimes }: Route, key: Buffer): Promise<void> {
+  for await (const words of scanned(from, "HSCAN", key)) {
+    await addItems(to, ["HSET", key], words, 2);
+    if (!hasFieldLifetimes || words.length === 0) continue;
+    const fields = words.filter((_, index) => index % 2 === 0);
+    const ttls = (await from.call("HPTTL", [key, "FIELDS", fields.length, ...fields])) as string[];
+    const expiries = fields.map(async (field, index) => {
+      const ttlMs = ttls[index] as string;
+      // A field that has expired meanwhile has the lifetime -2.
+      if (ttlMs === "-2") await to.hdel(key, field);
+      else if (ttlMs !== "-1") await to.call("HPEXPIRE", key, ttlMs, "FIELDS", 1, field);
+    });
+    await Promise.all(expiries).catch((cause) => {
+      throw new Error(`its fields have lifetimes, which the target refuses: ${thrownText(cause)}`, {
+        cause,
+      });
+    });
+  }
 }

@@ -37,7 +37,7 @@ test("a copy between servers that share their keys is refused, and changes no ke
 test.each([
   [":secret@127.0.0.1:0", "must be a URL"],
   ["redis://:secret%@127.0.0.1:0", "percent-encode the password"],
-  ["redis://:secret@127.0.0.1:0/3", "all databases are copied"],
+  ["redis://:secret@127.0.0.1:0/3", "covers all databases"],
 ])("the URL %s is refused, and the error shows no password", async (url, advice) => {
   const { message } = await copyServer(url, url, false).catch((error) => error);
   expect(message).toContain(advice);

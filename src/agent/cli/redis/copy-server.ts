@@ -1,10 +1,10 @@
 // `gossip redis copy`: walks through the source's databases, and reports what it could not copy.
 
 import { GossipError, printable, thrownText } from "gossip/internal/peer.js";
-import { Redis } from "ioredis";
 import { CommandFailed } from "../common/command-failed.js";
 import { usage } from "../common/usage.js";
 import { startProgress } from "../output/progress.js";
+import { clientOf, connect, databasesOf, extrasOf, hasCommand, nameOf } from "./connections.js";
 import { copyKeys, type Outcome } from "./copy-keys.js";
 import type { Route } from "./copy-strings.js";
 import { SeenKeys } from "./seen-keys.js";
@@ -12,8 +12,6 @@ import { SeenKeys } from "./seen-keys.js";
 const KEYS_AT_ONCE = 1_000;
 /** While one page is written, the next ones are read. */
 const PAGES_AT_ONCE = 3;
-const COMMAND_TIMEOUT_MS = 60_000;
-const SHOWN_KEY_BYTES = 200;
 const REPEAT = "repeat the copy with --overwrite";
 
 export async function copyServer(
@@ -21,10 +19,11 @@ export async function copyServer(
   toUrl: string,
   overwrites: boolean,
 ): Promise<void> {
-  const route = { from: clientOf(fromUrl, "source"), to: clientOf(toUrl, "target"), overwrites };
+  const [from, to] = [clientOf(fromUrl, "source"), clientOf(toUrl, "target")];
   try {
-    await connect(route.from, "source");
-    await connect(route.to, "target");
+    await connect(from, "source");
+    await connect(to, "target");
+    const route = { from, to, overwrites, hasFieldLifetimes: await hasCommand(from, "HPTTL") };
     const before = await countsOf(route);
     await refuseOneServer(route);
     const { copied, left } = await copyDatabases(route);
@@ -33,55 +32,17 @@ export async function copyServer(
       console.error(
         `gossip: the source was written during the copy: stop its writers, and ${REPEAT}`,
       );
-    conclude(copied, left, after.evictions - before.evictions);
+    const extras = await extrasOf(from);
+    for (const extra of extras) console.log(`left behind: ${extra}`);
+    conclude(copied, left + extras.length, after.evictions - before.evictions);
   } catch (cause) {
     if (cause instanceof CommandFailed || cause instanceof GossipError) throw cause;
     const message = `the copy stopped (${printable(thrownText(cause))}), and a key may be incomplete: ${REPEAT}`;
     throw new CommandFailed(message, { cause });
   } finally {
-    route.from.disconnect();
-    route.to.disconnect();
+    from.disconnect();
+    to.disconnect();
   }
-}
-
-/** No message repeats the URL, because it may contain a password. */
-function clientOf(url: string, role: string): Redis {
-  if (!/^rediss?:\/\//.test(url) || !URL.canParse(url) || !isEncoded(url))
-    throw usage(
-      `the ${role} must be a URL, like redis://:password@host:6379: percent-encode the password, as in %25 for % and %23 for #`,
-    );
-  const { protocol, hostname, pathname } = new URL(url);
-  if (!/^\/?0?$/.test(pathname))
-    throw usage(`remove the database from the ${role}'s URL: all databases are copied`);
-  return new Redis(url, {
-    lazyConnect: true,
-    retryStrategy: () => null,
-    commandTimeout: COMMAND_TIMEOUT_MS,
-    stringNumbers: true,
-    // Send the host name as SNI, because hosting providers use it to route to one of many databases at one address.
-    ...(protocol === "rediss:" &&
-      !/^[\d.]+$|:/.test(hostname) && { tls: { servername: hostname } }),
-  });
-}
-
-function isEncoded(url: string): boolean {
-  try {
-    return decodeURIComponent(url) !== "";
-  } catch {
-    return false;
-  }
-}
-
-async function connect(client: Redis, role: string): Promise<void> {
-  // The rejection says only that the connection is closed. The event has the reason.
-  let reason: unknown;
-  client.on("error", (error) => {
-    reason ??= error;
-  });
-  await client.connect().catch((cause) => {
-    const message = `the ${role} refused the connection (${printable(thrownText(reason ?? cause))}): check its URL`;
-    throw new CommandFailed(message, { cause });
-  });
 }
 
 /**
@@ -107,13 +68,13 @@ async function countsOf({ from, to }: Route): Promise<{ writes: number; eviction
 }
 
 async function copyDatabases(route: Route): Promise<{ copied: number; left: number }> {
-  const databases = [...(await route.from.info("keyspace")).matchAll(/^db(\d+):keys=(\d+)/gm)];
-  const total = databases.reduce((sum, [, , keys]) => sum + Number(keys), 0);
+  const databases = await databasesOf(route.from);
+  const total = databases.reduce((sum, { keys }) => sum + keys, 0);
   const progress = startProgress("keys:");
   let [copied, left] = [0, 0];
   try {
-    for (const [, database = "", count] of databases) {
-      const seen = new SeenKeys(Number(count));
+    for (const { index: database, keys: count } of databases) {
+      const seen = new SeenKeys(count);
       await route.from.select(database);
       const copy = await route.to.select(database).then(() => copyKeys, leavingAll);
       const outcomes: AsyncIterable<Outcome> = route.from
@@ -140,14 +101,6 @@ async function copyDatabases(route: Route): Promise<{ copied: number; left: numb
 function leavingAll(error: unknown): typeof copyKeys {
   const reason = thrownText(error);
   return async (_, keys) => ({ copiedCount: 0, failures: keys.map((key) => ({ key, reason })) });
-}
-
-/** Shows the start of a key, with the bytes that are not ASCII as redis-cli does. */
-function nameOf(key: Buffer): string {
-  const escaped = (byte: string): string =>
-    `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
-  const start = key.toString("latin1", 0, SHOWN_KEY_BYTES).replace(/[^ -~]/g, escaped);
-  return key.length > SHOWN_KEY_BYTES ? `${start}...` : start;
 }
 
 function conclude(copied: number, left: number, evicted: number): void {

@@ -2,11 +2,13 @@
 
 import type { Redis } from "ioredis";
 import { pagesOf } from "./copy-pages.js";
+import type { Route } from "./copy-strings.js";
 
 type Word = Buffer | string;
 type Fields = ReadonlyMap<string, Word | null>;
 
-export async function copyStream(from: Redis, to: Redis, key: Buffer): Promise<void> {
+/** Resolves with a text if it has left pending entries behind. */
+export async function copyStream({ from, to }: Route, key: Buffer): Promise<string | undefined> {
   // Create the stream through a temporary group, because the source stream may have no entries to add.
   await to.call("XGROUP", "CREATE", key, "copy", "0", "MKSTREAM");
   await to.call("XGROUP", "DESTROY", key, "copy");
@@ -21,12 +23,16 @@ export async function copyStream(from: Redis, to: Redis, key: Buffer): Promise<v
     ...optionOf("ENTRIESADDED", stream.get("entries-added")),
     ...optionOf("MAXDELETEDID", stream.get("max-deleted-entry-id")),
   ]);
+  let dropped = 0;
   for (const group of (await from.callBuffer("XINFO", "GROUPS", key)) as unknown[])
-    await copyGroup(from, to, key, fieldsOf(group));
+    dropped += await copyGroup(from, to, key, fieldsOf(group));
+  return dropped === 0
+    ? undefined
+    : `the pending records of ${dropped} deleted entries; the rest of the stream is copied`;
 }
 
-/** XCLAIM drops a pending entry that has been deleted from the stream, as it would at the source. */
-async function copyGroup(from: Redis, to: Redis, key: Buffer, group: Fields): Promise<void> {
+/** XCLAIM drops a pending entry that has been deleted from the stream, as it would at the source. Resolves with their number. */
+async function copyGroup(from: Redis, to: Redis, key: Buffer, group: Fields): Promise<number> {
   const name = group.get("name") ?? "";
   const position = group.get("last-delivered-id") ?? "0";
   const entriesRead = optionOf("ENTRIESREAD", group.get("entries-read"));
@@ -35,13 +41,15 @@ async function copyGroup(from: Redis, to: Redis, key: Buffer, group: Fields): Pr
     await to.call("XGROUP", "CREATECONSUMER", key, name, fieldsOf(consumer).get("name") ?? "");
   const read = (start: string, count: number): Promise<unknown> =>
     from.callBuffer("XPENDING", key, name, start, "+", count);
+  let dropped = 0;
   for await (const pending of rangeOf<[Buffer, Buffer, Word, Word]>(read)) {
     const claims = pending.map(([id, consumer, idleMs, deliveries]) => {
       const options = ["IDLE", idleMs, "RETRYCOUNT", deliveries, "FORCE", "JUSTID"];
       return to.call("XCLAIM", [key, name, consumer, "0", id, ...options]);
     });
-    await Promise.all(claims);
+    for (const ids of await Promise.all(claims)) dropped += 1 - (ids as unknown[]).length;
   }
+  return dropped;
 }
 
 /** Yields the pages of a range whose rows begin with an entry's id. */

@@ -33,6 +33,8 @@ export interface Route {
   readonly from: Redis;
   readonly to: Redis;
   readonly overwrites: boolean;
+  /** Whether the fields of a hash can have lifetimes at the source. */
+  readonly hasFieldLifetimes: boolean;
 }
 
 export interface ShortString {

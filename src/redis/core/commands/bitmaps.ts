@@ -1,5 +1,6 @@
 // The commands that treat a string as an array of bits.
 
+import { textOfBytes } from "../data/bytes.js";
 import { checkLength, lengthOf, readRange, textOf, writeRange } from "../data/text.js";
 import type { Value } from "../data/value.js";
 import { exactOf, indexOf } from "../numbers.js";
@@ -9,7 +10,7 @@ import type { Args, Commands } from "./command.js";
 import type { Session } from "./session.js";
 import { isReversed, replace, spanOf } from "./strings.js";
 
-/** A long string is read or built in steps of this length. */
+/** A long string is read in steps of this length. */
 const STEP_BYTES = 8 * 1_024;
 const OPERATORS = ["and", "or", "xor", "not"];
 /** The number of ones in each byte. */
@@ -137,10 +138,7 @@ function bitOperation(db: Session, [given, target, ...keys]: Args): Reply {
   // NOT is an XOR with ones.
   const bytes = new Uint8Array(length).fill(operator === "and" || operator === "not" ? 0xff : 0);
   for (const source of sources) combine(bytes, operator, source ? textOf(source) : "");
-  let text = "";
-  for (let at = 0; at < length; at += STEP_BYTES)
-    text += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + STEP_BYTES));
-  replace(db, target, text);
+  replace(db, target, textOfBytes(bytes));
   return length;
 }
 

@@ -6,7 +6,9 @@ import { shownName } from "../refused-commands.js";
 import { ErrorReply, hasArity, OK, pongOf, Refusal } from "../replies.js";
 import { BITMAP_COMMANDS } from "./bitmaps.js";
 import type { Commands, Run } from "./command.js";
+import { GEO_COMMANDS } from "./geo.js";
 import { HASH_COMMANDS } from "./hashes.js";
+import { HYPERLOGLOG_COMMANDS } from "./hyperloglogs.js";
 import { KEY_COMMANDS } from "./keys.js";
 import { LIFETIME_COMMANDS } from "./lifetimes.js";
 import { LIST_COMMANDS } from "./lists.js";
@@ -50,6 +52,8 @@ export const PRIMARY_GROUPS: Readonly<Record<string, Commands>> = {
   sets: SET_COMMANDS,
   lists: LIST_COMMANDS,
   "sorted sets": SORTED_SET_COMMANDS,
+  geo: GEO_COMMANDS,
+  HyperLogLogs: HYPERLOGLOG_COMMANDS,
   streams: { ...STREAM_COMMANDS, ...STREAM_GROUP_COMMANDS },
   "transactions and scripts": scriptCommands(findInScript),
   messages: MESSAGE_COMMANDS,

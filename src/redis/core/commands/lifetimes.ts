@@ -45,8 +45,11 @@ export function setExpiry(db: Session, value: Value, atMs: Integer): void {
 }
 
 export function expireOrDelete(db: Session, value: Value, atMs: Integer): void {
-  if (atMs <= db.nowMs) db.delete(value.address.key);
-  else setExpiry(db, value, atMs);
+  if (atMs > db.nowMs) setExpiry(db, value, atMs);
+  else {
+    db.keyspace.delete(value);
+    db.notify("expired", "expired", value.address.key);
+  }
 }
 
 /** Removes a lifetime, and returns whether there was one. */

@@ -46,7 +46,7 @@ function checkAddition({ nx, xx, gt, lt, incr }: AddFlags, wordCount: number): v
   if (incr && wordCount > 2) fail("INCR option supports a single increment-element pair");
 }
 
-function* add(db: Session, key: string, { flags, entries }: Addition): Steps<Reply> {
+export function* addScored(db: Session, key: string, { flags, entries }: Addition): Steps<Reply> {
   const value = flags.xx ? db.get(key, "zset") : db.open(key, "zset");
   if (value === undefined) return flags.incr ? null : 0;
   const zset = new SortedSet(value);
@@ -115,8 +115,8 @@ export const SORTED_SET_COMMANDS: Commands = {
   ...RANGE_COMMANDS,
   ...POP_COMMANDS,
   ...ALGEBRA_COMMANDS,
-  zadd: inSteps((db, args) => add(db, args[0], additionOf(args, false))),
-  zincrby: inSteps((db, args) => add(db, args[0], additionOf(args, true))),
+  zadd: inSteps((db, args) => addScored(db, args[0], additionOf(args, false))),
+  zincrby: inSteps((db, args) => addScored(db, args[0], additionOf(args, true))),
   zrem: inSteps(remove),
   zcard: (db, [key]) => db.get(key, "zset")?.size ?? 0,
   zscore: (db, [key, member]) => scoreReply(db.get(key, "zset"), member),

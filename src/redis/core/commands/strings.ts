@@ -5,6 +5,7 @@ import type { Value } from "../data/value.js";
 import { exactOf, floatSum, type Integer, indexOf, integerSum, isInteger } from "../numbers.js";
 import { fail, failArity, failSyntax, OK, pairsOf, type Reply } from "../replies.js";
 import { each, type Steps } from "../steps.js";
+import { positiveOf } from "./collections.js";
 import { type Args, type Commands, inSteps, type Run } from "./command.js";
 import { lcs } from "./lcs.js";
 import {
@@ -15,60 +16,14 @@ import {
   SECONDS,
   setExpiry,
   type TimeUnit,
-  UNIX_MILLISECONDS,
-  UNIX_SECONDS,
 } from "./lifetimes.js";
 import type { Session } from "./session.js";
+import { type WriteOption, type WriteOptions, writeOptionsOf } from "./write-options.js";
 
 /** Redis's own limit for a string. Beyond it, a command gets Redis's error and not a refusal. */
 export const REDIS_MAX_BYTES = 512 * 1_048_576;
 
-const TIME_UNITS: ReadonlyMap<string, TimeUnit> = new Map([
-  ["ex", SECONDS],
-  ["px", MILLISECONDS],
-  ["exat", UNIX_SECONDS],
-  ["pxat", UNIX_MILLISECONDS],
-]);
-
-interface Options {
-  condition: "nx" | "xx" | undefined;
-  returnsOld: boolean;
-  /** Whether SET has KEEPTTL, or GETEX has PERSIST. */
-  hasTimeFlag: boolean;
-  unit: TimeUnit | undefined;
-  amount: string;
-}
-
-/** Parses the options of SET or GETEX. An option may be repeated, but not combined with its alternatives. */
-function optionsOf(args: readonly string[], isSet: boolean): Options {
-  const timeFlag = isSet ? "keepttl" : "persist";
-  const options: Options = {
-    condition: undefined,
-    returnsOld: false,
-    hasTimeFlag: false,
-    unit: undefined,
-    amount: "",
-  };
-  for (let at = isSet ? 2 : 1; at < args.length; at += 1) {
-    const word = (args[at] as string).toLowerCase();
-    const unit = TIME_UNITS.get(word);
-    if (unit !== undefined && (options.unit ?? unit) === unit) {
-      at += 1;
-      options.unit = unit;
-      options.amount = args[at] ?? failSyntax();
-    } else if (word === timeFlag) options.hasTimeFlag = true;
-    else if (isSet) addSetFlag(options, word);
-    else failSyntax();
-  }
-  return options.hasTimeFlag && options.unit !== undefined ? failSyntax() : options;
-}
-
-function addSetFlag(options: Options, word: string): void {
-  if (word === "get") options.returnsOld = true;
-  else if ((word === "nx" || word === "xx") && (options.condition ?? word) === word)
-    options.condition = word;
-  else failSyntax();
-}
+const SET_OPTIONS: readonly WriteOption[] = ["nx", "xx", "ifeq", "get", "keepttl"];
 
 function get(db: Session, key: string): string | null {
   const value = db.get(key, "string");
@@ -86,16 +41,51 @@ export function replace(db: Session, key: string, text: string): Value {
 
 function set(db: Session, args: Args): Reply {
   const key = args[0];
-  const { condition, returnsOld, hasTimeFlag, unit, amount } = optionsOf(args, true);
-  const atMs = unit === undefined ? undefined : positiveExpiryOf(db, unit, amount);
+  const options = writeOptionsOf(args, 2, SET_OPTIONS);
+  const { condition, expected, unit } = options;
+  const atMs = unit && positiveExpiryOf(db, unit, options.amount);
+  const returnsOld = options.reply !== undefined;
   const reply = returnsOld ? get(db, key) : OK;
-  const old = condition !== undefined || hasTimeFlag ? db.find(key) : undefined;
-  if (condition === (old === undefined ? "xx" : "nx")) return returnsOld ? reply : null;
-  const keptMs = hasTimeFlag ? old?.expiresAtMs : undefined;
-  const value = replace(db, key, args[1]);
+  const isMet = expected === undefined ? allows(db, condition, key) : get(db, key) === expected;
+  if (!isMet) return returnsOld ? reply : null;
+  if (atMs === undefined || atMs > db.nowMs) replaceExpiring(db, key, args[1], atMs, options);
+  else {
+    const old = db.find(key);
+    if (old !== undefined) expireOrDelete(db, old, atMs);
+  }
+  return reply;
+}
+
+/** Whether the key meets the condition NX or XX, if there is one. */
+function allows(db: Session, condition: string | undefined, key: string): boolean {
+  return condition === undefined || (db.find(key) === undefined) === (condition === "nx");
+}
+
+function replaceExpiring(
+  db: Session,
+  key: string,
+  text: string,
+  atMs: Integer | undefined,
+  { lifetime }: WriteOptions,
+): void {
+  const keptMs = lifetime === "keepttl" ? db.find(key)?.expiresAtMs : undefined;
+  const value = replace(db, key, text);
   if (atMs !== undefined) setExpiry(db, value, atMs);
   else if (keptMs !== undefined) value.expiresAtMs = keptMs;
-  return reply;
+}
+
+function* setAllExpiring(db: Session, args: Args): Steps<Reply> {
+  const problem = "invalid numkeys value or out of range";
+  const count = positiveOf(args[0], problem);
+  if (count >= 2 ** 31) fail(problem);
+  const end = 1 + 2 * count;
+  if (end > args.length) failSyntax();
+  const options = writeOptionsOf(args, end, ["nx", "xx", "keepttl"]);
+  const atMs = options.unit && positiveExpiryOf(db, options.unit, options.amount);
+  const pairs = pairsOf(args.slice(1, end));
+  if (!pairs.every(([key]) => allows(db, options.condition, key))) return 0;
+  yield* each(pairs, ([key, text]) => replaceExpiring(db, key, text, atMs, options));
+  return 1;
 }
 
 function setWithLifetime(unit: TimeUnit): Run {
@@ -120,13 +110,13 @@ function* setAll(db: Session, args: Args, mayReplace: boolean): Steps<Reply> {
 }
 
 function getAndExpire(db: Session, args: Args): Reply {
-  const { hasTimeFlag, unit, amount } = optionsOf(args, false);
+  const { lifetime, unit, amount } = writeOptionsOf(args, 1, ["persist"]);
   const atMs = unit === undefined ? undefined : positiveExpiryOf(db, unit, amount);
   const value = db.get(args[0], "string");
   if (value === undefined) return null;
   const text = textOf(value);
   if (atMs !== undefined) expireOrDelete(db, value, atMs);
-  else if (hasTimeFlag) persist(db, value);
+  else if (lifetime === "persist") persist(db, value);
   return text;
 }
 
@@ -234,6 +224,8 @@ export const STRING_COMMANDS: Commands = {
   setnx: inSteps((db, args) => setAll(db, args, false)),
   msetnx: inSteps((db, args) => setAll(db, args, false)),
   mset: inSteps((db, args) => setAll(db, args, true)),
+  msetex: inSteps(setAllExpiring),
+  delifeq: (db, [key, expected]) => Number(get(db, key) === expected && db.delete(key)),
   setrange: setRange,
   append: append,
   incr: (db, [key]) => increment(db, key, 1),

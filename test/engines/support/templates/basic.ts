@@ -3,6 +3,8 @@
 const STRINGS = `GET key; GETDEL key; GETSET key value; STRLEN key; APPEND key value; SETNX key value
   SET key value; SET key value {NX|XX|GET|KEEPTTL}; SET key value [NX|XX] EX|PX duration [GET|KEEPTTL]
   SET key value EXAT seconds [NX|XX|GET]; SET key value PXAT milliseconds [EX duration]
+  SET key value [NX|GET] IFEQ value [GET|XX|KEEPTTL]; SET key text; SET key text IFEQ text [EX duration]; DELIFEQ key text
+  MSETEX 1 key value {NX|XX|KEEPTTL} [EX|PX duration]; MSETEX 2|2|small key value other|anykey value [NX|XX|GET] [PXAT milliseconds]
   SET key value EX duration EX duration; SET key value EX|PERSIST; SET key phrase; SET other phrase
   SETEX key duration value; PSETEX key duration value; GETEX key [PERSIST]; GETEX key EX|PX duration [PERSIST]
   GETEX key EXAT seconds; GETEX key PXAT milliseconds; GETEX key NX|GET|KEEPTTL|PX
