@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import Redis from "ioredis";
 
 const redis = new Redis(process.env.REDIS_URL);
-for (const signal of ["SIGINT", "SIGTERM", "SIGQUIT", "SIGHUP"])
+for (const signal of ["SIGINT", "SIGTERM", "SIGQUIT", "SIGHUP", "SIGTSTP", "SIGTTIN", "SIGTTOU"])
   process.on(signal, () => console.log(signal));
 console.log("started");
 for await (const line of createInterface({ input: process.stdin })) {

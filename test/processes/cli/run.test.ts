@@ -132,6 +132,27 @@ test("the command leaves no process running, whether its program ends or it is k
   await hasEnded(pid);
 });
 
+test("a process that outlives the program and ignores SIGTERM is killed at the end of the grace period", async () => {
+  needsLinux("/proc");
+  const { env, cwd } = inDev();
+  const script = '(trap "" TERM; echo started; exec sleep 600) & wait';
+  const setup = { env: { ...env, GOSSIP_GRACE_PERIOD: "1s" }, cwd };
+  const replica = await started(setup, run("sh", "-c", script));
+  replica.kill("SIGTERM");
+  expect((await replica.ended).stderr).toMatch(/killed the processes .*: \d+\n/);
+});
+
+test("without a terminal, the signals of job control reach a server behind a shell, and suspend nothing", async () => {
+  needsLinux("/proc");
+  const replica = await started(inDev(), run("sh", "-c", '"$@"; exit', "sh", ...PROGRAM));
+  for (const signal of ["SIGTSTP", "SIGTTIN", "SIGTTOU"]) {
+    replica.kill(signal);
+    expect(await replica.lines.next()).toBe(signal);
+    expect(await replica.ask("PING")).toBe("PONG");
+  }
+  await replica.exit();
+});
+
 test("a stop also ends a shell's background command, which ignores SIGINT", async () => {
   needsLinux("/proc");
   const replica = await started(

@@ -41,8 +41,8 @@ export interface Program {
   run(parts: AgentParts, redis: RedisOptions | undefined): Promise<void>;
   /** Called when the shutdown begins. From then on, the program is not started. */
   onShutdown(): void;
-  /** Passes a stop signal on, and resolves once the program has ended. */
-  stop(signal: NodeJS.Signals): Promise<void>;
+  /** Passes a stop signal on, and resolves once the program has ended. `leftMs` is the rest of the grace period. */
+  stop(signal: NodeJS.Signals, leftMs: number): Promise<void>;
 }
 
 export interface AgentSetup extends Omit<GivenSettings, "origins"> {
@@ -145,13 +145,13 @@ class Agent {
     // The drain has no deadline, so that the program keeps Redis until it has ended. The keys have moved by then.
     const drain = async (): Promise<void> => {
       this.#isDraining = true;
-      await program?.stop(signal ?? "SIGTERM");
+      await program?.stop(signal ?? "SIGTERM", shutdown.leftMs("leave"));
       if (redis !== undefined) await closeRedis(redis);
     };
     program?.onShutdown();
     const noticeMs = hasNotice ? undefined : shortNoticeMs;
     const part = { peer, noticeMs, drain, successorStartMs: program && PROGRAM_START_MS };
-    const shutdown = new Shutdown(part, { awaitsSuccessor });
+    const shutdown: Shutdown = new Shutdown(part, { awaitsSuccessor });
     this.#shutdown = shutdown;
     const timer = setTimeout(() => outOfTime.abort(), shutdown.leftMs("leave"));
     await stopParts(parts, () => shutdown.ended.then(() => peer.stop()));
@@ -166,7 +166,7 @@ class Agent {
     const { program } = this.#setup;
     if (this.#shutdown?.skipSuccessorWait()) return;
     if (!program?.isRunning) endAs(this.#endingAfter(signal));
-    if (this.#isDraining) void program.stop(signal);
+    if (this.#isDraining) void program.stop(signal, this.#shutdown?.leftMs("leave") ?? 0);
   }
 
   #endingAfter(signal: NodeJS.Signals): Ending {

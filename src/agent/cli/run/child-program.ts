@@ -23,7 +23,7 @@ const EXIT_NOT_FOUND = 127;
 /** The index of `exit_code` in the result of `statOf`. Its lowest seven bits are the signal that ended the process. */
 const WAIT_STATUS = 49;
 const POLL_PERIOD_MS = 50;
-/** If the program has ended by itself, the processes that it has left behind are killed after this time. */
+/** The processes that the program has left behind are killed after this time, unless a grace period is running. */
 const LEFTOVERS_MS = 5_000;
 
 /** Windows has neither signals nor process groups: its console notifies every process. */
@@ -40,6 +40,7 @@ export class ChildProgram {
   hasStarted = false;
   #child: ChildProcess | undefined;
   #stopSignal: NodeJS.Signals | undefined;
+  #graceEndsAtMs = 0;
   /** The processes that have been told to stop. */
   readonly #stopped = new Set<number>();
 
@@ -52,9 +53,17 @@ export class ChildProgram {
     if (!IS_WINDOWS) this.#child?.kill(signal);
   }
 
-  stop(signal: NodeJS.Signals): void {
+  /** Like {@link pass}, but it also reaches a server behind a shell or a package manager. */
+  passToServer(signal: NodeJS.Signals): void {
+    const pid = this.#child?.pid;
+    if (pid !== undefined) for (const each of this.group?.targetsOf(pid) ?? []) send(each, signal);
+  }
+
+  /** Processes that outlive the first one are killed after `leftMs`. */
+  stop(signal: NodeJS.Signals, leftMs: number): void {
     const { group } = this;
     this.#stopSignal = signal;
+    this.#graceEndsAtMs = monotonicMs() + leftMs;
     if (group === undefined) {
       if (signal === "SIGTERM") this.#child?.kill();
     } else if (isCtrlC(signal)) {
@@ -67,7 +76,7 @@ export class ChildProgram {
   }
 
   #stopAll(pids: readonly number[], signal: NodeJS.Signals): void {
-    for (const pid of new Set(pids.flatMap((each) => this.group?.stopTargets(each) ?? []))) {
+    for (const pid of new Set(pids.flatMap((each) => this.group?.targetsOf(each) ?? []))) {
       if (!ignores(pid, signal)) this.#stopped.add(pid);
       send(pid, signal);
     }
@@ -105,15 +114,27 @@ export class ChildProgram {
   async #awaitLeftovers(): Promise<void> {
     const { group } = this;
     if (group === undefined) return;
-    const killAtMs = this.#stopSignal === undefined ? monotonicMs() + LEFTOVERS_MS : Infinity;
+    const nowMs = monotonicMs();
+    const killAtMs = nowMs < this.#graceEndsAtMs ? this.#graceEndsAtMs : nowMs + LEFTOVERS_MS;
+    let hasKilled = false;
     for (let roots = group.roots(); roots.length > 0; roots = group.roots()) {
       const signal = this.#stopSignal ?? "SIGTERM";
       for (const pid of roots.filter((each) => !this.#stopped.has(each)))
         this.#stopAll([pid], ignores(pid, signal) ? "SIGTERM" : signal);
-      if (monotonicMs() >= killAtMs) group.signal("SIGKILL");
+      if (monotonicMs() >= killAtMs) {
+        if (!hasKilled) reportKill(roots);
+        hasKilled = true;
+        group.signal("SIGKILL");
+      }
       await pause(POLL_PERIOD_MS);
     }
   }
+}
+
+function reportKill(pids: readonly number[]): void {
+  console.error(
+    `gossip: killed the processes that outlived the program and its stop signal: ${pids.join(", ")}`,
+  );
 }
 
 function reportFailedStart(file: string, error: unknown): Ending {

@@ -41,15 +41,15 @@ export class ProcessGroup {
   }
 
   /**
-   * Returns the processes that must get a stop signal meant for `pid`. A shell forwards no signal, so both the shell
+   * Returns the processes that must get a signal meant for `pid`. A shell forwards no signal, so both the shell
    * and its children are signalled. A package manager may forward the signal, so only its children are signalled. The
    * package manager exits when they do.
    */
-  stopTargets(pid: number): number[] {
+  targetsOf(pid: number): number[] {
     const launcher = launcherAt(pid);
     if (launcher === undefined) return [pid];
     const children = this.#members().filter(({ parent }) => parent === pid);
-    const targets = children.flatMap((child) => this.stopTargets(child.pid));
+    const targets = children.flatMap((child) => this.targetsOf(child.pid));
     return launcher.endsWith("sh") || targets.length === 0 ? [pid, ...targets] : targets;
   }
 

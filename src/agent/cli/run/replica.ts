@@ -29,6 +29,7 @@ const PASSED_SIGNALS = [
   "SIGPWR",
   "SIGVTALRM",
 ] as const;
+const SUSPENDING_SIGNALS = ["SIGTSTP", "SIGTTIN", "SIGTTOU"] as const;
 /** If the start takes longer than this, a line says what the replica waits for. */
 const USUAL_START_MS = { seeds: 1_000, keys: 4_000 };
 /** The pause before a restart doubles with each failure, until a run lasts for `maxMs`. */
@@ -108,8 +109,8 @@ export class Replica implements Program {
     this.#shutdown.abort();
   }
 
-  async stop(signal: NodeJS.Signals): Promise<void> {
-    this.#child?.stop(signal);
+  async stop(signal: NodeJS.Signals, leftMs: number): Promise<void> {
+    this.#child?.stop(signal, leftMs);
     await this.#child?.ended;
   }
 
@@ -125,9 +126,15 @@ export class Replica implements Program {
     return this.#terminals.some((descriptor) => !isatty(descriptor));
   }
 
-  /** The kernel ignores Ctrl-Z's SIGTSTP for a process group whose parent is in another session, so send SIGSTOP. */
+  /** Servers such as Sidekiq, Puma and Gunicorn take commands by these signals, which by default suspend a process. */
   #passJobControl(): void {
+    const hasTerminal = this.#terminals.length > 0;
     process.on("SIGCONT", () => this.#child?.group?.signal("SIGCONT"));
+    // A terminal sends SIGTTIN only to a process that reads from it, which this command never does.
+    for (const signal of hasTerminal ? (["SIGTTIN"] as const) : SUSPENDING_SIGNALS)
+      process.on(signal, () => this.#child?.passToServer(signal));
+    if (!hasTerminal) return;
+    // The kernel ignores Ctrl-Z's SIGTSTP for a process group whose parent is in another session, so send SIGSTOP.
     process.on("SIGTSTP", () => {
       this.#child?.group?.signal("SIGSTOP");
       process.kill(process.pid, "SIGSTOP");
