@@ -6,7 +6,7 @@ import { basename, resolve } from "node:path";
 import { type BuildOptions, type Plugin, transform } from "esbuild";
 import { commonJsCopies, REQUIRE } from "./commonjs.js";
 import { type Bundle, bundle, INSTALLED, MANIFEST } from "./dist.js";
-import { LUA_ENGINE, luaEngineWithTicks } from "./lua-engine.js";
+import { LUA_ENGINE, patchedLuaEngine } from "./lua-engine.js";
 
 const LIBRARY = resolve("src/index.ts");
 const LIBRARY_ENTRIES = Object.values(MANIFEST.exports)
@@ -91,7 +91,7 @@ export async function bundleCode(): Promise<Bundle> {
   const parts = [library, ...others];
   const modules = parts.flatMap(({ files }) => files);
   // The agent reads this file at the first Redis script.
-  const lua = { path: "dist/redis/lua.wasm", contents: await luaEngineWithTicks() };
+  const lua = { path: "dist/redis/lua.wasm", contents: await patchedLuaEngine() };
   return {
     files: [...modules, ...(await commonJsCopies(modules)), lua],
     inputs: [...parts.flatMap(({ inputs }) => inputs), LUA_ENGINE],

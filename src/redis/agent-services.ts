@@ -23,6 +23,7 @@ import { answerInfoQuestions } from "./commands/info.js";
 import { answerMessageQuestions, countNames } from "./commands/messages.js";
 import { REDIS_STORE, SIGNAL, UNIT } from "./core/batch-format.js";
 import { totalsIn } from "./core/data/keyspace.js";
+import { type MemoryLimits, memoryLimitsOf } from "./core/limits.js";
 import { expandedFlags } from "./core/notification-flags.js";
 import { unpack } from "./core/packing.js";
 import { Primary } from "./core/primary/primary.js";
@@ -45,6 +46,7 @@ export interface ServiceOptions {
 
 export class AgentServices implements Services {
   readonly environment: Services["environment"];
+  readonly limits: MemoryLimits;
   readonly figures: Figures;
   readonly traffic: Services["traffic"];
   readonly slowLog: SlowLog;
@@ -69,6 +71,7 @@ export class AgentServices implements Services {
     const { environment } = peer;
     const hub = hubOf(peer);
     this.environment = environment;
+    this.limits = memoryLimitsOf(environment.memory?.heap().limitBytes);
     this.password = options.password && bytesOf(options.password);
     this.#lastId = IDS_OF_AGENT * (environment.uniqueId() % 2 ** 22);
     this.figures = new Figures(peer.logger, environment);
@@ -94,16 +97,19 @@ export class AgentServices implements Services {
       {
         program: (view) => {
           const primary = new Primary(view, host);
-          return (request, from) => primary.run(request, from);
+          return (request, from, ageMs) => primary.run(request, from, ageMs);
         },
         countKeys: (counts) => totalsIn(counts).keys,
         onSignal: (text) => this.#onSignal(text),
         onRouteChanged: () => this.follower.catchUpSoon(),
       },
     );
-    this.link = new PrimaryLink(this.#store, environment, () => {
-      for (const queue of this.blocked) queue.wake();
-      if (this.channels.hasSubscribers) this.follower.catchUpSoon();
+    this.link = new PrimaryLink(this.#store, environment, {
+      onNewToken: () => {
+        for (const queue of this.blocked) queue.wake();
+        if (this.follower.isFollowing) this.follower.catchUpSoon();
+      },
+      onOutage: (cause) => this.figures.onOutage(cause),
     });
     this.clusterFigures = new ClusterFigures(this.link, this.roster, environment, () =>
       countNames(this),
@@ -137,7 +143,8 @@ export class AgentServices implements Services {
     const { environment } = peer;
     return {
       random: environment.random,
-      scripts: new LuaRunner(options.enginePath, environment),
+      scripts: new LuaRunner(options.enginePath, environment, this.limits),
+      limits: this.limits,
       counts: this.traffic,
       notificationFlags: expandedFlags(options.notifications ?? "") ?? "",
       nowMicros,

@@ -12,7 +12,7 @@ import { NameResolver } from "../transport/dns/name-resolver.js";
 import { AgentServices, type ServiceOptions } from "./agent-services.js";
 import { Connection, type ConnectionHost } from "./clients/connection.js";
 import { REDIS_STORE } from "./core/batch-format.js";
-import { LIMITS } from "./core/limits.js";
+import { LIMITS, mebibytesOf } from "./core/limits.js";
 import { expandedFlags } from "./core/notification-flags.js";
 
 /**
@@ -106,10 +106,11 @@ export class RedisServer implements ConnectionHost {
 
   onBuffered(change: number): void {
     this.#bufferedBytes += change;
-    if (change < 0 || this.#bufferedBytes <= LIMITS.bufferedBytes) return;
+    const { bufferedBytes } = this.#services.limits;
+    if (change < 0 || this.#bufferedBytes <= bufferedBytes) return;
     const largest = [...this.#connections].reduce((a, b) => (b.heldBytes > a.heldBytes ? b : a));
     this.#services.figures.warnOnce(
-      "closed the connection with the largest buffers, because all together passed 128 MiB: look for a client that does not read its replies or messages",
+      `closed the connection with the largest buffers, because all together passed ${mebibytesOf(bufferedBytes)}: look for a client that does not read its replies or messages`,
     );
     this.#services.traffic.evictedClients += 1;
     largest.destroy();

@@ -8,6 +8,7 @@ import type { AtomicUser } from "./core/store-core.js";
 import type { StoreMember } from "./store-member.js";
 import { settingsOf } from "./store-options.js";
 import type { StoreTable } from "./store-table.js";
+import { timeoutError, timeoutReason } from "./store-timeouts.js";
 import type { StoreOptions } from "./store-types.js";
 
 export type AtomicOptions = {
@@ -16,9 +17,11 @@ export type AtomicOptions = {
 
 export class AtomicStore {
   readonly #member: StoreMember;
+  readonly #context: StoreTable["context"];
 
-  private constructor(member: StoreMember) {
+  private constructor(member: StoreMember, { context }: StoreTable) {
     this.#member = member;
+    this.#context = context;
   }
 
   /**
@@ -40,7 +43,7 @@ export class AtomicStore {
     member.core.atomicUser = user;
     if (onError !== undefined) member.faults.setListener(onError);
     member.open({ ...rules, whenFull: whenFull ?? rules.whenFull }, !table.context.isOneOff);
-    return new AtomicStore(member);
+    return new AtomicStore(member, table);
   }
 
   static isHeld(table: StoreTable, name: string): boolean {
@@ -50,12 +53,31 @@ export class AtomicStore {
   /** Returns the store without opening it, or undefined if no member holds it. */
   static visit(table: StoreTable, name: string): AtomicStore | undefined {
     const member = AtomicStore.isHeld(table, name) ? table.heirOf(atomicName(name)) : undefined;
-    return member && new AtomicStore(member);
+    return member && new AtomicStore(member, table);
   }
 
   /** Why this member serves nothing, if it is on the smaller side of a split. */
   get splitFault(): string | undefined {
     return this.#member.side.fault;
+  }
+
+  get isStopped(): boolean {
+    return this.#member.stage !== "running";
+  }
+
+  /** After this time, a call to any other store would fail. A batch waits on, for up to a minute. */
+  get timeoutMs(): number {
+    return this.#member.rules.timeoutMs;
+  }
+
+  /** Why batches are not answered, as the error of another store's call would say. */
+  get waitCause(): string {
+    const [store, context] = [this.#member, this.#context];
+    const { fault } = store.side;
+    if (fault !== undefined) return `${store.subject} has stopped here, because ${fault}`;
+    const call = { store, context, operation: batchOf("", true) };
+    const progress = store.core.calls.progressAt(call.operation);
+    return timeoutError(call, timeoutReason(call, progress, context.environment.now())).message;
   }
 
   /** Like `Store.ready`. */
@@ -68,23 +90,30 @@ export class AtomicStore {
     return this.#member.acceptOldCopies(options);
   }
 
-  /** Runs a batch once, and resolves with its answer when its writes are safe. Each character stands for one byte. */
-  call(request: string, isWrite: boolean): Promise<string> {
-    const operation: Operation = {
-      name: isWrite ? "run" : "query",
-      shard: 0,
-      key: "",
-      hash: 0,
-      value: request,
-      ttlMs: 0,
-      ifVersion: undefined,
-      expiryLagMs: 0,
-      updateAgeMs: undefined,
-      partOf: undefined,
-    };
+  /**
+   * Runs a batch once, and resolves with its answer when its writes are safe. Each character stands for one byte. If a
+   * holder fails before it has answered, its successor gets `afterFailure` in place of the request.
+   */
+  call(request: string, isWrite: boolean, afterFailure: string): Promise<string> {
     return this.#member.caller.call(
-      () => operation,
+      () => batchOf(request, isWrite, afterFailure),
       ({ value = "" }) => value,
     );
   }
+}
+
+function batchOf(value: string, isWrite: boolean, valueAfterFailure?: string): Operation {
+  return {
+    name: isWrite ? "run" : "query",
+    shard: 0,
+    key: "",
+    hash: 0,
+    value,
+    ttlMs: 0,
+    ifVersion: undefined,
+    expiryLagMs: 0,
+    updateAgeMs: undefined,
+    partOf: undefined,
+    valueAfterFailure,
+  };
 }

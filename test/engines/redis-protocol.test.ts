@@ -142,6 +142,8 @@ const LUA = String.raw`
   return tonumber()
   local packed = struct.pack('dLc0xLc0', 1.5, 3, 'abc', 0, '') return {packed, struct.size('>bLi5'), struct.unpack('dLc0xLc0', packed)}
   local packed = struct.pack('>i8 I6<l i5B', -2^40 - 5, 1799072692123, -1, -2^33, 7) return {packed, struct.unpack('>i8 I6<l i5B', 'x' .. packed, 2)}
+  return string.format('%x %#o %#.20X %-20u| % 016d %.15i %x %x %d', -1, -1, -255, -2, 2^40, -2^40, -0.5, 2^63, 1/0)
+  return {cjson.encode({[1800000000123] = 1}), cjson.encode({5, 6, [1800000000123] = 1}), cjson.encode({[2^31] = 1})}
   return string.format('%x %016X %14x %o %u %08x', 1799072692123, 2^53 - 1, 2^40, 2^40 + 9, 2^33, 2^31)
   return {redis.acl_check_cmd('set', 'a', 1), redis.breakpoint(), {big_number = '1\r\n2'}, redis.debug('a')}
   redis.sha1hex()

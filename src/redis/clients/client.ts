@@ -18,7 +18,7 @@ import {
   Refusal,
   type Reply,
 } from "../core/replies.js";
-import { CommandQueue } from "./command-queue.js";
+import { CommandQueue, type Effect } from "./command-queue.js";
 import type { ClientOutput, CommandOf, SharedServices, Words } from "./services.js";
 import { Subscriptions } from "./subscriptions.js";
 import type { Transaction } from "./transaction.js";
@@ -73,9 +73,11 @@ export class Client {
         if (this.repliesToDrop > 0) this.repliesToDrop -= 1;
         else output.write(text);
       },
+      onMessage: (frame) => output.push(frame),
+      onUnknown: () => output.destroy(),
       onProgress: () => this.#onProgress(),
+      isSubscribed: () => this.isSubscribed,
       isCongested: () => output.isCongested,
-      onBlocked: () => services.follower.keepAlive(),
     });
     services.clients.set(this.id, this);
   }
@@ -135,9 +137,10 @@ export class Client {
   /** Sends a unit to the primary. With `finish`, which converts the reply, later commands wait for that reply. */
   send(kind: UnitKind, words: Words, isWrite: boolean, finish?: (reply: string) => string): void {
     const unit = encodeUnit(kind, this, words);
-    if (finish === undefined) return this.queue.add(unit, isWrite);
+    const effect = isWrite ? "write" : "read";
+    if (finish === undefined) return this.queue.add(unit, effect);
     this.#isHeld = true;
-    this.queue.add(unit, isWrite, (reply) => {
+    this.queue.add(unit, effect, (reply) => {
       this.#isHeld = false;
       return finish(reply);
     });
@@ -163,19 +166,30 @@ export class Client {
     this.isAuthenticated = this.services.password === undefined;
   }
 
-  /** Drops the commands that have not been sent, and ends a wait without a reply. */
+  /** Drops the commands that have not run, and ends a wait without a reply. */
   abandon(): void {
-    if (this.#next !== undefined || !this.queue.isEmpty) this.#isHeld = false;
-    this.#next = undefined;
-    this.#afterChanges = undefined;
-    this.transaction = undefined;
-    this.queue.clear();
-    this.queue.unblock(NOTHING);
+    this.#dropHeld(!this.queue.isEmpty);
+    this.#subscriptions?.abandon();
+    this.queue.abandon();
+  }
+
+  /** Like {@link abandon}, from the first command on that waits or may wait. Returns whether there is one. */
+  dropFromBlocking(): boolean {
+    if (!this.queue.dropFromBlocking()) return false;
+    this.#dropHeld(true);
+    return true;
   }
 
   end(): void {
     this.services.clients.delete(this.id);
     this.reset().catch(() => {});
+  }
+
+  #dropHeld(hadCommands: boolean): void {
+    if (this.#next !== undefined || hadCommands) this.#isHeld = false;
+    this.#next = undefined;
+    this.#afterChanges = undefined;
+    this.transaction = undefined;
   }
 
   #onConfirmed(): void {
@@ -232,7 +246,8 @@ export class Client {
       transaction.add(command, words);
       return this.queue.addReply("+QUEUED\r\n");
     }
-    if (command.isAtPrimary) return this.send(UNIT.command, words, command.access !== "read");
+    if (command.isAtPrimary)
+      return this.queue.add(encodeUnit(UNIT.command, this, words), effectOf(command));
     const args = words.slice(command.nameLength);
     if (command.waits(this)) return this.runAlone(() => command.run(this, args));
     try {
@@ -252,6 +267,11 @@ export class Client {
     const reason = error.message.replace(/^ERR /, "");
     this.reply(new ErrorReply(`EXECABORT Transaction discarded because of: ${reason}`));
   }
+}
+
+function effectOf({ access, flags }: PrimaryCommand): Effect {
+  if (access === "read") return "read";
+  return flags.has("blocking") ? "blocking pop" : "write";
 }
 
 /**

@@ -171,11 +171,7 @@ export class Connection implements ClientOutput {
     if (!socket.writableNeedDrain || this.#output.length > JOINED_BYTES) this.#flush();
     client.queue.resume();
     const isStarved = this.#acceptCommands();
-    if (this.isEnding && client.queue.isBlocked) {
-      // A retry in flight keeps the client blocked, and each `quit` would schedule this method again.
-      if (this.#stage !== "closing") this.quit();
-      client.abandon();
-    }
+    if (this.isEnding) this.#dropUnwanted();
     // A socket that was paused may have more input waiting.
     const isOver = this.#stage === "closing" || (this.isEnding && isStarved && !socket.isPaused());
     if (isOver && client.isIdle) return this.#end();
@@ -184,6 +180,17 @@ export class Connection implements ClientOutput {
     if (!mustRead && this.#parser.bytes > READ_AHEAD_BYTES) socket.pause();
     else if (socket.isPaused()) this.#resume();
     this.#countBytes();
+  }
+
+  /** Drops what need not run for a client that has gone. Its writes still run. */
+  #dropUnwanted(): void {
+    const client = this.#client;
+    // Each `quit` schedules another call of this method.
+    if (client.dropFromBlocking() && this.#stage !== "closing") this.quit();
+    if (client.isIdle || !client.services.link.outage.isRunning) return;
+    // Clients reconnect again and again during an outage, and their old sockets would use up the file descriptors.
+    this.#socket.destroy();
+    if (!client.queue.isWrite && this.#parser.bytes === 0) client.abandon();
   }
 
   #resume(): void {

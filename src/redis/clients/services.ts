@@ -4,13 +4,13 @@ import type { Environment } from "../../transport/host/environment.js";
 import type { AgentRoster } from "../cluster/agent-roster.js";
 import type { Channels, SharedFrame } from "../cluster/channels.js";
 import type { ClusterFigures } from "../cluster/cluster-figures.js";
-import type { EventFollower } from "../cluster/event-follower.js";
 import type { Figures } from "../cluster/figures.js";
 import type { Monitors } from "../cluster/monitors.js";
 import type { SlowLog } from "../cluster/slow-log.js";
 import type { Traffic } from "../cluster/traffic.js";
 import type { CommandRecord } from "../core/command-records.js";
 import type { PrimaryCommand } from "../core/commands/command-table.js";
+import type { MemoryLimits } from "../core/limits.js";
 import type { Reply } from "../core/replies.js";
 import type { QueueServices } from "./command-queue.js";
 
@@ -27,7 +27,7 @@ export interface SharedServices<Client> extends QueueServices {
   readonly hasDisk: boolean;
   readonly clusterFigures: ClusterFigures;
   readonly channels: Channels;
-  readonly follower: EventFollower;
+  readonly limits: MemoryLimits;
   readonly roster: AgentRoster;
   readonly clients: Map<number, Client>;
   readonly commands: ReadonlyMap<string, CommandOf<Client> | PrimaryCommand>;

@@ -1,6 +1,7 @@
 // The channels and patterns of one client.
 //
-// A change takes effect at its place in the primary's order, and is confirmed once all members count it. Changes
+// A change takes effect once the agent has the earlier messages. A subscription also does so just before any newer
+// message, so it misses none although its client may not await it. It is confirmed once all members count it. Changes
 // overlap, because some clients, such as Celery, subscribe to many results without waiting for a confirmation.
 
 import {
@@ -17,14 +18,31 @@ import { encodeReply, type Protocol, Refusal } from "../core/replies.js";
 
 const PREFIXES = { channels: "", patterns: "p", sharded: "s" } as const;
 
+/**
+ * A message that is this much older than a subscription was delayed, and is not meant for it. For a younger one the
+ * order of arrival decides, because the clocks differ, and a subscription may have waited in its socket.
+ */
+const DELAYED_MICROS = 250_000;
+
 /** What subscriptions need of their client. */
 interface Owner {
   readonly protocol: Protocol;
   readonly output: { push(frame: string | SharedFrame): void; destroy(): void };
+  readonly queue: { addMessage(frame: string | SharedFrame, micros: number): void };
   readonly services: {
+    readonly environment: { wallClockMs(): number };
     readonly follower: { catchUp(): Promise<void> };
     readonly figures: { warnOnce(message: string): void; onRefusal(refusal: Refusal): void };
   };
+}
+
+interface Change {
+  readonly kind: Kind;
+  readonly names: readonly string[];
+  /** A subscription is applied before any message from this time on. */
+  readonly dueMicros: number | undefined;
+  /** Returns the replies. */
+  apply(): string[];
 }
 
 /** The output of one subscription change: its replies, and then the messages that arrive before the next change. */
@@ -44,6 +62,7 @@ export class Subscriptions implements Listener {
   readonly #channels: Channels;
   readonly #client: Owner;
   readonly #onConfirmed: () => void;
+  readonly #unapplied: Change[] = [];
   readonly #unsent: Section[] = [];
 
   constructor(channels: Channels, client: Owner, onConfirmed: () => void) {
@@ -61,10 +80,17 @@ export class Subscriptions implements Listener {
     return channels.size + patterns.size + sharded.size === 0;
   }
 
-  push(frame: string | SharedFrame): void {
+  push(frame: string | SharedFrame, micros: number | undefined): void {
     const section = this.#unsent.at(-1);
-    if (section === undefined) this.#client.output.push(frame);
-    else section.frames.push(frame);
+    if (section !== undefined) section.frames.push(frame);
+    else if (micros === undefined) this.#client.output.push(frame);
+    else this.#client.queue.addMessage(frame, micros);
+  }
+
+  beforeMessage(micros: number): void {
+    const isDue = ({ dueMicros }: Change): boolean =>
+      dueMicros !== undefined && dueMicros <= micros;
+    this.#applyThrough(this.#unapplied.findLast(isDue));
   }
 
   onMissed(): void {
@@ -75,8 +101,8 @@ export class Subscriptions implements Listener {
   }
 
   subscribe(kind: Kind, names: readonly string[]): void {
-    this.#change(kind, names, (failure) => {
-      if (failure !== undefined) throw failure;
+    const dueMicros = 1_000 * this.#client.services.environment.wallClockMs() - DELAYED_MICROS;
+    this.#change(kind, names, dueMicros, () => {
       if (kind === "patterns") for (const name of names) checkPattern(name);
       return names.map((name) => {
         this.names[kind].add(detached(name));
@@ -86,10 +112,10 @@ export class Subscriptions implements Listener {
     });
   }
 
-  /** Removes the given subscriptions, or all of this kind. It succeeds even if no primary answers. */
+  /** Removes the given subscriptions, or all of this kind. */
   unsubscribe(kind: Kind, given: readonly string[]): void {
     const names = given.length > 0 ? given : [...this.names[kind]];
-    this.#change(kind, names, () => {
+    this.#change(kind, names, undefined, () => {
       if (names.length === 0) return [this.#confirmation(kind, "unsubscribe", null)];
       return names.map((name) => {
         this.#remove(kind, name);
@@ -98,7 +124,14 @@ export class Subscriptions implements Listener {
     });
   }
 
+  /** Drops the changes that have not been applied. */
+  abandon(): void {
+    this.pendingCount -= this.#unapplied.splice(0).length;
+    this.#channels.changing.delete(this);
+  }
+
   async close(): Promise<void> {
+    this.abandon();
     const ends = KINDS.filter((kind) => this.names[kind].size > 0).map((kind) => {
       const names = [...this.names[kind]];
       for (const name of names) this.#remove(kind, name);
@@ -107,21 +140,31 @@ export class Subscriptions implements Listener {
     await Promise.allSettled(ends);
   }
 
-  /** Calls `apply` after the earlier messages have been delivered, and after the earlier changes. */
-  #change(kind: Kind, names: readonly string[], apply: (failure: unknown) => string[]): void {
-    const { services, output } = this.#client;
-    const begin = (failure?: unknown): void => {
-      this.#channels.pendingCount -= 1;
-      const section = { frames: this.#repliesOf(() => apply(failure)), isConfirmed: false };
+  #change(
+    kind: Kind,
+    names: readonly string[],
+    dueMicros: number | undefined,
+    apply: () => string[],
+  ): void {
+    const change = { kind, names, dueMicros, apply };
+    this.pendingCount += 1;
+    this.#unapplied.push(change);
+    this.#channels.changing.add(this);
+    void this.#client.services.follower.catchUp().then(() => this.#applyThrough(change));
+  }
+
+  /** Applies a change, unless that has been done, and those before it. */
+  #applyThrough(last: Change | undefined): void {
+    const count = this.#unapplied.indexOf(last as Change) + 1;
+    for (const { kind, names, apply } of this.#unapplied.splice(0, count)) {
+      const section = { frames: this.#repliesOf(apply), isConfirmed: false };
       this.#unsent.push(section);
       void this.#channels
         .announce(kind, names)
-        .catch(() => output.destroy())
+        .catch(() => this.#client.output.destroy())
         .then(() => this.#confirm(section));
-    };
-    this.pendingCount += 1;
-    this.#channels.pendingCount += 1;
-    services.follower.catchUp().then(() => begin(), begin);
+    }
+    if (this.#unapplied.length === 0) this.#channels.changing.delete(this);
   }
 
   #repliesOf(apply: () => string[]): string[] {

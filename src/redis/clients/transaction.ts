@@ -1,7 +1,7 @@
 // The commands that a client has queued since MULTI.
 
 import { PRIMARY_COMMANDS, type PrimaryCommand } from "../core/commands/command-table.js";
-import { LIMITS } from "../core/limits.js";
+import { LIMITS, WORD_BYTES } from "../core/limits.js";
 import { databaseOf } from "../core/numbers.js";
 import { detached, pack } from "../core/packing.js";
 import { caught, Refusal, type Reply } from "../core/replies.js";
@@ -12,19 +12,24 @@ export class Transaction<Client> {
   readonly commands: string[] = [];
   /** The commands that only the agent can answer, by their positions. */
   readonly ofAgent = new Map<number, (client: Client) => Reply | Promise<Reply>>();
-  bytes = 0;
   isWrite = false;
   /** Whether a command could not be queued, so that EXEC must fail. */
   isAborted = false;
   /** The database that the last valid SELECT has named. */
   database: number | undefined;
+  #packedBytes = 0;
+
+  /** The memory that the commands take. */
+  get bytes(): number {
+    return this.#packedBytes + 4 * WORD_BYTES * this.commands.length;
+  }
 
   add(given: CommandOf<Client> | PrimaryCommand, words: Words): void {
     const packed = detached(pack(words));
-    this.bytes += packed.length;
-    if (this.bytes > LIMITS.commandBytes) {
+    this.#packedBytes += packed.length;
+    if (this.#packedBytes > LIMITS.commandBytes) {
       this.commands.length = 0;
-      this.bytes = 0;
+      this.#packedBytes = 0;
       throw new Refusal("a transaction of over 32 MiB", "split it");
     }
     if (this.isAborted) return;

@@ -23,7 +23,10 @@ const SHARDED_MARK = "\u0100";
 
 export interface Listener {
   readonly protocol: Protocol;
-  push(frame: string | SharedFrame): void;
+  /** `micros` is the time at which the primary has published the message, if it has. */
+  push(frame: string | SharedFrame, micros: number | undefined): void;
+  /** Called before a message from this time, while the listener is in {@link Channels.changing}. */
+  beforeMessage(micros: number): void;
   /** Closes the connection, because it has missed a message. */
   onMissed(): void;
 }
@@ -54,8 +57,8 @@ interface Audience {
 }
 
 export class Channels {
-  /** The number of subscriptions that are about to be added. */
-  pendingCount = 0;
+  /** The listeners with changes that have not been applied. */
+  readonly changing = new Set<Listener>();
   readonly #hub: ChannelHub;
   readonly #onBuffered: (change: number) => void;
   readonly #onStopped: () => void;
@@ -90,7 +93,7 @@ export class Channels {
   }
 
   get hasSubscribers(): boolean {
-    return this.pendingCount > 0 || KINDS.some((kind) => this.#audiences[kind].size > 0);
+    return this.changing.size > 0 || KINDS.some((kind) => this.#audiences[kind].size > 0);
   }
 
   namesOf(kind: Kind): string[] {
@@ -154,14 +157,17 @@ export class Channels {
 
   /** Delivers an entry of the primary's log. */
   deliver(entry: string): void {
-    for (const [kind, channel = "", text = ""] of eventsIn(entry)) {
+    for (const [kind, channel = "", text = "", time = Infinity] of eventsIn(entry)) {
+      const micros = Number(time);
+      for (const listener of this.changing) listener.beforeMessage(micros);
       if (kind === EVENT.sharded) {
-        this.#send("sharded", channel, ["smessage", channel, text]);
+        this.#send("sharded", channel, ["smessage", channel, text], micros);
         continue;
       }
-      this.#send("channels", channel, ["message", channel, text]);
+      this.#send("channels", channel, ["message", channel, text], micros);
       for (const [pattern, { test }] of this.#audiences.patterns)
-        if (test?.(channel)) this.#send("patterns", pattern, ["pmessage", pattern, channel, text]);
+        if (test?.(channel))
+          this.#send("patterns", pattern, ["pmessage", pattern, channel, text], micros);
     }
   }
 
@@ -172,12 +178,12 @@ export class Channels {
       listener.onMissed();
   }
 
-  #send(kind: Kind, name: string, items: readonly string[]): void {
+  #send(kind: Kind, name: string, items: readonly string[], micros?: number): void {
     const frames: { [Version in Protocol]?: string | SharedFrame } = {};
     for (const listener of this.#audiences[kind].get(name)?.listeners ?? []) {
       const { protocol } = listener;
       frames[protocol] ??= this.#frameOf(encodeReply({ type: "push", items }, protocol));
-      listener.push(frames[protocol]);
+      listener.push(frames[protocol], micros);
     }
   }
 

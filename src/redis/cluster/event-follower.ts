@@ -1,5 +1,6 @@
-// Follows the primary's log of messages while the agent has subscribers. Its requests also tell the primary that the
-// agent's blocked clients are still there, and show the agent when the primary has forgotten them.
+// Follows the primary's log of messages from the agent's first subscriber on, so that a later subscription needs no
+// round trip to take effect. Its requests also tell the primary that the agent's blocked clients are still there, and
+// show the agent when the primary has forgotten them.
 //
 // Invariant: the entries are delivered once and in order, or else `onLost` is called.
 
@@ -28,13 +29,15 @@ export class EventFollower {
   #position: { id: string; last: number } | undefined;
   /** The bytes of the entries that were delivered since the primary was last told the position. */
   #unconfirmedBytes = 0;
-  readonly #fetches = new SharedRuns(() => {
-    const fetched = this.#fetchAll();
-    fetched.then(
-      () => this.keepAlive(),
-      () => this.#catchUpAfter(RETRY_MS),
-    );
-    return fetched;
+  readonly #fetches = new SharedRuns(async () => {
+    while (!this.#isStopped) {
+      try {
+        await this.#fetchAll();
+        return this.keepAlive();
+      } catch {
+        await this.#pause();
+      }
+    }
   });
   #cancelTimer: (() => void) | undefined;
   #isStopped = false;
@@ -43,7 +46,16 @@ export class EventFollower {
     this.#host = host;
   }
 
-  /** Resolves when all entries from before the call have been delivered. It rejects with an `ErrorReply`. */
+  get isFollowing(): boolean {
+    return this.#position !== undefined || this.#host.hasSubscribers();
+  }
+
+  /** Whether the entries up to this number have been delivered. */
+  hasReached(number: number): boolean {
+    return this.#position === undefined || this.#position.last >= number;
+  }
+
+  /** Resolves when all entries from before the call have been delivered, however long an outage lasts. */
   catchUp(): Promise<void> {
     return this.#fetches.join();
   }
@@ -54,7 +66,13 @@ export class EventFollower {
 
   /** Reports to the primary regularly, as long as there are subscribers or blocked clients. */
   keepAlive(): void {
-    if (this.#cancelTimer === undefined) this.#catchUpAfter(SILENT_AGENT_MS / 4);
+    const host = this.#host;
+    const isNeeded = this.isFollowing || host.hasWaiters();
+    if (this.#isStopped || !isNeeded || this.#cancelTimer !== undefined) return;
+    this.#cancelTimer = host.environment.setTimer(() => {
+      this.#cancelTimer = undefined;
+      this.catchUpSoon();
+    }, SILENT_AGENT_MS / 4);
   }
 
   /** Takes an entry that the primary has signalled. */
@@ -73,24 +91,13 @@ export class EventFollower {
     this.#cancelTimer?.();
   }
 
-  #catchUpAfter(delayMs: number): void {
-    const host = this.#host;
-    this.#cancelTimer?.();
-    this.#cancelTimer = undefined;
-    const isNeeded = this.#position !== undefined || host.hasSubscribers() || host.hasWaiters();
-    if (this.#isStopped || !isNeeded) return;
-    this.#cancelTimer = host.environment.setTimer(() => {
-      this.#cancelTimer = undefined;
-      this.catchUpSoon();
-    }, delayMs);
+  #pause(): Promise<void> {
+    return new Promise((resolve) => this.#host.environment.setTimer(resolve, RETRY_MS));
   }
 
   async #fetchAll(): Promise<void> {
-    const { link, hasSubscribers } = this.#host;
-    if (!hasSubscribers()) {
-      this.#position = undefined;
-      return void (await link.ask(UNIT.follow, []));
-    }
+    const { link } = this.#host;
+    if (!this.isFollowing) return void (await link.ask(UNIT.follow, []));
     for (let goal = Infinity; (this.#position?.last ?? -1) < goal;) {
       const asked = this.#position;
       const words = asked === undefined ? ["0"] : [String(asked.last), asked.id];

@@ -18,6 +18,8 @@ export class Figures implements RedisFigures {
   readonly #logger: Logger;
   readonly #clock: Clock;
   readonly #refusedAtMs = new Map<string, number>();
+  /** The causes that have been logged in the current outage. */
+  readonly #outageCauses = new Set<string>();
 
   constructor(logger: Logger, clock: Clock) {
     this.#logger = logger;
@@ -41,6 +43,18 @@ export class Figures implements RedisFigures {
     this.#refusedAtMs.set(kind, this.#clock.now());
     if (count > 0) return;
     this.#logger.warn({ refused: kind }, `redis: refused ${kind}: ${advice}`);
+  }
+
+  /** Logs why commands wait, or without a cause that they no longer do. */
+  onOutage(cause: string | undefined): void {
+    const causes = this.#outageCauses;
+    if (cause === undefined) {
+      if (causes.size > 0) this.#logger.warn({}, "redis: commands are served again");
+      causes.clear();
+    } else if (!causes.has(cause)) {
+      causes.add(cause);
+      this.#logger.warn({}, `redis: commands wait, because ${cause}`);
+    }
   }
 
   warnOnce(message: string, kind = message): void {

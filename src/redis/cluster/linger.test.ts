@@ -24,6 +24,13 @@ test("a busy agent waits until each reply has been followed by a command", () =>
   expect([linger.delays(), onEnd.mock.calls.length]).toEqual([false, 1]);
 });
 
+test("a command from a connection that has been quiet leaves a busy agent at once", () => {
+  const { linger, clock } = lingerAfter(1_000);
+  expect(linger.delays()).toBe(true);
+  linger.onCommand(clock.now() - 10);
+  expect(linger.delays()).toBe(false);
+});
+
 test("a busy agent waits for at most a millisecond", async () => {
   const { linger, onEnd, clock } = lingerAfter(1_000);
   expect(linger.delays()).toBe(true);

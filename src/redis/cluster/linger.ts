@@ -35,15 +35,22 @@ export class Linger {
     return this.#cancelTimer !== undefined;
   }
 
-  onReplies(count: number): void {
+  /** Returns the time. */
+  onReplies(count: number): number {
     const now = this.#clock.now();
     const fromMs = Math.max(this.#busyUntilMs, now - QUIET.burst * QUIET.gapMs);
     this.#busyUntilMs = Math.min(fromMs + count * QUIET.gapMs, now + MAX_BUSY_MS);
     this.#expectedCount += count;
+    return now;
   }
 
-  onCommand(): void {
-    if (this.#expectedCount > 1) this.#expectedCount -= 1;
+  /**
+   * `repliedAtMs` is the time of the last reply of a connection that was idle. A command long after it is not part of
+   * the load, and its sender may not await it, so it leaves at once.
+   */
+  onCommand(repliedAtMs?: number): void {
+    const isUnprompted = repliedAtMs !== undefined && this.#clock.now() > repliedAtMs + QUIET.gapMs;
+    if (this.#expectedCount > 1 && !isUnprompted) this.#expectedCount -= 1;
     else this.end();
   }
 

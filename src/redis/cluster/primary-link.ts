@@ -1,14 +1,20 @@
 // Sends the commands of an agent's connections to the primary. The batches of one turn share a call.
+//
+// Without a primary, the agent acts like a Redis that is out of reach, because clients retry after a timeout or a lost
+// connection, and take most errors as final. So a batch that has not been sent waits, and a write whose outcome is
+// unknown ends its connection.
 
 import { GossipError } from "../../base/core/errors.js";
 import { thrownText } from "../../base/core/thrown.js";
 import { afterLoopIteration } from "../../base/time/clock.js";
 import type { AtomicStore } from "../../store/atomic-store.js";
 import type { Environment } from "../../transport/host/environment.js";
-import { encodeUnit, type UnitKind } from "../core/batch-format.js";
+import { encodeUnit, MARK, markOf, type UnitKind } from "../core/batch-format.js";
+import { LIMITS } from "../core/limits.js";
 import { packOne, unpack } from "../core/packing.js";
 import { ErrorReply, Failure } from "../core/replies.js";
 import { Linger } from "./linger.js";
+import { Outage, TICK_MS } from "./outage.js";
 import { bytesOf } from "./text-bytes.js";
 
 /** The maximum number of calls in flight. It bounds the replies that can arrive before backpressure takes effect. */
@@ -16,34 +22,67 @@ const MAX_CALLS = 8;
 /** A call takes no further lane beyond this size. */
 const CALL_BYTES = 512 * 1_024;
 
+/** Where a batch has run among the messages. */
+export interface Order {
+  /** The number of the log's last entry after the batch. */
+  readonly lastEntry: number;
+  /** The primary's time at each unit that has run. */
+  readonly micros: readonly number[];
+}
+
 /** A source of batches, which has at most one in flight. */
 export interface Lane {
   /** Whether the batch that {@link take} would return may write. */
   readonly isWrite: boolean;
+  /** Whether {@link onReplies} should get the order. A primary of release 0.12.0 tells none. */
+  readonly needsOrder: boolean;
   /** Returns the packed ticket and units, or an empty text if nothing is left to send. */
   take(): string;
   /** Gets the replies to a prefix of the units. The others have not run. */
-  onReplies(replies: readonly string[]): void;
-  /** The units may have run. */
-  onFailed(failure: ErrorReply): void;
+  onReplies(replies: readonly string[], order?: Order): void;
+  /** The batch may have run, or may still run. */
+  onUnknown(): void;
+  /** The lane's units have not run, and will not. */
+  onRefused(failure: ErrorReply): void;
+}
+
+export interface LinkListener {
+  /** Called when the primary may have forgotten this agent's waiters, and that it follows the log. */
+  onNewToken(): void;
+  /** Called regularly during an outage, and without a cause at its end. */
+  onOutage(cause: string | undefined): void;
 }
 
 export class PrimaryLink {
   readonly store: AtomicStore;
   readonly linger: Linger;
+  readonly outage: Outage;
   readonly #environment: Environment;
-  readonly #onNewToken: () => void;
+  readonly #listener: LinkListener | undefined;
   #due = new Set<Lane>();
+  /** How long each due lane has waited in the current outage. */
+  #waitedMs = new WeakMap<Lane, number>();
+  /** The lanes that fail as soon as an outage begins. */
+  readonly #impatient = new Set<Lane>();
   #isScheduled = false;
   #callCount = 0;
   #token: string | undefined;
 
-  /** `onNewToken` is called when the primary may have forgotten this agent's waiters, and that it follows the log. */
-  constructor(store: AtomicStore, environment: Environment, onNewToken: () => void) {
+  constructor(store: AtomicStore, environment: Environment, listener?: LinkListener) {
     this.store = store;
     this.linger = new Linger(environment, () => this.#flushSoon());
+    this.outage = new Outage({
+      store,
+      environment,
+      hasCalls: () => this.#callCount > 0,
+      onTick: (cause) => this.#onOutageTick(cause),
+      onEnded: () => {
+        this.#waitedMs = new WeakMap();
+        listener?.onOutage(undefined);
+      },
+    });
     this.#environment = environment;
-    this.#onNewToken = onNewToken;
+    this.#listener = listener;
   }
 
   schedule(lane: Lane): void {
@@ -51,33 +90,74 @@ export class PrimaryLink {
     this.#flushSoon();
   }
 
-  /** Sends one unit that is no command, and resolves with its text. It rejects with an `ErrorReply`. */
-  ask(kind: UnitKind, words: readonly string[], isWrite = false, database = 0): Promise<string> {
-    return new Promise((resolve, reject) => {
-      const lane: Lane = {
-        isWrite,
-        take: () => packOne("") + encodeUnit(kind, { database, protocol: 2 }, words),
-        onReplies: ([reply]) => {
-          if (reply === undefined) this.schedule(lane);
-          else if (reply[0] === "+") resolve(reply.slice(1));
-          else reject(new Failure(reply.slice(1, -2)));
-        },
-        onFailed: reject,
-      };
-      this.schedule(lane);
-    });
+  /**
+   * Sends one unit that is no command, and resolves with its text. It waits as a client's command does, and may repeat
+   * the unit. It rejects with an `ErrorReply`.
+   */
+  ask(kind: UnitKind, words: readonly string[], isWrite = false): Promise<string> {
+    const { lane, answer } = this.#requestOf(kind, words, isWrite, 0);
+    this.schedule(lane);
+    return answer;
+  }
+
+  /** Like {@link ask}, for an operator. The unit runs at most once, and fails after the store's `timeoutMs`. */
+  askOrFail(
+    kind: UnitKind,
+    words: readonly string[],
+    isWrite: boolean,
+    database: number,
+  ): Promise<string> {
+    const { lane, answer } = this.#requestOf(kind, words, isWrite, database);
+    this.#impatient.add(lane);
+    this.schedule(lane);
+    return answer.finally(() => this.#impatient.delete(lane));
+  }
+
+  #requestOf(
+    kind: UnitKind,
+    words: readonly string[],
+    isWrite: boolean,
+    database: number,
+  ): { lane: Lane; answer: Promise<string> } {
+    const { promise, resolve, reject } = Promise.withResolvers<string>();
+    let isRefused = false;
+    const lane: Lane = {
+      isWrite,
+      needsOrder: false,
+      take: () =>
+        isRefused ? "" : packOne("") + encodeUnit(kind, { database, protocol: 2 }, words),
+      onReplies: ([reply]) => {
+        if (reply === undefined) this.schedule(lane);
+        else if (reply[0] === "+") resolve(reply.slice(1));
+        else reject(new Failure(reply.slice(1, -2)));
+      },
+      onUnknown: () => {
+        if (this.store.isStopped) reject(unavailable("the agent has stopped"));
+        else this.schedule(lane);
+      },
+      onRefused: (failure) => {
+        isRefused = true;
+        reject(failure);
+      },
+    };
+    return { lane, answer: promise };
   }
 
   #flushSoon(): void {
-    if (this.#isScheduled || this.#due.size === 0 || this.#callCount >= MAX_CALLS) return;
-    if (this.linger.delays()) return;
+    if (this.#isScheduled || this.#due.size === 0 || !this.#mayCall || this.linger.delays()) return;
     this.#isScheduled = true;
     void afterLoopIteration(this.#environment, () => {
       this.#isScheduled = false;
+      if (!this.#mayCall) return;
       this.#flush(false);
       this.#flush(true);
       this.#flushSoon();
     });
+  }
+
+  /** Only a batch that has not been sent can be dropped when its connection closes, so an outage keeps them here. */
+  get #mayCall(): boolean {
+    return this.#callCount < MAX_CALLS && (!this.outage.isRunning || this.store.isStopped);
   }
 
   /** Reads go in a call of their own, because the replies of a call that writes are replicated. */
@@ -95,34 +175,79 @@ export class PrimaryLink {
     }
     // A set that is emptied by many deletes keeps its old table alive.
     if (this.#due.size === 0) this.#due = new Set();
-    if (lanes.length === 0) return;
+    if (lanes.some(({ needsOrder }) => needsOrder)) request += markOf(MARK.order);
+    if (lanes.length > 0) this.#call(lanes, request, isWrite);
+  }
+
+  #call(lanes: readonly Lane[], request: string, isWrite: boolean): void {
     this.#callCount += 1;
-    this.store.call(request, isWrite).then(
+    this.outage.onCall();
+    this.store.call(request, isWrite, request + markOf(MARK.afterFailure)).then(
       (answer) => this.#onAnswer(lanes, answer),
-      (error) => this.#onFailed(lanes, failureOf(error)),
+      (error) => this.#onFailed(lanes, error, isWrite),
     );
   }
 
   #onAnswer(lanes: readonly Lane[], answer: string): void {
     const [token, ...replies] = unpack(answer);
-    if (token === undefined)
-      return this.#onFailed(lanes, new Failure("ERR the holder of the keys runs no Redis server"));
     this.#callCount -= 1;
+    this.outage.onAnswer();
+    if (token === undefined)
+      return this.#refuse(lanes, new Failure("ERR the holder of the keys runs no Redis server"));
+    const orders = replies[lanes.length];
     // Notify the lanes without replies first, so that they are first in the next call and do not starve.
     for (const [index, lane] of lanes.entries()) if (!replies[index]) lane.onReplies([]);
-    for (const [index, lane] of lanes.entries())
-      if (replies[index]) lane.onReplies(unpack(replies[index]));
+    for (const [index, lane] of lanes.entries()) {
+      const order = orders && lane.needsOrder ? orderIn(orders, index) : undefined;
+      if (replies[index]) lane.onReplies(unpack(replies[index]), order);
+    }
     const isNew = token !== (this.#token ?? token);
     this.#token = token;
-    if (isNew) this.#onNewToken();
+    if (isNew) this.#listener?.onNewToken();
     this.#flushSoon();
   }
 
-  #onFailed(lanes: readonly Lane[], failure: ErrorReply): void {
+  #onFailed(lanes: readonly Lane[], error: unknown, isWrite: boolean): void {
+    const { code, reason } = error instanceof GossipError ? error : ({} as Partial<GossipError>);
     this.#callCount -= 1;
-    for (const lane of lanes) lane.onFailed(failure);
+    if (code === "STORE_FULL") return this.#refuse(lanes, failureOf(error));
+    this.outage.onFailure();
+    for (const lane of lanes) {
+      if (this.#impatient.has(lane)) lane.onRefused(unavailable(thrownText(error)));
+      else if (code === "STOPPED" || (isWrite && reason !== "not-sent")) lane.onUnknown();
+      else lane.onReplies([]);
+    }
     this.#flushSoon();
   }
+
+  #refuse(lanes: readonly Lane[], failure: ErrorReply): void {
+    for (const lane of lanes) lane.onRefused(failure);
+    this.#flushSoon();
+  }
+
+  #onOutageTick(cause: string): void {
+    this.#listener?.onOutage(cause);
+    for (const lane of this.#impatient) lane.onRefused(unavailable(cause));
+    for (const lane of [...this.#due]) {
+      const waitedMs = (this.#waitedMs.get(lane) ?? 0) + TICK_MS;
+      this.#waitedMs.set(lane, waitedMs % LIMITS.outageMs);
+      if (waitedMs < LIMITS.outageMs) continue;
+      this.#due.delete(lane);
+      lane.onRefused(unavailable(cause));
+    }
+    // A lane without units finds out when the primary answers again.
+    if (this.#callCount === 0) this.#call([], packOne(packOne("")), false);
+  }
+}
+
+function orderIn(orders: string, index: number): Order {
+  const [lastEntry, ...ofLanes] = unpack(orders);
+  return { lastEntry: Number(lastEntry), micros: unpack(ofLanes[index] ?? "").map(Number) };
+}
+
+/** LOADING is the error that clients take for a server that will be back. Celery ends for good at any other. */
+export function unavailable(cause: string): Failure {
+  return new Failure(`LOADING ${bytesOf(cause)}`);
 }
 
 /** Converts whatever a command or the store has thrown. */

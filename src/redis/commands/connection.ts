@@ -3,7 +3,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Client } from "../clients/client.js";
 import type { Words } from "../clients/services.js";
-import { bytesOf } from "../cluster/text-bytes.js";
+import { unavailable } from "../cluster/primary-link.js";
 import { databaseOf, indexOf } from "../core/numbers.js";
 import { detached } from "../core/packing.js";
 import { ErrorReply, fail, failSyntax, OK, pongOf, type Reply } from "../core/replies.js";
@@ -53,11 +53,8 @@ function hello(client: Client, [version, ...words]: Words): Reply {
 function ping(client: Client, args: Words): Reply | Promise<Reply> {
   const pong = pongOf(args);
   // Health checks send PING, so it must fail where every other command would.
-  const { splitFault } = client.services.link.store;
-  if (splitFault !== undefined)
-    return new ErrorReply(
-      `MASTERDOWN the keys are not served here, because ${bytesOf(splitFault)}`,
-    );
+  const { cause } = client.services.link.outage;
+  if (cause !== undefined) return unavailable(cause);
   if (!client.isSubscribed) return pong;
   const reply = client.isOnlyListening ? ["pong", args[0] ?? ""] : pong;
   return client.services.follower.catchUp().then(() => reply);

@@ -6,6 +6,7 @@ import type { Client } from "../clients/client.js";
 import type { Words } from "../clients/services.js";
 import type { Question } from "../cluster/agent-roster.js";
 import { type AllFigures, FIGURES } from "../cluster/cluster-figures.js";
+import { bytesOf } from "../cluster/text-bytes.js";
 import type { Counts } from "../cluster/traffic.js";
 import { LIMITS } from "../core/limits.js";
 import type { Reply } from "../core/replies.js";
@@ -75,6 +76,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       redis_mode: "standalone",
       server_mode: "standalone",
       gossip_version: VERSION,
+      gossip_outage: bytesOf(services.link.outage.cause ?? ""),
       os: `${type()} ${release()} ${machine()}`,
       process_id: process.pid,
       run_id: roster.runId,

@@ -12,6 +12,21 @@ import type { Protocol } from "./replies.js";
 /** The name of the atomic store whose program the primary is. */
 export const REDIS_STORE = "redis";
 
+/** The tickets of lanes without units, which follow the other lanes and say something of the whole request. */
+export const MARK = {
+  /**
+   * The agent has messages to put between the replies. In place of this lane's replies, the answer has the number of
+   * the log's last entry, and for each lane the packed times of its units, in microseconds.
+   */
+  order: "order",
+  /** The request was first sent to a primary that has failed since, perhaps because of it. */
+  afterFailure: "after failure",
+} as const;
+
+export function markOf(ticket: (typeof MARK)[keyof typeof MARK]): string {
+  return packOne(packOne(ticket));
+}
+
 /** The first character of a unit's header. The second has the database and the protocol. */
 export const UNIT = {
   /** The words of a command. Its reply is encoded for the client, or is a `BLOCKED` mark. */
@@ -54,7 +69,10 @@ export const SIGNAL = {
   follow: "f",
 } as const;
 
-/** An entry of the log is a list of packed events. An event is one of these kinds, a channel and a message. */
+/**
+ * An entry of the log is a list of packed events. An event is one of these kinds, a channel, a message, and the time of
+ * its unit in microseconds, which release 0.12.0 omits.
+ */
 export const EVENT = { message: "m", sharded: "s" } as const;
 
 export interface KeyspaceFigures {

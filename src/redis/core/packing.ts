@@ -1,7 +1,8 @@
-// Packs strings and numbers into one string of bytes. Stored format 2 uses these encodings, so they must not change.
+// Packs strings and numbers into one string of bytes. The stored format uses these encodings, so they must not change.
 
 /** A length from this value on is written as this byte, followed by four bytes. */
 const LONG = 0xff;
+const JOINED_TEXTS = 1_000;
 
 /** Returns four bytes, most significant first, so that the texts sort as the numbers do. */
 export function uint32Text(value: number): string {
@@ -21,6 +22,12 @@ export function packOne(text: string): string {
 
 export function pack(texts: readonly string[]): string {
   let packed = "";
+  if (texts.length > JOINED_TEXTS) {
+    // In V8, a concatenation keeps all its pieces, which for short texts take many times their length.
+    for (let at = 0; at < texts.length; at += JOINED_TEXTS)
+      packed += detached(pack(texts.slice(at, at + JOINED_TEXTS)));
+    return packed;
+  }
   for (const text of texts) packed += packOne(text);
   return packed;
 }

@@ -1,7 +1,9 @@
 // The replies to commands, and their encoding in RESP2 and RESP3. In all of `src/redis`, a string holds one byte in
 // each character.
 
+import { mebibytesOf } from "./limits.js";
 import { detached } from "./packing.js";
+import { atOnce, type Steps } from "./steps.js";
 
 /** A long reply is encoded in parts of `items` items. A part below `bytes` is flattened by copying it. */
 const JOINED = { items: 1_000, bytes: 100_000 };
@@ -36,12 +38,17 @@ export type Reply =
   | readonly Reply[]
   | { readonly type: "status"; readonly text: string }
   | Resp3Reply
+  | Resp3List
   /** Text that is sent as it is. */
   | { readonly type: "encoded"; readonly text: string };
 
+interface Resp3List {
+  readonly type: "map" | "set" | "pairs" | "push";
+  readonly items: readonly Reply[];
+}
+
 type Resp3Reply =
   | { readonly type: "double" | "verbatim" | "big-number"; readonly text: string }
-  | { readonly type: "map" | "set" | "pairs" | "push"; readonly items: readonly Reply[] }
   | { readonly type: "null-array" }
   | { readonly type: "boolean"; readonly isTrue: boolean };
 
@@ -56,6 +63,10 @@ export function fail(message: string): never {
 
 export function outOfMemory(): Failure {
   return new Failure("OOM command not allowed when used memory > 'maxmemory'.");
+}
+
+export function replyTooLarge(maxBytes: number): Refusal {
+  return new Refusal(`a reply of over ${mebibytesOf(maxBytes)}`, "ask for less at once");
 }
 
 export function failSyntax(): never {
@@ -99,12 +110,11 @@ export function encodeReply(reply: Reply, protocol: Protocol): string {
   if (typeof reply !== "object") return `:${reply}\r\n`;
   if (reply === OK) return "+OK\r\n";
   if (reply === null) return protocol === 2 ? "$-1\r\n" : "_\r\n";
-  if (isList(reply)) return encodeItems("*", reply, protocol);
+  if (hasItems(reply)) return encodeItems(reply, protocol);
   if (reply instanceof ErrorReply) return encodeLine("-", reply.message);
   if (reply.type === "status") return encodeLine("+", reply.text);
   if (reply.type === "encoded") return reply.text;
   if (protocol === 3) return encodeResp3(reply);
-  if ("items" in reply) return encodeItems("*", reply.items, 2);
   if ("text" in reply) return encodeReply(reply.text, 2);
   return reply.type === "boolean" ? `:${Number(reply.isTrue)}\r\n` : "*-1\r\n";
 }
@@ -116,14 +126,6 @@ function encodeResp3(reply: Resp3Reply): string {
       return encodeLine(",", reply.text);
     case "verbatim":
       return `=${reply.text.length + 4}\r\ntxt:${reply.text}\r\n`;
-    case "map":
-      return encodeItems("%", reply.items, 3, reply.items.length / 2);
-    case "pairs":
-      return encodeItems("*", pairsOf(reply.items), 3);
-    case "set":
-      return encodeItems("~", reply.items, 3);
-    case "push":
-      return encodeItems(">", reply.items, 3);
     case "null-array":
       return "_\r\n";
     case "big-number":
@@ -156,20 +158,48 @@ function encodeLine(mark: string, text: string): string {
   return `${mark}${text.replace(/[\r\n]/g, " ")}\r\n`;
 }
 
-function encodeItems(
-  mark: string,
-  items: readonly Reply[],
+function hasItems(reply: Reply): reply is readonly Reply[] | Resp3List {
+  return typeof reply === "object" && reply !== null && (isList(reply) || "items" in reply);
+}
+
+/** Returns the first line of a list, and the items that follow it. */
+function partsOf(
+  list: readonly Reply[] | Resp3List,
   protocol: Protocol,
-  count = items.length,
-): string {
-  let text = `${mark}${count}\r\n`;
-  for (let at = 0; at < items.length; at += JOINED.items) {
-    let part = "";
-    const end = Math.min(items.length, at + JOINED.items);
-    for (let index = at; index < end; index += 1)
-      part += encodeReply(items[index] as Reply, protocol);
-    // In V8, a concatenation keeps all its pieces, which for short items take many times their length.
-    text += end < items.length && part.length < JOINED.bytes ? detached(part) : part;
-  }
+): [head: string, items: readonly Reply[]] {
+  if (isList(list)) return [`*${list.length}\r\n`, list];
+  const { type, items } = list;
+  if (protocol === 2) return partsOf(items, 2);
+  if (type === "pairs") return partsOf(pairsOf(items), 3);
+  if (type === "map") return [`%${items.length / 2}\r\n`, items];
+  return [`${type === "set" ? "~" : ">"}${items.length}\r\n`, items];
+}
+
+function encodeItems(list: readonly Reply[] | Resp3List, protocol: Protocol): string {
+  let [text, items] = partsOf(list, protocol);
+  if (items.length > JOINED.items) return atOnce(encodeInSteps(list, protocol, Infinity));
+  for (const item of items) text += encodeReply(item, protocol);
   return text;
+}
+
+/** Like {@link encodeReply}, for a reply that may be long. It stops as soon as the text is over `maxBytes`. */
+export function* encodeInSteps(reply: Reply, protocol: Protocol, maxBytes: number): Steps<string> {
+  let [text, part, count] = ["", "", 0];
+  const lists = [[reply].values()];
+  while (lists.length > 0) {
+    const { done, value } = (lists.at(-1) as ArrayIterator<Reply>).next();
+    if (done) lists.pop();
+    else if (hasItems(value)) {
+      const [head, items] = partsOf(value, protocol);
+      part += head;
+      lists.push(items.values());
+    } else part += encodeReply(value, protocol);
+    if (text.length + part.length > maxBytes) throw replyTooLarge(maxBytes);
+    if (++count % JOINED.items !== 0) continue;
+    // In V8, a concatenation keeps all its pieces, which for short items take many times their length.
+    text += part.length < JOINED.bytes ? detached(part) : part;
+    part = "";
+    yield;
+  }
+  return text + part;
 }

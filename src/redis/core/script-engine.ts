@@ -9,20 +9,15 @@ export interface Script {
   readonly source: string;
 }
 
-/** Answers a script's command. `protocol` is the one that the script has chosen with `redis.setresp`. */
-export type OnCall<Result = Reply> = (words: string[], protocol: Protocol) => Result;
-
 export interface ScriptCall {
   readonly script: Script;
   readonly keyCount: number;
   /** The keys, and then the arguments. */
   readonly words: readonly string[];
-  readonly onCall: OnCall<Reply | Paused<Reply>>;
-  /**
-   * Returns whether the script should pause now. It is set only for a script that has needed pauses before, because a
-   * script that can pause runs more slowly.
-   */
-  readonly wantsPause: (() => boolean) | undefined;
+  /** Answers a command. `protocol` is the one that the script has chosen with `redis.setresp`. */
+  readonly onCall: (words: string[], protocol: Protocol) => Reply | Paused<Reply>;
+  /** Returns whether the script should pause now. */
+  readonly isTurnOver: () => boolean;
 }
 
 export interface ScriptEngine {
@@ -30,12 +25,9 @@ export interface ScriptEngine {
   /** Returns the script's syntax error, if it has one. */
   compile(script: Script): ErrorReply | undefined;
   /**
-   * If this throws, the script was stopped halfway.
+   * If this throws, the script was stopped halfway. A script that has paused goes on in a microtask after each `resume`.
    *
-   * @throws Refusal, NeedsPauses
+   * @throws Refusal, or whatever `onCall` throws
    */
   run(call: ScriptCall): Reply | Paused<Reply>;
 }
-
-/** A script has run too long for one turn. It calls commands, so it should run again with pauses between them. */
-export class NeedsPauses extends Error {}

@@ -15,6 +15,11 @@ export class Paused<Result> {
   }
 }
 
+/** Ends a client's command that cannot run yet. It changes nothing, and its agent sends it again. */
+export class Postponed extends Error {
+  override readonly name = "Postponed";
+}
+
 /** Does the work without a pause. */
 export function atOnce<Result>(steps: Steps<Result>): Result {
   for (;;) {

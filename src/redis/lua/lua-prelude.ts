@@ -1,5 +1,7 @@
 // The Lua code that runs once in each engine. It corrects where the engine differs from Redis, and keeps compiled scripts.
 
+import { Refusal } from "../core/replies.js";
+
 /** Runs the prelude, which is the first of ARGV, under a name of its own. A seed and the host's secret follow. */
 export const LOAD_PRELUDE = "return loadstring(ARGV[1], '=prelude')()";
 
@@ -8,10 +10,8 @@ export const LOAD_PRELUDE = "return loadstring(ARGV[1], '=prelude')()";
  * - `compile` compiles a script. ARGV has its digest and its source.
  * - `forget` drops the compiled scripts.
  * - `run` runs the compiled script whose digest is the last of ARGV.
- * - `start` runs a script in a coroutine, so that it can pause. The last two of ARGV are its digest and its source.
- * - `resume` continues that script.
  */
-export type HostFunction = "compile" | "forget" | "run" | "start" | "resume";
+export type HostFunction = "compile" | "forget" | "run";
 
 /**
  * Returns Lua code that calls one of the prelude's functions. A user's script lacks the secret, so it cannot call them
@@ -26,38 +26,49 @@ export const UNKNOWN_LINE = "user_script:?";
 /** The read-only tables that the prelude changes. */
 export const CHANGED_TABLES = ["_G", "redis", "string", "struct", "math", "cjson"];
 
-/** The prelude calls this command, with a name in `PRELUDE_REFUSALS`, to make the host refuse the whole script. */
-export const REFUSE = "|refuse";
-export const PRELUDE_REFUSALS: Readonly<Record<string, readonly [kind: string, advice: string]>> = {
-  width: ["a script that passes an integer of over 32 bits to a library", "use a double, or %d"],
-  depth: ["a script's reply with over 50 levels", "return it with cjson.encode"],
-};
-/** The prelude calls this command to print a number as Valkey does. */
-export const PRINT_NUMBER = "|number";
-/** The prelude calls this command for `redis.setresp`. */
-export const SET_PROTOCOL = "|resp";
-/**
- * A script that can pause calls this pseudo-command with its coroutine before each Redis command. The answer 1 tells it
- * to pause.
- */
-export const SHOULD_PAUSE = "|pause";
-/** The status with which the host answers a command that has paused. The script then pauses, and repeats the call. */
-export const UNFINISHED = "|unfinished";
+/** The commands that the prelude calls for itself. */
+export const HOST_COMMAND = {
+  /** Refuses the whole script, for a name in `PRELUDE_REFUSALS`. */
+  refuse: "|refuse",
+  setProtocol: "|resp",
+  /** Prints a command's argument as Valkey does. */
+  printNumber: "|number",
+  printInteger: "|integer",
+  /** A command with more words than Lua's stack holds comes in parts, and `runWords` runs it. */
+  addWords: "|add",
+  runWords: "|run",
+} as const;
+
+export const PRELUDE_REFUSALS: ReadonlyMap<string, Refusal> = new Map([
+  [
+    "width",
+    new Refusal("a script that passes an integer of over 32 bits to a library", "use a double"),
+  ],
+  ["depth", new Refusal("a script's reply with over 50 levels", "return it with cjson.encode")],
+]);
 
 // Each saved function keeps its original name as a local, because Lua's error messages show the variable's name.
 export const PRELUDE = `
 local MAX_DEPTH, COLLECTION_FIELDS = 50, { 'map', 'set' }
-local plainCall = redis.pcall
+local MAX_WORDS, FIRST_COLLECTION_KIB = 7000, 8192
 local hostCall, hostSetResp, plainPcall, format = redis.pcall, redis.setresp, pcall, string.format
 local tonumber, type, select, unpack, xpcall, error = tonumber, type, select, unpack, xpcall, error
 local floor, remove = math.floor, table.remove
 
-local function refuse(name) error(hostCall('${REFUSE}', name)) end
+local function refuse(name) error(hostCall('${HOST_COMMAND.refuse}', name)) end
+
+-- Lua's collector takes a small step for each allocation, so a few large strings outrun it.
+local plainCollect, collectionKiB = collectgarbage, FIRST_COLLECTION_KIB
+local function collectIfDue()
+  if plainCollect('count') < collectionKiB then return end
+  plainCollect()
+  collectionKiB = FIRST_COLLECTION_KIB + 2 * plainCollect('count')
+end
 
 -- The engine would pass a number with 14 digits, and Valkey passes all. Printing an integer as such is much faster.
 local function digitsOf(number)
   if number % 1 ~= 0 or number <= -2 ^ 31 or number >= 2 ^ 53 then
-    return plainCall('${PRINT_NUMBER}', format('%.17g', number))
+    return hostCall('${HOST_COMMAND.printNumber}', format('%.17g', number))
   end
   if number < 2 ^ 31 then return format('%d', number) end
   local low = number % 1e9
@@ -82,8 +93,13 @@ local function protectedCall(...)
       return { err = 'ERR Command arguments must be strings or integers' }
     end
   end
-  -- No more values fit into unpack, so the engine must print their numbers.
-  if count > 7990 then return hostCall(...) end
+  collectIfDue()
+  if count > MAX_WORDS then
+    for first = 1, count, MAX_WORDS do
+      hostCall('${HOST_COMMAND.addWords}', unpack(words, first, math.min(count, first + MAX_WORDS - 1)))
+    end
+    words, count, hasNumbers = { '${HOST_COMMAND.runWords}' }, 1, true
+  end
   if isResp3 then return withNil(hostCall(unpack(words, 1, count))) end
   if hasNumbers then return hostCall(unpack(words, 1, count)) end
   return hostCall(...)
@@ -101,7 +117,7 @@ function redis.setresp(...)
   if version ~= 2 and version ~= 3 then error({ err = 'ERR RESP version must be 2 or 3.' }) end
   isResp3 = version == 3
   hostSetResp(version)
-  hostCall('${SET_PROTOCOL}', version)
+  hostCall('${HOST_COMMAND.setProtocol}', version)
 end
 function redis.error_reply(...)
   if select('#', ...) ~= 1 or type((...)) ~= 'string' then return { err = 'ERR wrong number or type of arguments' } end
@@ -156,31 +172,19 @@ local function hasWideNumber(...)
   end
 end
 
-local function wideDigitsOf(number, flags, letter)
-  if not flags:find('^%d*$') then refuse('width') end
-  local part = (letter == 'o' and '%08' or '%06') .. letter
-  local digits = format(part:rep(3), number / 2 ^ 48, number / 2 ^ 24 % 2 ^ 24, number % 2 ^ 24):gsub('^0+', '')
-  return ('0'):rep(flags:find('^0') and tonumber(flags) - #digits or 0) .. digits
-end
-
 function string.format(pattern, ...)
   if not hasWideNumber(...) then return (format(pattern, ...)) end
   local values, index = { ... }, 0
-  local function widen(flags, precision, letter)
+  local function widen(flags, width, precision, letter)
     if letter == '%' then return nil end
     index = index + 1
     local number = letter:find('[diuoxX]') and tonumber(values[index] or false)
     local isSigned = letter:find('[di]')
-    if not number or (number < 2 ^ 31 and number >= (isSigned and -2 ^ 31 or 0)) then return nil end
-    if precision ~= '' or math.abs(number) >= 2 ^ 63 or (number < 0 and not isSigned) then refuse('width') end
-    if letter:find('[oxX]') then
-      values[index] = wideDigitsOf(number, flags, letter)
-      return '%' .. flags:gsub('^0+', '') .. 's'
-    end
-    values[index] = math.modf(number)
-    return '%' .. flags .. '.0f'
+    if not number or precision:find('^%d') or (number < 2 ^ 31 and number >= (isSigned and -2 ^ 31 or 0)) then return nil end
+    values[index] = hostCall('${HOST_COMMAND.printInteger}', flags, width, precision, letter, format('%.17g', number))
+    return '%s'
   end
-  local widePattern = string.gsub(pattern, '%%([-+ #%d]*)([.%d]*)(.)', widen)
+  local widePattern = string.gsub(pattern, '%%([-+ #0]*)(%d?%d?)(%.?%d?%d?)(.)', widen)
   return (format(widePattern, unpack(values, 1, select('#', ...))))
 end
 
@@ -247,19 +251,6 @@ function struct.unpack(layout, text, at)
   return unpack(values)
 end
 
-local function hasWideKey(value, depth)
-  for key, item in next, type(value) == 'table' and depth < MAX_DEPTH and value or {} do
-    if (type(key) == 'number' and key >= 2 ^ 31) or hasWideKey(item, depth + 1) then return true end
-  end
-end
-local encode = cjson.encode
-function cjson.encode(...)
-  local isDone, result = plainPcall(encode, ...)
-  if isDone then return result end
-  if result:find('sparse') and hasWideKey((...), 1) then refuse('width') end
-  return (encode(...))
-end
-
 -- Redis's generator is rand48, here in two halves of 24 bits. The engine's would give all large seeds one sequence.
 local high, low
 function math.randomseed(seed)
@@ -280,7 +271,6 @@ end
 math.randomseed(ARGV[2])
 
 -- All scripts share the engine, so none may stop or slow its garbage collector.
-local plainCollect = collectgarbage
 function collectgarbage(action, ...)
   if action == 'stop' or action == 'setpause' or action == 'setstepmul' then return 0 end
   return plainCollect(action, ...)
@@ -342,33 +332,9 @@ local function resultOf(isDone, result)
   return replyOf(result, 1)
 end
 
-local thread
 function host.run()
-  isResp3, hostCall, thread = false, plainCall, nil
+  isResp3 = false
+  collectIfDue()
   return resultOf(xpcall(compiled[remove(ARGV)], located))
-end
-
-local threadName
-local function pausingCall(...)
-  if coroutine.running() == thread and plainCall('${SHOULD_PAUSE}', threadName) then coroutine.yield() end
-  local reply = plainCall(...)
-  if type(reply) == 'table' and reply.ok == '${UNFINISHED}' then return pausingCall(...) end
-  return reply
-end
--- A coroutine that has failed cannot tell its line.
-function host.resume()
-  if isResp3 then redis.setresp(3) end
-  local isDone, result = coroutine.resume(thread)
-  if isDone then return resultOf(true, result) end
-  return located(result)
-end
--- Each call of the engine replaces the globals KEYS and ARGV, so the script gets them as locals.
-function host.start()
-  local source = 'local KEYS, ARGV = KEYS, ARGV ' .. remove(ARGV)
-  remove(ARGV)
-  isResp3, hostCall = false, pausingCall
-  thread = coroutine.create(loadstring(source, '@user_script'))
-  threadName = tostring(thread)
-  return host.resume()
 end
 `;

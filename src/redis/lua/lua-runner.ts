@@ -3,31 +3,22 @@
 import { createHash, randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { setLatest } from "../../base/core/collections/latest-entries.js";
-import { thrownText } from "../../base/core/thrown.js";
 import type { Environment } from "../../transport/host/environment.js";
-import { LIMITS } from "../core/limits.js";
+import { LIMITS, type MemoryLimits } from "../core/limits.js";
 import { detached, pack } from "../core/packing.js";
-import { ErrorReply, type Protocol, Refusal, type Reply } from "../core/replies.js";
-import {
-  NeedsPauses,
-  type OnCall,
-  type Script,
-  type ScriptCall,
-  type ScriptEngine,
-} from "../core/script-engine.js";
+import { ErrorReply, Refusal, type Reply } from "../core/replies.js";
+import type { Script, ScriptCall, ScriptEngine } from "../core/script-engine.js";
 import { Paused } from "../core/steps.js";
-import { compileEngine, LuaEngine } from "./lua-engine.js";
+import { compileEngine, type LuaCall, LuaEngine, WITHOUT_COMMANDS } from "./lua-engine.js";
 import {
   CHANGED_TABLES,
   callOf,
   type HostFunction,
   LOAD_PRELUDE,
   PRELUDE,
-  SHOULD_PAUSE,
-  UNFINISHED,
   UNKNOWN_LINE,
 } from "./lua-prelude.js";
-import { TimeLimit } from "./time-limit.js";
+import { ScriptClock } from "./script-clock.js";
 
 /** A stopped script is refused for this long without running, so that its retries cannot block the primary. */
 const BAN = { ms: 5_000, scripts: 1_000 };
@@ -42,31 +33,21 @@ const TOO_MUCH = new Refusal(
   "look for an endless loop, or let it handle fewer items",
 );
 
-/** A script's run until it ends or pauses. */
-interface Turn {
-  readonly call: ScriptCall;
-  limit: TimeLimit;
-  hasCalled: boolean;
-  /** Whether the script should pause before its next command. */
-  isDue: boolean;
-  /** The rest of a command that has paused. */
-  unfinished: Paused<Reply> | undefined;
-}
-
 export class LuaRunner implements ScriptEngine {
   readonly #enginePath: URL | string;
   readonly #environment: Environment;
+  readonly #limits: MemoryLimits;
   readonly #bans = new Map<string, { readonly untilMs: number; readonly refusal: Refusal }>();
   readonly #secret = randomBytes(8).toString("hex");
   #module: object | undefined;
   #engine: LuaEngine | undefined;
   readonly #compiled = new Set<string>();
   #compiledBytes = 0;
-  #turn: Turn | undefined;
 
-  constructor(enginePath: URL | string, environment: Environment) {
+  constructor(enginePath: URL | string, environment: Environment, limits: MemoryLimits) {
     this.#enginePath = enginePath;
     this.#environment = environment;
+    this.#limits = limits;
   }
 
   shaOf(source: string): string {
@@ -74,12 +55,16 @@ export class LuaRunner implements ScriptEngine {
   }
 
   compile({ sha, source }: Script): ErrorReply | undefined {
+    if (this.#engine?.isReusable !== true) this.#replaceEngine();
     if (this.#compiled.has(sha)) return undefined;
     if (this.#compiledBytes > COMPILED_BYTES) {
-      this.#use("forget", 0, [], noCalls);
+      this.#use("forget", { ...WITHOUT_COMMANDS, words: [] });
       this.#forgetCompiled();
     }
-    const problem = this.#use("compile", 0, [sha, withoutShebang(source)], noCalls);
+    const problem = this.#use("compile", {
+      ...WITHOUT_COMMANDS,
+      words: [sha, withoutShebang(source)],
+    });
     if (problem instanceof ErrorReply) return problem;
     this.#compiled.add(detached(sha));
     this.#compiledBytes += source.length + 100;
@@ -87,56 +72,29 @@ export class LuaRunner implements ScriptEngine {
   }
 
   run(call: ScriptCall): Reply | Paused<Reply> {
-    const { script, wantsPause, words } = call;
+    const { script, keyCount, isTurnOver } = call;
     this.#checkBans(call);
     const problem = this.compile(script);
     if (problem !== undefined) return problem;
-    if (wantsPause === undefined) return this.#runTurn(call, "run", [...words, script.sha]);
-    const all = [...words, script.sha, withoutShebang(script.source)];
-    return this.#runTurn(call, "start", all, new TimeLimit(LIMITS.pausingScriptMs));
-  }
-
-  #runTurn(
-    call: ScriptCall,
-    name: HostFunction,
-    words: readonly string[],
-    wholeLimit?: TimeLimit,
-    unfinished?: Paused<Reply>,
-  ): Reply | Paused<Reply> {
-    const limit = new TimeLimit(LIMITS.scriptMs);
-    const turn: Turn = { call, limit, hasCalled: false, isDue: false, unfinished };
-    let isPaused = false;
-    this.#turn = turn;
-    const reply = this.#use(name, call.keyCount, words, (command, protocol) => {
-      turn.hasCalled = true;
-      if (command[0] !== SHOULD_PAUSE) return this.#answer(turn, command, protocol);
-      isPaused = turn.isDue && this.#engine?.canYield(command[1] ?? "") === true;
-      return isPaused ? 1 : null;
-    });
-    if (!isPaused) return reply instanceof ErrorReply ? withLine(reply, call.script) : reply;
-    if (wholeLimit?.isOver) throw this.#ban(nameWithKeys(call), TOO_MUCH);
-    return new Paused(() => this.#runTurn(call, "resume", call.words, wholeLimit, turn.unfinished));
-  }
-
-  /** Runs a script's command, or goes on with the command that has paused. */
-  #answer(turn: Turn, command: string[], protocol: Protocol): Reply {
-    const { call, unfinished } = turn;
-    const result = unfinished === undefined ? call.onCall(command, protocol) : unfinished.resume();
-    if (result instanceof Paused && call.wantsPause === undefined) throw new NeedsPauses();
-    turn.unfinished = result instanceof Paused ? result : undefined;
-    if (!turn.isDue && call.wantsPause?.() === true) {
-      // Restart the time limit. A slow command may have used it up, and the script can pause only at its next command.
-      turn.isDue = true;
-      turn.limit = new TimeLimit(LIMITS.scriptMs);
-    }
-    return result instanceof Paused ? { type: "status", text: UNFINISHED } : result;
-  }
-
-  #checkTime(): void {
-    if (!this.#turn?.limit.isOver) return;
-    const { call, hasCalled } = this.#turn;
-    if (call.wantsPause === undefined && hasCalled) throw new NeedsPauses();
-    throw this.#ban(call.script.sha, TOO_LONG);
+    const clock = new ScriptClock();
+    let hasCalled = false;
+    const onCall: LuaCall["onCall"] = (words, protocol) => {
+      hasCalled = true;
+      return call.onCall(words, protocol);
+    };
+    const afterTurn = (result: Reply | Paused<Reply>): Reply | Paused<Reply> => {
+      if (result instanceof ErrorReply) return withLine(result, script);
+      if (!(result instanceof Paused)) return result;
+      clock.onPause(hasCalled || this.#engine?.isInCommand === true);
+      hasCalled = false;
+      if (clock.idleMs > LIMITS.scriptMs) throw this.#ban(script.sha, TOO_LONG);
+      // A busy machine lengthens the limit, but the other clients must not wait many times as long.
+      const usedMs = Math.max(clock.cpuMs, clock.elapsedMs / 2);
+      if (usedMs > LIMITS.pausingScriptMs) throw this.#ban(nameWithKeys(call), TOO_MUCH);
+      return new Paused(() => afterTurn(result.resume()));
+    };
+    const words = [...call.words, script.sha];
+    return afterTurn(this.#use("run", { keyCount, words, onCall, isTurnOver }));
   }
 
   #ban(name: string, refusal: Refusal): Refusal {
@@ -155,21 +113,8 @@ export class LuaRunner implements ScriptEngine {
     if (ban !== undefined) throw ban.refusal;
   }
 
-  #use(name: HostFunction, keyCount: number, words: readonly string[], onCall: OnCall): Reply {
-    try {
-      this.#engine ??= this.#newEngine();
-      return this.#engine.run(callOf(name, this.#secret), keyCount, words, onCall);
-    } catch (error) {
-      this.#dropEngine();
-      throw error instanceof Refusal || error instanceof NeedsPauses ? error : crashRefusal(error);
-    } finally {
-      this.#turn = undefined;
-    }
-  }
-
-  #dropEngine(): void {
-    this.#engine = undefined;
-    this.#forgetCompiled();
+  #use(name: HostFunction, call: LuaCall): Reply | Paused<Reply> {
+    return (this.#engine as LuaEngine).run(callOf(name, this.#secret), call);
   }
 
   #forgetCompiled(): void {
@@ -177,12 +122,15 @@ export class LuaRunner implements ScriptEngine {
     this.#compiledBytes = 0;
   }
 
-  #newEngine(): LuaEngine {
+  #replaceEngine(): void {
+    this.#engine?.stop();
+    this.#engine = undefined;
+    this.#forgetCompiled();
     this.#module ??= compileEngine(readFileSync(this.#enginePath));
-    const engine = new LuaEngine(this.#module, () => this.#checkTime());
+    const engine = new LuaEngine(this.#module, this.#limits);
     const seed = String(Math.floor(this.#environment.random() * 2 ** 31));
     engine.patch(CHANGED_TABLES, LOAD_PRELUDE, [PRELUDE, seed, this.#secret]);
-    return engine;
+    this.#engine = engine;
   }
 }
 
@@ -194,14 +142,6 @@ function withLine(error: ErrorReply, { source }: Script): ErrorReply {
   if (!error.message.includes(UNKNOWN_LINE)) return error;
   const index = source.split("\n").findIndex((line) => /\breturn\s+[\w.]+\s*\(/.test(line));
   return new ErrorReply(error.message.replaceAll(UNKNOWN_LINE, `user_script:${index + 1}`));
-}
-
-function crashRefusal(error: unknown): Refusal {
-  return new Refusal("a script that crashes the Lua engine", `simplify it (${thrownText(error)})`);
-}
-
-function noCalls(): Reply {
-  return null;
 }
 
 /** A blank line takes the place of `#!lua`, so that errors name the right lines. */

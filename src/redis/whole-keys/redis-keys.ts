@@ -43,13 +43,13 @@ export class RedisKeys {
   static visit(peer: Peer, name: string): RedisKeys | undefined {
     if (name !== REDIS_STORE) return undefined;
     const store = AtomicStore.visit(peer.runtime.usable.stores.table, REDIS_STORE);
-    return store && new RedisKeys(new PrimaryLink(store, peer.environment, () => {}));
+    return store && new RedisKeys(new PrimaryLink(store, peer.environment));
   }
 
   /** Resolves with the number of keys in each database. */
   async counts(): Promise<number[]> {
     const { databases }: KeyspaceFigures = JSON.parse(
-      await this.#link.ask(UNIT.figures, []).catch(rethrow),
+      await this.#link.askOrFail(UNIT.figures, [], false, 0).catch(rethrow),
     );
     return databases.map(({ keys }) => keys);
   }
@@ -123,7 +123,9 @@ export class RedisKeys {
   ): Promise<string[]> {
     const all = [operation as string].concat(words);
     return unpack(
-      await this.#link.ask(UNIT.wholeKey, all, WRITES.includes(operation), database).catch(rethrow),
+      await this.#link
+        .askOrFail(UNIT.wholeKey, all, WRITES.includes(operation), database)
+        .catch(rethrow),
     );
   }
 

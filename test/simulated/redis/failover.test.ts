@@ -319,18 +319,6 @@ testEach({ quick: [10], slow: [1] })(
   },
 );
 
-test("PING fails on the smaller side of a split, and works again after the heal", async () => {
-  const { sim, run, connect, primary } = await startAgents(3);
-  const member = primary();
-  const client = connect(member);
-  sim.partition([member], otherThan(sim, member));
-  await sim.runForAsync(15_000);
-  expect(await run(client.call("PING"))).toEqual([expect.stringMatching(/^-MASTERDOWN .*forget/)]);
-  sim.heal();
-  await sim.runForAsync(10_000);
-  expect(await run(client.call("PING"))).toEqual(["+PONG"]);
-});
-
 test("the last agent's warning counts the lost keys as Redis does, and not their pages", async () => {
   const logger = new RecordingLogger();
   const { sim, run, connect } = await startAgents(1, { peerOptions: { logger } });

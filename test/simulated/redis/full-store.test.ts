@@ -30,8 +30,76 @@ test("with whenFull evict-expiring, a cache is evicted although over 10,000 keys
   expect(bytes()).toBeLessThan(2_300_000);
 });
 
+test("with whenFull evict-expiring, the limit holds although few of many keys have a lifetime", async () => {
+  const { run, connect, bytes } = await startAgents(1, {
+    store: { maxBytes: 3_000_000, whenFull: "evict-expiring" },
+  });
+  const client = connect();
+  await run(client.call(["MSET", ...range(25_000).flatMap((job) => [job, 1])]));
+  const replies = [];
+  for (const key of range(8))
+    replies.push(
+      await run(client.call(`SET limit${key} 1 EX 60`, ["SET", `job${key}`, PAGE.repeat(20)])),
+    );
+  expect(replies.at(-1)).toEqual([OOM, OOM]);
+  expect(bytes()).toBeLessThan(3_300_000);
+});
+
+async function fullQueue() {
+  const agents = await startAgents(1, { store: { maxBytes: 100_000 } });
+  const client = agents.connect();
+  const call = (...commands) => agents.run(client.call(...commands));
+  await call(["RPUSH", "jobs", ...range(12).map((job) => job + PAGE)]);
+  return { ...agents, call };
+}
+
+const script = (source) => ["EVAL", source, 0];
+
 test.each([
-  ["is refused at a first write that needs room", "", OOM],
+  ["a move", ["LMOVE jobs active LEFT RIGHT"]],
+  ["a blocking move", ["BRPOPLPUSH jobs active 1"]],
+  [
+    "a transaction that takes a job",
+    ["MULTI", "SET lock 1", "LMOVE jobs active LEFT RIGHT", "EXEC"],
+  ],
+  [
+    "a script that takes a job",
+    [script("redis.call('SET', 'lock', 1) redis.call('RPOPLPUSH', 'jobs', 'active')")],
+  ],
+  [
+    "a script that leaves it smaller",
+    [script("redis.call('RPUSH', 'active', 1) redis.call('LTRIM', 'jobs', 1, -1)")],
+  ],
+])("a full store runs %s", async (_, commands) => {
+  const { call } = await fullQueue();
+  await call(...commands);
+  expect(await call("LLEN jobs", "LLEN active", "SET a 1")).toEqual([":11", ":1", OOM]);
+});
+
+test("a full store undoes a script that grows it, with its messages, and keeps the commands around it", async () => {
+  const { sim, run, connect, call } = await fullQueue();
+  const listener = connect();
+  await run(listener.call("SUBSCRIBE news"));
+  const add = script(
+    "redis.call('RPUSH', 'jobs', 'new') redis.call('PUBLISH', 'news', 1) redis.call('LSET', 'jobs', 0, ARGV[1])",
+  );
+  const replies = await call("RPOP jobs", [...add, PAGE + PAGE], "LLEN jobs");
+  expect(replies.slice(1)).toEqual([OOM, ":11"]);
+  await sim.runForAsync(10);
+  expect([await call("LINDEX jobs 0"), listener.pushed]).toEqual([[`$0${PAGE}`], []]);
+});
+
+test("scripts that take jobs grow a full store by a sixteenth at most", async () => {
+  const { call } = await fullQueue();
+  const take = script(
+    "redis.call('RPOPLPUSH', 'jobs', 'jobs') redis.call('APPEND', 'log', ARGV[1])",
+  );
+  const replies = await call(...range(10).map(() => [...take, "x".repeat(1_000)]));
+  expect(replies).toEqual([...Array(6).fill("_$"), ...Array(4).fill(OOM)]);
+});
+
+test.each([
+  ["is refused if its first write needs room", "", OOM],
   ["is refused after a read", "redis.call('GET', 'a')", OOM],
   ["finishes once it has written", "redis.call('DEL', 'a')", "+OK"],
   ["runs with the flag allow-oom", "#!lua flags=allow-oom\n", "+OK"],

@@ -60,6 +60,26 @@ test("commands that a client has sent still run after it has closed its side", a
   expect(await (await connect(1)).call("LLEN", "a")).toBe(":500");
 });
 
+test("the writes before a closed connection's BRPOP still run, and it takes no item", async () => {
+  const { client, connect } = await startRedisServers(2);
+  const other = await connect();
+  // WATCH keeps the later commands at the agent until it has read the end of the input.
+  client.socket.end(`WATCH a\r\nRPUSH jobs x\r\nBRPOP jobs 0\r\nSET later 1\r\n`);
+  await client.closed;
+  expect(await other.pipeline(["LLEN jobs", "EXISTS later"])).toEqual([":1", ":0"]);
+});
+
+test("a RESP3 connection gets its replies and messages in the order of the commands", async () => {
+  const { client, connect } = await startRedisServers(2);
+  for (const subscriber of [client, await connect(1)]) {
+    await subscriber.pipeline(["HELLO 3", "SUBSCRIBE news"]);
+    subscriber.write("GET a\r\nPUBLISH news 1\r\nGET a\r\nPUBLISH news 2\r\nUNSUBSCRIBE\r\n");
+    const seen = [];
+    for (const _ of range(7)) seen.push([await subscriber.next()].flat().at(-1));
+    expect(seen).toEqual(["_", ":1", "$1", "_", ":1", "$2", ":0"]);
+  }
+});
+
 test("the server pauses the commands of a client that is not reading its replies, until it reads again", async () => {
   const { client, connect } = await startRedisServers(1);
   await client.call("SET", "large", "x".repeat(100_000));

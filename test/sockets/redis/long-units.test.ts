@@ -67,6 +67,9 @@ test("commands on many items pause, and give the same results", async () => {
     [["SINTERCARD", 2, "s", "t", "LIMIT", 3_000], ":3000"],
     [["SDIFFSTORE", "u", "s", "t"], ":0"],
     [["SORT", "t"], RISING],
+    [["ZRANGE", "z", 0, -1], RISING],
+    [["COPY", "t", "v"], ":1"],
+    [["SCARD", "v"], ":5000", false],
     [["HSET", "h", ...SCORED], ":5000"],
     [["HDEL", "h", ...NUMBERS], ":5000"],
   ];
@@ -75,6 +78,21 @@ test("commands on many items pause, and give the same results", async () => {
     expect(await client.call(...words)).toEqual(reply);
     expect(isTurnOver.mock.calls.length > 0, words[0]).toBe(pauses);
   }
+});
+
+test.each([
+  ["pcall", "pcall(count)"],
+  ["an iterator", "for _ in function() count() end do end"],
+  ["a comparison", "table.sort({1, 2}, function() count() end)"],
+  ["a coroutine", "coroutine.wrap(count)()"],
+])("a script pauses within %s, and runs once", async (_, use) => {
+  const { client } = await startRedisServers(1);
+  const pause = vi.spyOn(CommandRunner.prototype, "pause");
+  vi.spyOn(CommandRunner.prototype, "isTurnOver").mockReturnValue(true);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const count = "local function count() for _ = 1, 20 do redis.call('INCR', 'a') end end";
+  expect(await client.call("EVAL", `${count} ${use} return redis.call('GET', 'a')`, 0)).toBe("$20");
+  expect(pause.mock.calls.length).toBeGreaterThan(20);
 });
 
 test("a command that pauses takes effect once in a transaction or a script, and can still fail", async () => {

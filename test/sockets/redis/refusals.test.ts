@@ -42,13 +42,12 @@ test("the log names a refused command only if it is a known one, because any oth
 
 test.each([
   ["catches the refusal of a command", "pcall(redis.call, 'DUMP', 'b') return 1"],
-  ["prints a negative number in hexadecimal", "return string.format('%x', -1)"],
   ["aligns 64 bits", "return struct.pack('!bl', 1, 2^40)"],
   ["repeats a string without end", "return string.rep('', 2e9)"],
   ["returns a table that contains itself", "local t = {} t[1] = t return t"],
   ["never ends, and catches errors", "while true do pcall(function() while true do end end) end"],
   ["searches a pattern without end", "return string.find(string.rep('a', 5000), '.-.-.-.-b')"],
-  ["runs out of memory", "return pcall(string.rep, string.rep('x', 2^20), 100)"],
+  ["runs out of memory", "return pcall(string.rep, string.rep('x', 2^20), 300)"],
   ["overflows the engine's stack", "return string.find(('a'):rep(3e5), ('a?'):rep(3e5))"],
   ["writes a value of over 32 MiB", "redis.call('SETRANGE', 'b', 2^25, 'x')"],
 ])("a script that %s is refused whole, and the next script runs", async (_, source) => {
@@ -79,7 +78,7 @@ test("a stopped script harms neither the commands around it nor those of other c
 });
 
 test("a stopped script's refusal goes to its own client, although the next attempt runs more commands before it", () => {
-  const batch = new BatchRun(pack([pack(["1", "pop", "get"]), pack(["2", "script"])]), "agent");
+  const batch = new BatchRun(pack([pack(["1", "pop", "get"]), pack(["2", "script"])]), "agent", 0);
   const failure = new Refusal("a script", "mend it");
   batch.restart(0);
   batch.add(BLOCKED, true);

@@ -1,6 +1,6 @@
 // The commands for hashes.
 
-import { NameMap } from "../data/name-map.js";
+import { type Entry, NameMap } from "../data/name-map.js";
 import { checkFiniteFloat, exactOf, floatSum, integerSum } from "../numbers.js";
 import { failArity, flatten, OK, pairsOf, type Reply } from "../replies.js";
 import { each, type Steps } from "../steps.js";
@@ -11,6 +11,17 @@ import type { Session } from "./session.js";
 export function mapAt(db: Session, key: string, type: "hash" | "set"): NameMap | undefined {
   const value = db.get(key, type);
   return value && new NameMap(value);
+}
+
+/** Goes through a whole hash or set. `add` appends the texts of an entry. */
+export function* collectAt(
+  db: Session,
+  key: string,
+  type: "hash" | "set",
+  add: (texts: string[], entry: Entry) => unknown,
+): Steps<string[]> {
+  const map = mapAt(db, key, type);
+  return map === undefined ? [] : yield* map.collect(add);
 }
 
 /** HDEL and SREM. Returns how many of the names existed. */
@@ -66,12 +77,12 @@ export const HASH_COMMANDS: Commands = {
   hexists: (db, args) => Number(fieldAt(db, args) !== undefined),
   hstrlen: (db, args) => fieldAt(db, args)?.length ?? 0,
   hlen: (db, [key]) => db.get(key, "hash")?.size ?? 0,
-  hgetall: (db, [key]) => ({
-    type: "map",
-    items: flatten<string, string>(mapAt(db, key, "hash")?.entries() ?? []),
+  hgetall: inSteps(function* (db, [key]) {
+    const items = yield* collectAt(db, key, "hash", (all, entry) => all.push(entry[0], entry[1]));
+    return { type: "map", items };
   }),
-  hkeys: (db, [key]) => mapAt(db, key, "hash")?.names() ?? [],
-  hvals: (db, [key]) => (mapAt(db, key, "hash")?.entries() ?? []).map(([, text]) => text),
+  hkeys: inSteps((db, [key]) => collectAt(db, key, "hash", (all, [field]) => all.push(field))),
+  hvals: inSteps((db, [key]) => collectAt(db, key, "hash", (all, [, text]) => all.push(text))),
   hscan: (db, args) =>
     scanCollection(db, "hash", args, (entries, hasTexts) =>
       hasTexts ? flatten(entries) : entries.map(([field]) => field),

@@ -5,7 +5,7 @@ import { DATABASE_COUNT, HIDDEN_DATABASE } from "../data/stored-format.js";
 import type { Value } from "../data/value.js";
 import { databaseOf, indexOf } from "../numbers.js";
 import { fail, failSyntax, OK, type Reply } from "../replies.js";
-import { each } from "../steps.js";
+import { each, eachRange, type Steps } from "../steps.js";
 import { cursorOf, patternTest, scanOptionsOf } from "./collections.js";
 import { type Args, type Commands, inSteps, type Run } from "./command.js";
 import type { Session } from "./session.js";
@@ -35,7 +35,7 @@ function move(db: Session, [key, given]: Args): Reply {
   return 1;
 }
 
-function copy(db: Session, [from, to, ...words]: Args): Reply {
+function* copy(db: Session, [from, to, ...words]: Args): Steps<Reply> {
   let { database } = db;
   let mayReplace = false;
   for (let at = 0; at < words.length; at += 1) {
@@ -50,14 +50,30 @@ function copy(db: Session, [from, to, ...words]: Args): Reply {
   const target = db.create(to, source.type, database);
   target.text = source.text;
   target.expiresAtMs = source.expiresAtMs;
-  for (const [index, sequence] of source.sequences.entries())
-    target.sequence(index).splice(0, 0, sequence.slice());
+  for (const [index, sequence] of source.sequences.entries()) {
+    const copied = target.sequence(index);
+    yield* eachRange(sequence.size, (start, end) =>
+      copied.splice(start, 0, sequence.slice(start, end)),
+    );
+  }
   db.notify("generic", "copy_to", to, database);
   return 1;
 }
 
 function allKeys({ keyspace }: Session, database: number): Found[] {
   return keyspace.scan(database, 0, Infinity).found;
+}
+
+function* matchingKeys({ keyspace, database }: Session, [pattern]: Args): Steps<Reply> {
+  const matches = patternTest(pattern);
+  // A set, because a scan can find a key twice.
+  const keys = new Set<string>();
+  for (let cursor = 0; ; yield) {
+    const step = keyspace.scan(database, cursor, SCANNED_RECORDS, matches);
+    for (const { key } of step.found) keys.add(key);
+    cursor = step.cursor;
+    if (cursor === 0) return [...keys];
+  }
 }
 
 function scan(db: Session, [given, ...words]: Args): Reply {
@@ -151,11 +167,8 @@ export const KEY_COMMANDS: Commands = {
   },
   renamenx: (db, args) => Number(rename(db, args, false)),
   move: move,
-  copy: copy,
-  keys: (db, [pattern]) =>
-    allKeys(db, db.database)
-      .map(({ key }) => key)
-      .filter(patternTest(pattern)),
+  copy: inSteps(copy),
+  keys: inSteps(matchingKeys),
   scan: scan,
   randomkey: randomKey,
   dbsize: ({ keyspace, database }) => keyspace.countsOf(database).keys,

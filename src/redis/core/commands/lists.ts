@@ -12,7 +12,7 @@ import {
   sliceOf,
   timeoutOf,
 } from "./collections.js";
-import type { Args, Blocked, Commands, Run } from "./command.js";
+import { type Args, type Blocked, type Commands, inSteps, type Run } from "./command.js";
 import type { Session } from "./session.js";
 
 const ENDS = ["left", "right"] as const;
@@ -225,11 +225,14 @@ export const LIST_COMMANDS: Commands = {
     const list = db.get(key, "list")?.sequence(0);
     return list?.at(absoluteIndexOf(list, index)) ?? null;
   },
-  lrange: (db, args) => {
+  lrange: inSteps(function* (db, args) {
     const [start, end] = [indexOf(args[1]), indexOf(args[2])];
     const list = db.get(args[0], "list")?.sequence(0);
-    return list === undefined ? [] : list.slice(...sliceOf(start, end, list.size));
-  },
+    if (list === undefined) return [];
+    return yield* list.collect<string>(...sliceOf(start, end, list.size), (all, item) =>
+      all.push(item),
+    );
+  }),
   lpos: position,
   lpush: pushing("left", false),
   rpush: pushing("right", false),

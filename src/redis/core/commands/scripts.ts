@@ -2,7 +2,7 @@
 
 import type { CommandRecord } from "../command-records.js";
 import { indexOf } from "../numbers.js";
-import { ErrorReply, fail, OK, outOfMemory } from "../replies.js";
+import { ErrorReply, fail, OK } from "../replies.js";
 import type { Script, ScriptCall } from "../script-engine.js";
 import type { Args, Commands, Run } from "./command.js";
 import { checkFlushMode } from "./keys.js";
@@ -59,7 +59,7 @@ function flagsOf(source: string): readonly string[] | undefined {
 interface Rights {
   readonly mayWrite: boolean;
   /**
-   * Whether the script may grow a full store. Every script may after its first write, so that it does not stop halfway.
+   * Whether the script may grow a full store freely. As in Redis, every script may after its first write.
    */
   mayOverfill: boolean;
 }
@@ -80,7 +80,7 @@ function problemOf(db: Session, { access }: CommandRecord, rights: Rights): Erro
   if (access === "read") return undefined;
   if (!rights.mayWrite)
     return new ErrorReply("ERR Write commands are not allowed from read-only scripts.");
-  if (access === "grow" && !rights.mayOverfill && db.host.isFull()) return outOfMemory();
+  if (access === "grow" && !rights.mayOverfill) db.host.beforeGrowth();
   rights.mayOverfill = true;
   return undefined;
 }
@@ -105,8 +105,8 @@ function evaluating(
       inner.protocol = protocol;
       return problemOf(db, command, rights) ?? db.host.call(inner, command, words);
     };
-    const { scripts, wantsPause } = db.host;
-    return scripts.run({ script, keyCount, words: args.slice(2), onCall, wantsPause });
+    const isTurnOver = (): boolean => db.host.isTurnOver();
+    return db.host.scripts.run({ script, keyCount, words: args.slice(2), onCall, isTurnOver });
   };
 }
 

@@ -6,7 +6,7 @@ import type { Keyspace } from "../data/keyspace.js";
 import type { Type } from "../data/stored-format.js";
 import type { Value } from "../data/value.js";
 import { ErrorReply, type Protocol, type Reply } from "../replies.js";
-import type { ScriptCall, ScriptEngine } from "../script-engine.js";
+import type { ScriptEngine } from "../script-engine.js";
 import type { Paused } from "../steps.js";
 import type { Thresholds } from "../thresholds.js";
 
@@ -25,11 +25,12 @@ export interface SessionHost {
   readonly nowMicros: number;
   /** Whether commands that can grow the keyspace are refused. */
   isFull(): boolean;
+  /** Called before a script's first write, if that can grow the keyspace. A full store may undo the script at its end. */
+  beforeGrowth(): void;
   /** Returns the number of subscriptions. They get the message once the batch is safe. */
   publish(channel: string, message: string, isSharded: boolean): number;
   flush(databases: readonly number[]): void;
   readonly scripts: ScriptEngine;
-  readonly wantsPause: ScriptCall["wantsPause"];
   /** Whether the running command should pause now. */
   isTurnOver(): boolean;
   /** Runs a command of a script. */

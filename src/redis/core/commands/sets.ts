@@ -8,7 +8,7 @@ import { each, mapped, type Steps } from "../steps.js";
 import { DEFAULT_THRESHOLDS } from "../thresholds.js";
 import { positiveOf, sample, scanCollection, signedCountOf } from "./collections.js";
 import { type Args, type Commands, inSteps, type Run } from "./command.js";
-import { mapAt, removeNames } from "./hashes.js";
+import { collectAt, mapAt, removeNames } from "./hashes.js";
 import type { Session } from "./session.js";
 
 /** Computes the members of a result from sets, of which an absent one is undefined. */
@@ -150,9 +150,9 @@ export const SET_COMMANDS: Commands = {
     const set = mapAt(db, args[0], "set");
     return args.slice(1).map((member) => (set?.has(member) ? 1 : 0));
   },
-  smembers: (db, [key]) => ({
-    type: "set",
-    items: ordered(mapAt(db, key, "set")?.names() ?? []),
+  smembers: inSteps(function* (db, [key]) {
+    const members = yield* collectAt(db, key, "set", (all, [member]) => all.push(member));
+    return { type: "set", items: ordered(members) };
   }),
   sscan: (db, args) => scanCollection(db, "set", args, (some) => ordered(namesOf(some))),
   srandmember: randomMembers,

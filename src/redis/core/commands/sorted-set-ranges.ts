@@ -1,8 +1,8 @@
 // The commands that read, count, store or remove a range of a sorted set.
 
 import { SortedSet } from "../data/sorted-set.js";
-import { indexOf } from "../numbers.js";
-import { fail, failSyntax } from "../replies.js";
+import { doubleReply, indexOf } from "../numbers.js";
+import { fail, failSyntax, type Reply } from "../replies.js";
 import type { Steps } from "../steps.js";
 import { type Args, type Commands, inSteps, type Run } from "./command.js";
 import type { Session } from "./session.js";
@@ -15,7 +15,7 @@ import {
   type RangeParser,
   type Span,
 } from "./sorted-set-bounds.js";
-import { scoredReply, storeScored } from "./sorted-set-results.js";
+import { storeScored } from "./sorted-set-results.js";
 
 /** The options that a command's name implies, as ZREVRANGE does. Such a command does not accept them as words. */
 interface Form {
@@ -81,19 +81,20 @@ function spanOf(zset: SortedSet, { range, isReverse, offset, count }: Query): Sp
 }
 
 function readRange(form: Form): Run {
-  return (db, [key, first, last, ...words]) => {
+  return inSteps(function* (db, [key, first, last, ...words]) {
     const query = queryOf(first, last, words, form);
+    const { hasScores, isReverse } = query;
     const value = db.get(key, "zset");
     if (value === undefined) return [];
     const zset = new SortedSet(value);
-    const [start, end] = spanOf(zset, query);
-    if (query.hasScores) return scoredReply(ordered(zset.entries(start, end), query));
-    return ordered(zset.members(start, end), query);
-  };
-}
-
-function ordered<Item>(items: Item[], { isReverse }: Query): Item[] {
-  return isReverse ? items.reverse() : items;
+    const items = yield* zset.collect<Reply>(...spanOf(zset, query), (all, [member, score]) => {
+      if (!hasScores) all.push(member);
+      else if (isReverse) all.push(doubleReply(score), member);
+      else all.push(member, doubleReply(score));
+    });
+    if (isReverse) items.reverse();
+    return hasScores ? { type: "pairs", items } : items;
+  });
 }
 
 function countRange(by: RangeParser): Run {

@@ -47,7 +47,7 @@ function describeStream(db: Session, args: Args): Reply {
   if (args.length > 1) return describeFully(stream, fullCountOf(args));
   const entryAt = (index: number): Reply => {
     const entry = stream.entries.at(index);
-    return entry === undefined ? null : entryReply(entry);
+    return entry === undefined ? null : entryReply(stream, entry);
   };
   return mapReply({
     ...streamFields(stream),
@@ -82,7 +82,7 @@ function describeFully(stream: Stream, count: number): Reply {
       ),
     }),
   );
-  const entries = stream.entries.slice(0, count).map(entryReply);
+  const entries = stream.entries.slice(0, count).map((entry) => entryReply(stream, entry));
   return mapReply({ ...streamFields(stream), entries, groups });
 }
 

@@ -88,7 +88,7 @@ function transfer(group: Group, old: Pending, entry: string, claim: Claim): Repl
   const deliveries = claim.deliveries < 0n ? counted : claim.deliveries;
   group.markActive(consumer);
   group.setPending({ id: old.id, consumer, deliveredAtMs, deliveries });
-  return isJustId ? idText(entry) : entryReply(entry);
+  return isJustId ? idText(entry) : entryReply(group.stream, entry);
 }
 
 export function xclaim(db: Session, [key, name, consumer, minIdle, ...words]: Args): Reply {

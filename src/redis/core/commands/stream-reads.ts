@@ -114,7 +114,7 @@ export function xread(db: Session, args: Args): Reply | Blocked {
     if (stream === undefined) continue;
     const from = stream.indexAfter(id);
     const entries = stream.entries.slice(from, from + count);
-    if (entries.length > 0) results.push([key, entries.map(entryReply)]);
+    if (entries.length > 0) results.push([key, entries.map((entry) => entryReply(stream, entry))]);
   }
   if (results.length > 0 || timeoutMs === undefined) return resultsReply(db, results);
   const awaited = new Map<string, string>();
@@ -203,7 +203,7 @@ function deliver(db: Session, group: Group, { consumer, count, needsAck }: Reque
   }
   group.progress = progress;
   if (needsAck) group.markActive(consumer);
-  return entries.map(entryReply);
+  return entries.map((entry) => entryReply(stream, entry));
 }
 
 /** Gives a consumer its own pending entries after an id, which must not be the highest. */
@@ -213,6 +213,6 @@ function redeliver(db: Session, group: Group, after: string, { consumer, count }
     const entry = group.stream.find(id);
     if (entry === undefined) return [idText(id), NULL_ARRAY];
     group.setPending({ id, consumer, deliveredAtMs: db.nowMs, deliveries: deliveries + 1n });
-    return entryReply(entry);
+    return entryReply(group.stream, entry);
   });
 }

@@ -1,5 +1,6 @@
 // What the commands for streams share: lookups, ids as arguments, and common replies and errors.
 
+import { HEAP_BYTES } from "../data/memory-meter.js";
 import { Stream } from "../data/stream.js";
 import type { Group } from "../data/stream-group.js";
 import {
@@ -55,8 +56,10 @@ export function endOf(text: string): string {
   return stepped(idOf(text.slice(1), MAX_HALF), -1) ?? fail("invalid end ID for the interval");
 }
 
-export function entryReply(entry: string): Reply {
-  return [idText(entry), unpack(entry, ID_BYTES)];
+export function entryReply({ value }: Stream, entry: string): Reply {
+  const words = unpack(entry, ID_BYTES);
+  value.meter.lend((3 + words.length) * HEAP_BYTES.decodedItem);
+  return [idText(entry), words];
 }
 
 /** Quotes a word for an error message. As in Redis, a zero byte ends it. */

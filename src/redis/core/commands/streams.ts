@@ -13,7 +13,8 @@ import {
 } from "../data/stream-id.js";
 import { indexOf, integerOf } from "../numbers.js";
 import { fail, failArity, failSyntax, NULL_ARRAY, OK, type Reply } from "../replies.js";
-import type { Args, Commands } from "./command.js";
+import type { Steps } from "../steps.js";
+import { type Args, type Commands, inSteps } from "./command.js";
 import type { Session } from "./session.js";
 import { xread } from "./stream-reads.js";
 import { endOf, entryReply, existingStream, idOf, startOf, streamAt } from "./stream-shared.js";
@@ -141,7 +142,11 @@ function xdel(db: Session, [key, ...words]: Args): Reply {
   return count;
 }
 
-function range(db: Session, [key, first, second, ...words]: Args, isReversed: boolean): Reply {
+function* range(
+  db: Session,
+  [key, first, second, ...words]: Args,
+  isReversed: boolean,
+): Steps<Reply> {
   const start = startOf(isReversed ? second : first);
   const end = endOf(isReversed ? first : second);
   let count = Infinity;
@@ -155,9 +160,13 @@ function range(db: Session, [key, first, second, ...words]: Args, isReversed: bo
   const { entries } = stream;
   const from = entries.rankOf(start);
   const to = stream.indexAfter(end);
-  if (!isReversed) return entries.slice(from, Math.min(to, from + count)).map(entryReply);
-  const found = entries.slice(Math.max(from, to - count), to);
-  return found.reverse().map(entryReply);
+  const [lowest, highest] = isReversed
+    ? [Math.max(from, to - count), to]
+    : [from, Math.min(to, from + count)];
+  const found = yield* entries.collect<Reply>(lowest, highest, (replies, entry) =>
+    replies.push(entryReply(stream, entry)),
+  );
+  return isReversed ? found.reverse() : found;
 }
 
 function xsetid(db: Session, [key, given, ...words]: Args): Reply {
@@ -193,7 +202,7 @@ export const STREAM_COMMANDS: Commands = {
   xdel: xdel,
   xsetid: xsetid,
   xlen: (db, [key]) => db.get(key, "stream")?.size ?? 0,
-  xrange: (db, args) => range(db, args, false),
-  xrevrange: (db, args) => range(db, args, true),
+  xrange: inSteps((db, args) => range(db, args, false)),
+  xrevrange: inSteps((db, args) => range(db, args, true)),
   xread: xread,
 };

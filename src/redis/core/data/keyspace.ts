@@ -8,27 +8,37 @@ import { classOf } from "../../../store/core/memory/record-classes.js";
 import { LIMITS } from "../limits.js";
 import { detached, unpack } from "../packing.js";
 import { Refusal } from "../replies.js";
+import type { ChainWalks } from "./chain-walks.js";
+import { HEAP_BYTES, MemoryMeter } from "./memory-meter.js";
 import {
   DATABASE_COUNT,
   databaseIn,
   expiryIn,
   HEAD_START_BYTES,
+  HIDDEN_DATABASE,
   headKeyOf,
   isHashed,
   marksOf,
   type Type,
   typeIn,
 } from "./stored-format.js";
+import { Trash } from "./trash.js";
 import { type Address, Value, type ValueHost } from "./value.js";
 
 /** The decoded values may take about this much of the heap. */
 const DECODED_BYTES = 16 * 1_048_576;
 /** The heap that a decoded value takes in addition to its head's bytes. */
 const VALUE_BYTES = 1_000;
-/** A value with more pages keeps its index of them in memory, because rebuilding it reads every page. */
+/** A value with more pages keeps its index of them when its items are freed, because loading it reads each page. */
 const INDEXED_PAGES = 16;
+/** The heap that a page takes in an index. */
+const PAGE_BYTES = 160;
+const TRASH_KEY = "trash";
 
 export interface KeyspaceHost {
+  readonly walks: ChainWalks;
+  /** The indexes of pages may take about this much of the heap. */
+  readonly indexBytes: number;
   sha256(key: string): string;
   /** Called when a key that was absent has got a value. */
   onAdded(address: Address): void;
@@ -53,18 +63,26 @@ export class Keyspace implements ValueHost {
   misses = 0;
   /** Counts the changes, so that the primary can tell whether a command has made one. */
   changes = 0;
-  /** The bytes that the running command, transaction or script has read or written. The primary resets it. */
-  handledBytes = 0;
+  readonly meter = new MemoryMeter();
+  readonly walks: ChainWalks;
+  readonly trash: Trash;
   readonly #view: AtomicView;
   readonly #host: KeyspaceHost;
   /** The unsaved values, and the collections that were used lately, by the keys of their heads. */
   #values = new Map<string, Value>();
   #dirty: Value[] = [];
   #decodedBytes = 0;
+  #indexBytes = 0;
 
   constructor(view: AtomicView, host: KeyspaceHost) {
     this.#view = view;
     this.#host = host;
+    this.walks = host.walks;
+    this.trash = new Trash(this, {
+      find: () => this.peek(HIDDEN_DATABASE, TRASH_KEY),
+      create: () => this.create(HIDDEN_DATABASE, TRASH_KEY, "list"),
+      delete: (value) => this.delete(value),
+    });
   }
 
   /** Returns the key's value. An expired key is absent, and a batch that may write deletes it. */
@@ -103,7 +121,6 @@ export class Keyspace implements ValueHost {
     const head = known === undefined ? this.read(headKey) : undefined;
     if (head === undefined) return known;
     const value = Value.decode(this, address, head);
-    this.onHandled(head.length);
     if (value.sequences.length === 0) return value;
     // The key is a slice of a request, which would otherwise stay alive uncounted.
     value.address = { ...address, key: detached(address.key) };
@@ -171,12 +188,20 @@ export class Keyspace implements ValueHost {
    * Visits about `count` records from a cursor on, and returns the next cursor or 0, and the database's keys among
    * them. A key that exists from cursor 0 to the end is returned at least once.
    */
-  scan(database: number, cursor: number, count: number): { cursor: number; found: Found[] } {
+  scan(
+    database: number,
+    cursor: number,
+    count: number,
+    matches?: (key: string) => boolean,
+  ): { cursor: number; found: Found[] } {
     this.save();
     const found: Found[] = [];
     const next = this.#view.scan(cursor, count, HEAD_START_BYTES, (recordKey, start) => {
       if (databaseIn(recordKey) !== database || this.#isPast(expiryIn(start))) return;
-      found.push({ key: (this.addressIn(recordKey) as Address).key, type: typeIn(start) });
+      const { key } = this.addressIn(recordKey) as Address;
+      if (matches?.(key) === false) return;
+      this.meter.lend(key.length + 2 * HEAP_BYTES.lentItem);
+      found.push({ key, type: typeIn(start) });
     });
     return { cursor: next, found };
   }
@@ -195,13 +220,27 @@ export class Keyspace implements ValueHost {
       value.save();
       this.#host.onSaved(value);
       if (value.sequences.length === 0) this.#values.delete(headKey);
-      else this.onDecoded(VALUE_BYTES);
+      else this.#decodedBytes += VALUE_BYTES;
     }
     this.#dirty = [];
   }
 
+  /** Call it after `save`, when the records of these keys have been set back. */
+  reload(addresses: readonly Address[]): void {
+    for (const address of addresses) {
+      this.#values.delete(address.headKey);
+      const value = this.stored(address);
+      if (value === undefined) this.#host.onDeleted(address);
+      else this.#host.onSaved(value);
+    }
+  }
+
   /** Frees decoded values if they take too much memory. Call it after `save`, when no command holds a value. */
   trim(): void {
+    if (this.#indexBytes > this.#host.indexBytes) {
+      this.#values = new Map();
+      this.#indexBytes = 0;
+    }
     if (this.#decodedBytes <= DECODED_BYTES) return;
     const kept = new Map<string, Value>();
     for (const value of this.#values.values()) {
@@ -221,24 +260,28 @@ export class Keyspace implements ValueHost {
     this.#view.write(recordKey, text);
   }
 
+  discard(reference: string): void {
+    this.trash.add(reference);
+  }
+
   newId(): number {
     return this.#view.newStamp();
   }
 
   onDecoded(bytes: number): void {
     this.#decodedBytes += bytes;
-    this.onHandled(bytes);
+    this.meter.keep(bytes);
   }
 
-  onHandled(bytes: number): void {
-    this.handledBytes += bytes;
-    if (this.handledBytes <= LIMITS.handledBytes) return;
-    throw new Refusal("a command, transaction or script that handles over 512 MiB", "split it");
+  onIndexed(pageCount: number): void {
+    this.#indexBytes += pageCount * PAGE_BYTES;
+    this.meter.keep(pageCount * PAGE_BYTES);
   }
 
   onChanged(value: Value): void {
     this.changes += 1;
     if (value.isDirty) return;
+    this.meter.keep(HEAP_BYTES.changedValue + value.address.key.length);
     this.#values.set(value.address.headKey, value);
     this.#dirty.push(value);
     this.#host.onChanged(value.address);
@@ -267,6 +310,7 @@ export class Keyspace implements ValueHost {
   #vacate(value: Value): void {
     const { address } = value;
     this.changes += 1;
+    this.meter.keep(HEAP_BYTES.record + address.key.length);
     value.isDirty = false;
     this.#values.delete(address.headKey);
     this.write(address.headKey, undefined);

@@ -7,6 +7,7 @@
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import { endOfPacked, packOne, uint32At, uint32Text, unpackOne } from "../packing.js";
 import { compareTexts, each, mapped, type Steps, sorted } from "../steps.js";
+import { HEAP_BYTES } from "./memory-meter.js";
 import type { Sequence } from "./sequence.js";
 import type { Value } from "./value.js";
 
@@ -95,6 +96,7 @@ export class NameMap {
 
   /** Returns the entry at an index from 0 to below `size`. */
   at(index: number): Entry {
+    this.#value.meter.lend(2 * HEAP_BYTES.lentItem);
     return entryOf(this.#items.at(index) as string);
   }
 
@@ -109,6 +111,11 @@ export class NameMap {
 
   entries(): Entry[] {
     return this.#items.slice().map(entryOf);
+  }
+
+  /** Goes through a map of any size. `add` appends what the caller makes of an entry. */
+  collect<Item>(add: (found: Item[], entry: Entry) => unknown): Steps<Item[]> {
+    return this.#items.collect<Item>(0, Infinity, (found, item) => add(found, entryOf(item)));
   }
 
   /** Returns about `count` entries, and the next cursor or 0. */

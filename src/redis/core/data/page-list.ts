@@ -1,13 +1,42 @@
-// The pages of one sequence in their order, with an index that finds a page by the position of an item.
+// The pages of one sequence in their order, with an index that finds a page by the position of an item. The pages are
+// in groups, and a group's pages are loaded when one of them is needed.
 //
-// Invariant: a page's `size` changes only through `resize`, so each group's size is the sum over its pages.
+// Invariant: a page's `size` and `bytes` change only through `resize`, so each group has the sums over its pages.
 
 /** A group is split beyond this many pages. A search visits each group, and then each page of one group. */
-const GROUP_PAGES = 128;
+export const GROUP_PAGES = 128;
 
-interface Group {
-  readonly pages: Page[];
+/** What is known of a group without its pages. */
+export interface GroupSummary {
+  readonly firstNumber: number;
+  readonly pageCount: number;
+  /** The number of items. */
+  readonly size: number;
+  readonly bytes: number;
+  readonly highestNumber: number;
+}
+
+/** A run of consecutive pages. */
+export class Group implements GroupSummary {
+  firstNumber: number;
+  pageCount: number;
   size: number;
+  bytes: number;
+  highestNumber: number;
+  /** The pages that are loaded, from the first on. */
+  pages: Page[] = [];
+  /** The page number in the key of the group's record, or 0 if it has none. */
+  storedNumber = 0;
+  previous: Group | undefined;
+  next: Group | undefined;
+
+  constructor(summary: GroupSummary) {
+    this.firstNumber = summary.firstNumber;
+    this.pageCount = summary.pageCount;
+    this.size = summary.size;
+    this.bytes = summary.bytes;
+    this.highestNumber = summary.highestNumber;
+  }
 }
 
 /** A run of consecutive items, which is stored as one record. */
@@ -24,8 +53,7 @@ export class Page {
   /** The number of records that hold this page in the store. */
   partCount = 0;
   isDirty = false;
-  previous: Page | undefined;
-  next: Page | undefined;
+  /** Undefined once the page has been removed. */
   group: Group | undefined;
 
   constructor(number: number) {
@@ -39,73 +67,112 @@ export interface Place {
   readonly start: number;
 }
 
+/** Reads the first `count` pages of a chain. */
+export type LoadPages = (firstNumber: number, count: number) => Page[];
+
 export class PageList {
   /** The number of items. */
   size = 0;
+  bytes = 0;
   pageCount = 0;
-  readonly #groups: Group[] = [];
+  readonly groups: Group[];
+  /** The groups whose records are out of date. A removed group has no pages. */
+  readonly changedGroups = new Set<Group>();
+  readonly #load: LoadPages;
+  #lastNumber = 0;
+
+  constructor(groups: Group[], load: LoadPages) {
+    this.groups = groups;
+    this.#load = load;
+    for (const [index, group] of groups.entries()) {
+      link(groups[index - 1], group);
+      this.size += group.size;
+      this.bytes += group.bytes;
+      this.pageCount += group.pageCount;
+      this.#lastNumber = Math.max(this.#lastNumber, group.highestNumber);
+    }
+  }
 
   get first(): Page {
-    return this.#groups[0]?.pages[0] as Page;
+    return this.#firstIn(this.groups[0] as Group);
   }
 
   get last(): Page {
-    return this.#groups.at(-1)?.pages.at(-1) as Page;
+    return this.#pagesOf(this.groups.at(-1) as Group).at(-1) as Page;
   }
 
-  /** Inserts an empty page. `previous` may be undefined only for the list's first page. */
-  insert(page: Page, previous: Page | undefined): void {
-    const group = previous?.group ?? { pages: [], size: 0 };
-    if (previous === undefined) this.#groups.push(group);
-    group.pages.splice(group.pages.lastIndexOf(previous as Page) + 1, 0, page);
+  after(page: Page): Page | undefined {
+    const group = page.group as Group;
+    const pages = this.#pagesOf(group);
+    return pages[pages.indexOf(page) + 1] ?? (group.next && this.#pagesOf(group.next)[0]);
+  }
+
+  before(page: Page): Page | undefined {
+    const { pages, previous } = page.group as Group;
+    const index = pages.indexOf(page);
+    return index > 0 ? pages[index - 1] : previous && this.#pagesOf(previous).at(-1);
+  }
+
+  /** Returns the number of the page after this one without loading it, or 0. */
+  numberAfter(page: Page): number {
+    const group = page.group as Group;
+    const pages = this.#pagesOf(group);
+    return pages[pages.indexOf(page) + 1]?.number ?? group.next?.firstNumber ?? 0;
+  }
+
+  /** Adds an empty page, and returns it. */
+  insertAfter(previous: Page): Page {
+    const group = previous.group as Group;
+    const pages = this.#pagesOf(group);
+    const page = new Page(++this.#lastNumber);
+    pages.splice(pages.lastIndexOf(previous) + 1, 0, page);
     page.group = group;
-    page.previous = previous;
-    page.next = previous?.next;
-    if (page.next !== undefined) page.next.previous = page;
-    if (previous !== undefined) previous.next = page;
+    group.highestNumber = page.number;
+    group.pageCount += 1;
     this.pageCount += 1;
-    if (group.pages.length > GROUP_PAGES) this.#split(group);
+    if (group.pageCount > GROUP_PAGES) this.#split(group);
+    return page;
   }
 
   remove(page: Page): void {
     const group = page.group as Group;
-    this.resize(page, 0);
-    group.pages.splice(group.pages.indexOf(page), 1);
-    if (group.pages.length === 0) this.#groups.splice(this.#groups.indexOf(group), 1);
-    if (page.previous !== undefined) page.previous.next = page.next;
-    if (page.next !== undefined) page.next.previous = page.previous;
+    const pages = this.#pagesOf(group);
+    // A group's record names the first page of the next group.
+    if (pages[0] === page && group.previous) this.changedGroups.add(group.previous);
+    this.resize(page, 0, 0);
+    pages.splice(pages.indexOf(page), 1);
     page.group = undefined;
+    group.firstNumber = pages[0]?.number ?? 0;
+    group.pageCount -= 1;
     this.pageCount -= 1;
+    if (group.pageCount > 0) return;
+    this.groups.splice(this.groups.indexOf(group), 1);
+    link(group.previous, group.next);
   }
 
-  resize(page: Page, size: number): void {
-    (page.group as Group).size += size - page.size;
-    this.size += size - page.size;
+  resize(page: Page, size: number, bytes: number): void {
+    const group = page.group as Group;
+    this.#grow(group, size - page.size, bytes - page.bytes);
     page.size = size;
+    page.bytes = bytes;
+    if (this.groups.length > 1) this.changedGroups.add(group);
   }
 
   /** Finds the page with the item at `index`. For the index `size`, it is the last page. */
   locate(index: number): Place {
-    const { last } = this;
-    if (index >= this.size - last.size) return { page: last, start: this.size - last.size };
-    let start = 0;
-    for (const group of this.#groups) {
-      if (index < start + group.size) {
-        for (const page of group.pages) {
-          if (index < start + page.size) return { page, start };
-          start += page.size;
-        }
-      }
-      start += group.size;
-    }
-    throw new RangeError(`a sequence has no item ${index}`);
+    const lastGroup = this.groups.at(-1) as Group;
+    if (index >= this.size - lastGroup.size)
+      return this.#locateIn(lastGroup, this.size - lastGroup.size, index);
+    let [group, start] = [this.groups[0] as Group, 0];
+    for (; index >= start + group.size; group = group.next as Group) start += group.size;
+    return this.#locateIn(group, start, index);
   }
 
   /** Finds the last page for which `isBefore` holds, or else the first page. It must hold for a prefix of the pages. */
   search(isBefore: (page: Page) => boolean): Place {
-    const groups = this.#groups;
-    const groupIndex = lastIndexWith(groups, ({ pages }) => isBefore(pages[0] as Page));
-    const { pages } = groups[groupIndex] as Group;
+    const { groups } = this;
+    const groupIndex = lastIndexWith(groups, (group) => isBefore(this.#firstIn(group)));
+    const pages = this.#pagesOf(groups[groupIndex] as Group);
     const pageIndex = lastIndexWith(pages, isBefore);
     let start = 0;
     for (let at = 0; at < groupIndex; at += 1) start += (groups[at] as Group).size;
@@ -113,15 +180,71 @@ export class PageList {
     return { page: pages[pageIndex] as Page, start };
   }
 
-  #split(group: Group): void {
-    const second: Group = { pages: group.pages.splice(GROUP_PAGES / 2), size: 0 };
-    for (const page of second.pages) {
-      page.group = second;
-      second.size += page.size;
-    }
-    group.size -= second.size;
-    this.#groups.splice(this.#groups.indexOf(group) + 1, 0, second);
+  #locateIn(group: Group, groupStart: number, index: number): Place {
+    const pages = this.#pagesOf(group);
+    const last = pages.at(-1) as Page;
+    const lastStart = groupStart + group.size - last.size;
+    if (index >= lastStart) return { page: last, start: lastStart };
+    let [at, start] = [0, groupStart];
+    for (; index >= start + (pages[at] as Page).size; at += 1) start += (pages[at] as Page).size;
+    return { page: pages[at] as Page, start };
   }
+
+  #firstIn(group: Group): Page {
+    return group.pages[0] ?? (this.#loadInto(group, 1)[0] as Page);
+  }
+
+  #pagesOf(group: Group): Page[] {
+    if (group.pages.length === group.pageCount) return group.pages;
+    const pages = this.#loadInto(group, group.pageCount);
+    // A stored page's bytes include the lengths of its items, so the sum differs from the one that was saved.
+    this.#grow(group, 0, pages.reduce((sum, { bytes }) => sum + bytes, 0) - group.bytes);
+    return pages;
+  }
+
+  #loadInto(group: Group, count: number): Page[] {
+    const added = this.#load(group.firstNumber, count).slice(group.pages.length);
+    for (const page of added) page.group = group;
+    group.pages.push(...added);
+    return group.pages;
+  }
+
+  #grow(group: Group, size: number, bytes: number): void {
+    group.size += size;
+    group.bytes += bytes;
+    this.size += size;
+    this.bytes += bytes;
+  }
+
+  #split(group: Group): void {
+    const second = groupOf(group.pages.splice(GROUP_PAGES / 2));
+    group.pageCount -= second.pageCount;
+    group.size -= second.size;
+    group.bytes -= second.bytes;
+    link(second, group.next);
+    link(group, second);
+    this.groups.splice(this.groups.lastIndexOf(group) + 1, 0, second);
+    this.changedGroups.add(group).add(second);
+  }
+}
+
+/** Returns a group whose pages are loaded. */
+export function groupOf(pages: Page[]): Group {
+  const group = new Group({
+    firstNumber: (pages[0] as Page).number,
+    pageCount: pages.length,
+    size: pages.reduce((sum, { size }) => sum + size, 0),
+    bytes: pages.reduce((sum, { bytes }) => sum + bytes, 0),
+    highestNumber: Math.max(...pages.map(({ number }) => number)),
+  });
+  group.pages = pages;
+  for (const page of pages) page.group = group;
+  return group;
+}
+
+function link(first: Group | undefined, second: Group | undefined): void {
+  if (first !== undefined) first.next = second;
+  if (second !== undefined) second.previous = first;
 }
 
 /** A binary search that never tests the first item. */

@@ -1,14 +1,23 @@
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../../test/support/seeded-random.js";
+import { Postponed } from "../steps.js";
+import { ChainWalks } from "./chain-walks.js";
+import { MemoryMeter } from "./memory-meter.js";
 import { Sequence } from "./sequence.js";
 
 function storage() {
   const records = new Map();
-  let writes = 0;
+  let [reads, writes] = [0, 0];
   return {
     records,
     writes: () => writes,
-    read: (key) => records.get(key),
+    reads: () => reads,
+    meter: new MemoryMeter(),
+    walks: new ChainWalks(),
+    read(key) {
+      reads += 1;
+      return records.get(key);
+    },
     write(key, text) {
       writes += 1;
       if (text === undefined) records.delete(key);
@@ -16,6 +25,7 @@ function storage() {
     },
     newId: () => 1 + writes,
     onDecoded() {},
+    onIndexed() {},
   };
 }
 
@@ -57,7 +67,7 @@ test.each([1, 2, 3])(
   },
 );
 
-test("a search finds each rank among items with a long common start, and a change writes one page", () => {
+test("a search finds each rank among items with a long common start, and a change writes one page and its group", () => {
   const pages = storage();
   const items = Array.from(
     { length: 20_000 },
@@ -74,5 +84,35 @@ test("a search finds each rank among items with a long common start, and a chang
   const before = pages.writes();
   sequence.set(5_000, items[5_000]);
   sequence.save();
-  expect(pages.writes() - before).toBe(1);
+  expect(pages.writes() - before).toBe(2);
+});
+
+/** Stores 20,000 pages of one item each. */
+function longSequence() {
+  const pages = storage();
+  const filled = new Sequence(pages, OWNER, "");
+  filled.splice(0, 0, Array(20_000).fill("x".repeat(1_100)));
+  return { pages, reference: filled.save() };
+}
+
+test("a long sequence is used at both ends without reading most of its pages", () => {
+  const { pages, reference } = longSequence();
+  const sequence = new Sequence(pages, OWNER, reference);
+  sequence.splice(0, 1);
+  sequence.push("last");
+  expect([sequence.size, sequence.at(19_999)]).toEqual([20_000, "last"]);
+  expect(pages.reads()).toBeLessThan(600);
+});
+
+test("a long sequence of format 2 is indexed in steps, and gets its groups at the next change", () => {
+  const { pages, reference } = longSequence();
+  for (const key of pages.records.keys()) if (key.includes("g")) pages.records.delete(key);
+  pages.walks.mayPostpone = true;
+  const reload = () => new Sequence(pages, OWNER, reference.slice(0, -1));
+  expect(() => reload().size).toThrow(Postponed);
+  const sequence = reload();
+  sequence.push("last");
+  const readsBefore = pages.reads();
+  expect(new Sequence(pages, OWNER, sequence.save()).size).toBe(20_001);
+  expect(pages.reads() - readsBefore).toBeLessThan(600);
 });

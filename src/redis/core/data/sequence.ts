@@ -3,37 +3,44 @@
 //
 // Invariant: there is always a page, and only a sole page is empty. A page that is over `PAGE` has a single item.
 
-import { detached, pack, uint32At, uint32Text, unpack, unpackOne } from "../packing.js";
+import { detached, pack, unpack } from "../packing.js";
 import { eachRange, type Steps } from "../steps.js";
-import { Page, PageList } from "./page-list.js";
-import { ID_LENGTH, PAGE_HEAD_BYTES, PART_BYTES, pageKeyOf } from "./stored-format.js";
+import type { ChainWalks } from "./chain-walks.js";
+import { HEAP_BYTES, type MemoryMeter } from "./memory-meter.js";
+import {
+  firstNumberIn,
+  idIn,
+  PageChain,
+  type Records,
+  referenceOf,
+  START_BYTES,
+} from "./page-chain.js";
+import { type Group, groupOf, Page, PageList } from "./page-list.js";
+import { GROUPS_MARK, ID_LENGTH } from "./stored-format.js";
 
 /** The limits of a page. Larger pages would take less memory, but each change would replicate more bytes. */
 const PAGE = { items: 32, bytes: 2_048 };
-const START_BYTES = 48;
-/** The heap that a decoded item takes in addition to its bytes. */
-const ITEM_BYTES = 40;
 const NO_ITEMS: readonly string[] = [];
 
 /** The records in which sequences keep their pages. */
-export interface PageStorage {
-  read(key: string): string | undefined;
-  /** Deletes the record if `text` is undefined. */
-  write(key: string, text: string | undefined): void;
+export interface PageStorage extends Records {
+  readonly meter: MemoryMeter;
+  readonly walks: ChainWalks;
   /** Returns a number that no earlier sequence has used. */
   newId(): number;
+  /** Deletes the pages of a sequence, now or later. */
+  discard(reference: string): void;
   onDecoded(bytes: number): void;
+  onIndexed(pageCount: number): void;
 }
 
 export class Sequence {
   readonly #storage: PageStorage;
   readonly #owner: { onChanged(): void };
   #reference: string;
-  /** Empty while the sequence has no stored page. */
-  #id: string;
+  /** Undefined while the sequence has no stored page. */
+  #chain: PageChain | undefined;
   #list: PageList | undefined;
-  #bytes = 0;
-  #lastNumber = 0;
   #dirty: Page[] = [];
   #decoded: Page[] = [];
 
@@ -41,7 +48,8 @@ export class Sequence {
     this.#storage = storage;
     this.#owner = owner;
     this.#reference = reference;
-    this.#id = idIn(reference);
+    const id = idIn(reference);
+    if (id !== "") this.#chain = new PageChain(storage, id);
   }
 
   get size(): number {
@@ -50,10 +58,10 @@ export class Sequence {
 
   /** The approximate total length of the items. */
   get bytes(): number {
-    return this.#pages.size === 0 ? 0 : this.#bytes;
+    return this.#pages.bytes;
   }
 
-  /** The number of pages that are indexed in memory. */
+  /** The number of pages, or 0 if the sequence has not been used since it was read. */
   get loadedPages(): number {
     return this.#list?.pageCount ?? 0;
   }
@@ -70,24 +78,44 @@ export class Sequence {
     const found: string[] = [];
     const count = Math.min(end, this.size) - start;
     if (count <= 0) return found;
-    const place = this.#pages.locate(start);
-    let offset = start - place.start;
-    for (let { page } = place; found.length < count; page = page.next as Page, offset = 0) {
+    this.#storage.meter.lend(count * HEAP_BYTES.lentItem);
+    const list = this.#pages;
+    const place = list.locate(start);
+    for (let { page } = place, offset = start - place.start; ; offset = 0) {
       const items = this.#itemsOf(page);
       while (offset < items.length && found.length < count) found.push(items[offset++] as string);
+      if (found.length === count) return found;
+      page = list.after(page) as Page;
     }
+  }
+
+  /** Like {@link slice}, for a range of any length. `add` appends what the caller makes of an item. */
+  *collect<Item>(
+    start: number,
+    end: number,
+    add: (found: Item[], item: string) => unknown,
+  ): Steps<Item[]> {
+    const found: Item[] = [];
+    yield* eachRange(Math.min(end, this.size) - start, (from, to) => {
+      for (const item of this.slice(start + from, start + to)) add(found, item);
+    });
     return found;
   }
 
   /** Yields the items from `index` on, forwards or backwards. The sequence must not change meanwhile. */
   *from(index: number, step: 1 | -1 = 1): Generator<string> {
     if (index < 0 || index >= this.size) return;
-    const place = this.#pages.locate(index);
+    const { meter } = this.#storage;
+    const list = this.#pages;
+    const place = list.locate(index);
     let offset = index - place.start;
     for (let page: Page | undefined = place.page; page !== undefined;) {
       const items = this.#itemsOf(page);
-      for (; offset >= 0 && offset < items.length; offset += step) yield items[offset] as string;
-      page = step === 1 ? page.next : page.previous;
+      for (; offset >= 0 && offset < items.length; offset += step) {
+        meter.lend(HEAP_BYTES.lentItem);
+        yield items[offset] as string;
+      }
+      page = step === 1 ? list.after(page) : list.before(page);
       offset = step === 1 ? 0 : (page?.size ?? 0) - 1;
     }
   }
@@ -107,8 +135,9 @@ export class Sequence {
 
   /** Returns the index of the first item that begins with `prefix`, or -1. It visits each earlier item. */
   indexOfPrefix(prefix: string): number {
+    const list = this.#pages;
     let start = 0;
-    for (let page: Page | undefined = this.#pages.first; page !== undefined; page = page.next) {
+    for (let page: Page | undefined = list.first; page !== undefined; page = list.after(page)) {
       const index = this.#itemsOf(page).findIndex((item) => item.startsWith(prefix));
       if (index >= 0) return start + index;
       start += page.size;
@@ -136,19 +165,19 @@ export class Sequence {
     const removedCount = Math.min(count, list.size - index);
     if (removedCount + added.length === 0) return;
     this.#owner.onChanged();
-    this.#storage.onDecoded(bytesOf(added) + added.length * ITEM_BYTES);
+    this.#storage.onDecoded(bytesOf(added) + added.length * HEAP_BYTES.decodedItem);
     const { page, start } = list.locate(index);
     const offset = index - start;
     const ownCount = Math.min(removedCount, page.size - offset);
     for (let left = removedCount - ownCount; left > 0;) {
-      const next = page.next as Page;
+      const next = list.after(page) as Page;
       const taken = Math.min(left, next.size);
       left -= taken;
       if (taken === next.size) this.#drop(next);
       else this.#fill(next, this.#itemsOf(next).slice(taken));
     }
     const old = ownCount === page.size ? NO_ITEMS : this.#itemsOf(page);
-    const isAppend = page.next === undefined && offset === page.size;
+    const isAppend = index === list.size && removedCount === 0;
     const items = old.slice(0, offset).concat(added, old.slice(offset + ownCount));
     if (items.length === 0 && list.pageCount > 1) return this.#drop(page);
     this.#fill(page, items);
@@ -161,32 +190,38 @@ export class Sequence {
   save(): string {
     const list = this.#list;
     if (list === undefined) return this.#reference;
-    const { first } = list;
-    if (list.pageCount === 1 && first.bytes <= PAGE.bytes) {
-      const items = this.#itemsOf(first);
-      this.#deleteParts(first, 0);
-      this.#id = "";
-      first.isDirty = false;
-      this.#dirty = [];
-      return items.length === 0 ? "" : `i${pack(items)}`;
+    const isInline = list.pageCount === 1 && list.first.bytes <= PAGE.bytes;
+    if (this.#chain !== undefined) this.#storage.walks.forget(this.#chain.id);
+    else if (!isInline) {
+      const id = this.#storage.newId().toString(36).padStart(ID_LENGTH, "0");
+      this.#chain = new PageChain(this.#storage, id);
     }
-    this.#id ||= this.#storage.newId().toString(36).padStart(ID_LENGTH, "0");
-    for (const page of this.#dirty) if (page.group !== undefined) this.#write(page);
+    const chain = this.#chain;
+    for (const group of list.changedGroups) chain?.writeGroup(group);
+    list.changedGroups.clear();
+    const hasGroups = list.groups.length > 1;
+    const firstGroup = list.groups[0] as Group;
+    if (!hasGroups && firstGroup.storedNumber !== 0) chain?.writeGroup(firstGroup);
+    if (isInline || chain === undefined) return this.#saveInline(list.first);
+    for (const page of this.#dirty) {
+      if (page.group) chain.writePage(page, page.items as string[], list.numberAfter(page));
+      page.isDirty = false;
+    }
     this.#dirty = [];
-    return `p${this.#id}${first.number}`;
+    return referenceOf(chain.id, firstGroup.firstNumber, hasGroups);
   }
 
   /** Deletes the stored pages. The sequence must not be used afterwards. */
   discard(): void {
-    if (this.#id === "") return;
-    for (let page: Page | undefined = this.#pages.first; page !== undefined; page = page.next)
-      this.#deleteParts(page, 0);
+    if (this.#chain === undefined) return;
+    this.#storage.walks.forget(this.#chain.id);
+    const reference = this.save();
+    if (idIn(reference) !== "") this.#storage.discard(reference);
   }
 
   /** Frees the decoded items of stored pages. Call it only when there is no unsaved change. */
   unload(): void {
     this.#reference = this.#list === undefined ? detached(this.#reference) : "";
-    this.#id = detached(this.#id);
     for (const page of this.#decoded) {
       const first = page.items?.[0];
       if (first === undefined) continue;
@@ -201,49 +236,53 @@ export class Sequence {
   }
 
   #load(): PageList {
-    const list = new PageList();
-    const reference = this.#reference;
-    if (this.#id === "") {
-      const page = new Page(++this.#lastNumber);
-      list.insert(page, undefined);
-      page.items = unpack(reference, 1);
-      this.#decoded.push(page);
-      this.#resize(list, page, page.items.length, bytesOf(page.items));
-    } else this.#loadChain(list, Number(reference.slice(1 + ID_LENGTH)));
+    const chain = this.#chain;
+    const groups = chain === undefined ? [this.#inlineGroup()] : this.#storedGroups(chain);
+    const list = new PageList(groups, (firstNumber, count) => {
+      this.#storage.onIndexed(count);
+      return (this.#chain as PageChain).readPages(firstNumber, count).pages;
+    });
+    if (groups.length > 1 && groups[0]?.storedNumber === 0)
+      for (const group of groups) list.changedGroups.add(group);
     this.#list = list;
     return list;
   }
 
-  #loadChain(list: PageList, firstNumber: number): void {
-    let previous: Page | undefined;
-    for (let number = firstNumber; number !== 0;) {
-      const page = new Page(number);
-      const text = this.#readPart(page, 0);
-      const length = uint32At(text, 8);
-      list.insert(page, previous);
-      this.#resize(list, page, uint32At(text, 4), length - PAGE_HEAD_BYTES);
-      page.partCount = Math.ceil(length / PART_BYTES);
-      page.start = detached(unpackOne(text, PAGE_HEAD_BYTES).slice(0, START_BYTES));
-      this.#lastNumber = Math.max(this.#lastNumber, number);
-      previous = page;
-      number = uint32At(text, 0);
-    }
+  #inlineGroup(): Group {
+    const page = new Page(1);
+    page.items = unpack(this.#reference, 1);
+    page.size = page.items.length;
+    page.bytes = bytesOf(page.items);
+    this.#decoded.push(page);
+    this.#storage.onDecoded(page.size * HEAP_BYTES.decodedItem);
+    return groupOf([page]);
+  }
+
+  #storedGroups(chain: PageChain): Group[] {
+    const firstNumber = firstNumberIn(this.#reference);
+    const groups = this.#reference.endsWith(GROUPS_MARK)
+      ? chain.readGroups(firstNumber)
+      : this.#storage.walks.groupsOf(chain, firstNumber);
+    this.#storage.onIndexed(groups[0]?.pages.length ?? 0);
+    return groups;
+  }
+
+  #saveInline(page: Page): string {
+    const items = page.items ?? this.#chain?.readItems(page) ?? [];
+    page.items = items;
+    this.#chain?.deletePage(page);
+    this.#chain = undefined;
+    page.isDirty = false;
+    this.#dirty = [];
+    return items.length === 0 ? "" : `i${pack(items)}`;
   }
 
   #itemsOf(page: Page): string[] {
     if (page.items !== undefined) return page.items;
-    let text = "";
-    for (let part = 0; part < page.partCount; part += 1) text += this.#readPart(page, part);
-    page.items = unpack(text, PAGE_HEAD_BYTES);
+    this.#storage.onDecoded(page.bytes + page.size * HEAP_BYTES.decodedItem);
+    page.items = (this.#chain as PageChain).readItems(page);
     this.#decoded.push(page);
-    this.#storage.onDecoded(text.length + page.size * ITEM_BYTES);
     return page.items;
-  }
-
-  #readPart({ number }: Page, part: number): string {
-    const text = this.#storage.read(pageKeyOf(this.#id, number, part));
-    if (text === undefined) throw new Error("a page of a collection is missing");
-    return text;
   }
 
   /** Whether the page's first item is less than `text`. It decodes the page only if the item's start cannot tell. */
@@ -257,18 +296,15 @@ export class Sequence {
   #fill(page: Page, items: string[]): void {
     if (page.items === undefined) this.#decoded.push(page);
     page.items = items;
-    this.#resize(this.#pages, page, items.length, bytesOf(items));
+    this.#pages.resize(page, items.length, bytesOf(items));
     this.#markDirty(page);
   }
 
-  #resize(list: PageList, page: Page, size: number, bytes: number): void {
-    list.resize(page, size);
-    this.#bytes += bytes - page.bytes;
-    page.bytes = bytes;
-  }
-
   #markDirty(page: Page): void {
-    if (!page.isDirty) this.#dirty.push(page);
+    if (page.isDirty) return;
+    this.#itemsOf(page);
+    this.#storage.meter.keep(HEAP_BYTES.record);
+    this.#dirty.push(page);
     page.isDirty = true;
   }
 
@@ -284,16 +320,16 @@ export class Sequence {
         if (bytes > share * PAGE.bytes) break;
       }
       if (start > 0) {
-        const next = new Page(++this.#lastNumber);
-        this.#pages.insert(next, current);
-        current = next;
+        current = this.#pages.insertAfter(current);
+        this.#storage.onIndexed(1);
       }
       this.#fill(current, items.slice(start, end));
     }
   }
 
   #mergeWithNext(page: Page): void {
-    const { next } = page;
+    if (2 * page.size > PAGE.items || 2 * page.bytes > PAGE.bytes) return;
+    const next = this.#pages.after(page);
     if (next === undefined || 2 * (page.size + next.size) > PAGE.items) return;
     if (2 * (page.bytes + next.bytes) > PAGE.bytes) return;
     this.#fill(page, this.#itemsOf(page).concat(this.#itemsOf(next)));
@@ -302,37 +338,14 @@ export class Sequence {
 
   #drop(page: Page): void {
     // The previous page stores the number of its successor.
-    if (page.previous !== undefined) this.#markDirty(page.previous);
-    this.#deleteParts(page, 0);
-    this.#bytes -= page.bytes;
+    const previous = this.#pages.before(page);
+    if (previous !== undefined) this.#markDirty(previous);
+    this.#storage.meter.keep(page.partCount * HEAP_BYTES.record);
+    // Remove the page first, because that may load its group, which follows the stored pages.
     this.#pages.remove(page);
+    this.#chain?.deletePage(page);
     page.items = undefined;
   }
-
-  #write(page: Page): void {
-    const items = pack(this.#itemsOf(page));
-    const length = PAGE_HEAD_BYTES + items.length;
-    const text =
-      uint32Text(page.next?.number ?? 0) + uint32Text(page.size) + uint32Text(length) + items;
-    const partCount = Math.ceil(length / PART_BYTES);
-    for (let part = 0; part < partCount; part += 1) {
-      const key = pageKeyOf(this.#id, page.number, part);
-      this.#storage.write(key, text.slice(part * PART_BYTES, (part + 1) * PART_BYTES));
-    }
-    this.#deleteParts(page, partCount);
-    page.isDirty = false;
-  }
-
-  #deleteParts(page: Page, keptCount: number): void {
-    for (let part = keptCount; part < page.partCount; part += 1)
-      this.#storage.write(pageKeyOf(this.#id, page.number, part), undefined);
-    page.partCount = keptCount;
-  }
-}
-
-/** Returns the id in a sequence's reference, or an empty text if the sequence has no pages. */
-export function idIn(reference: string): string {
-  return reference[0] === "p" ? reference.slice(1, 1 + ID_LENGTH) : "";
 }
 
 function bytesOf(items: readonly string[]): number {

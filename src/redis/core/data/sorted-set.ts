@@ -1,4 +1,4 @@
-// A value of the type sorted set. This layout is part of stored format 2.
+// A value of the type sorted set. This layout is part of the stored format.
 //
 // Sequence 0 is a `NameMap` from each member to its score. Sequence 1 is the ranking: each item is a score followed by
 // the member, and the items are sorted by bytes.
@@ -62,6 +62,15 @@ export class SortedSet {
   /** Like {@link members}, with the scores. */
   entries(start: number, end: number): Scored[] {
     return this.#ranking.slice(start, end).map(scoredIn);
+  }
+
+  /** Like {@link entries}, for a range of any length. `add` appends what the caller makes of an entry. */
+  collect<Item>(
+    start: number,
+    end: number,
+    add: (found: Item[], entry: Scored) => unknown,
+  ): Steps<Item[]> {
+    return this.#ranking.collect<Item>(start, end, (found, item) => add(found, scoredIn(item)));
   }
 
   /** `old` must be the member's current score, as {@link get} returns it. */

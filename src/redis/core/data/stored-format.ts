@@ -1,4 +1,4 @@
-// How Redis's keys and values are kept in the store's records. This is format 2. `packing.ts` defines a packed text.
+// How Redis's keys and values are kept in the store's records. This is format 3. `packing.ts` defines a packed text.
 //
 // Each Redis key has one head record.
 // - Its key is a capital letter for the database (`A` is 0), and then the Redis key. A Redis key of over 500 bytes is
@@ -12,6 +12,14 @@
 // A page is a record whose key is `#`, the sequence's id and the page's number. Its value has three numbers of four
 // bytes, and then the packed items. The numbers are the next page or 0, the count of items, and the value's length. A
 // value of over 512 KiB continues in further records, whose keys end in `.1`, `.2` and so on.
+//
+// If a reference ends in a dot, its pages are in groups, so that a primary can use the sequence without reading every
+// page. A group is a record whose key is `#`, the id, `g` and the number of its first page. Its value has five decimal
+// numbers with spaces between them: the next group's first page or 0, the counts of its pages, items and bytes, and a
+// number that none of its pages exceeds.
+//
+// Format 2 has no groups, and no hidden key `trash`. Its readers take the dot as part of the number, and omit it when
+// they change the sequence. So each format reads the other.
 
 import type { Integer } from "../numbers.js";
 import { unpackOne } from "../packing.js";
@@ -24,6 +32,7 @@ export const DATABASE_COUNT = 16;
 export const HIDDEN_DATABASE = 16;
 const MAX_PLAIN_KEY_BYTES = 500;
 const PAGE_MARK = "#";
+export const GROUPS_MARK = ".";
 export const ID_LENGTH = 11;
 export const PAGE_HEAD_BYTES = 12;
 export const PART_BYTES = 512 * 1_024;
@@ -69,4 +78,8 @@ export function expiryIn(head: string): Integer | undefined {
 
 export function pageKeyOf(id: string, page: number, part: number): string {
   return `${PAGE_MARK}${id}${page}${part === 0 ? "" : `.${part}`}`;
+}
+
+export function groupKeyOf(id: string, firstPage: number): string {
+  return `${PAGE_MARK}${id}g${firstPage}`;
 }

@@ -3,6 +3,7 @@
 
 import { LIMITS } from "../limits.js";
 import { Refusal } from "../replies.js";
+import { HEAP_BYTES } from "./memory-meter.js";
 import type { Value } from "./value.js";
 
 const MAX_PLAIN_BYTES = 32 * 1_024;
@@ -15,7 +16,7 @@ export function checkLength(length: number): void {
 }
 
 export function textOf(value: Value): string {
-  if (isPlain(value)) return value.text;
+  if (isPlain(value)) return lent(value);
   // Unlike `join`, this copies nothing, so a reply that repeats a large value is refused before it takes memory.
   let text = "";
   for (const chunk of value.sequence(0).slice()) text += chunk;
@@ -37,10 +38,11 @@ export function setText(value: Value, text: string): void {
 
 /** Returns the bytes from `start`, which must not be negative, to before `end`, or to the end of the string. */
 export function readRange(value: Value, start: number, end: number): string {
-  if (isPlain(value)) return value.text.slice(start, Math.max(start, end));
+  if (isPlain(value)) return lent(value).slice(start, Math.max(start, end));
   if (end <= start) return "";
   const first = Math.floor(start / CHUNK_BYTES);
   const chunks = value.sequence(0).slice(first, Math.ceil(end / CHUNK_BYTES));
+  value.meter.lend(chunks.length * CHUNK_BYTES);
   return chunks.join("").slice(start - first * CHUNK_BYTES, end - first * CHUNK_BYTES);
 }
 
@@ -52,6 +54,11 @@ export function writeRange(value: Value, offset: number, part: string): void {
   const old = chunks.slice(first, Math.ceil((offset + part.length) / CHUNK_BYTES));
   const text = overwritten(old.join(""), offset - first * CHUNK_BYTES, part);
   chunks.splice(first, old.length, chunksOf(text));
+}
+
+function lent({ text, meter }: Value): string {
+  meter.lend(HEAP_BYTES.lentItem + text.length);
+  return text;
 }
 
 function isPlain(value: Value): boolean {

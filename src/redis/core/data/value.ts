@@ -2,14 +2,13 @@
 
 import type { Integer } from "../numbers.js";
 import { detached, packOne, unpack } from "../packing.js";
+import type { MemoryMeter } from "./memory-meter.js";
 import { type PageStorage, Sequence } from "./sequence.js";
 import { expiryIn, headMarkOf, isHashed, type Type, typeIn } from "./stored-format.js";
 
 export interface ValueHost extends PageStorage {
   /** Called at each change, before the value is marked as dirty. */
   onChanged(value: Value): void;
-  /** Counts bytes that the running command has read or written. */
-  onHandled(bytes: number): void;
 }
 
 /** Where a value is kept. */
@@ -62,9 +61,15 @@ export class Value {
   }
 
   set text(text: string) {
+    this.#host.meter.keep(
+      this.isDirty ? Math.max(0, text.length - this.#text.length) : text.length,
+    );
     this.#text = text;
     this.onChanged();
-    this.#host.onHandled(text.length);
+  }
+
+  get meter(): MemoryMeter {
+    return this.#host.meter;
   }
 
   get sequences(): readonly Sequence[] {

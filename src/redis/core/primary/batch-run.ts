@@ -1,11 +1,16 @@
 // One batch at the primary: its units in their order, the replies so far, and what earlier attempts have shown.
 
+import { MARK } from "../batch-format.js";
 import { pack, packOne, unpack } from "../packing.js";
 import { type ErrorReply, encodeReply } from "../replies.js";
+import type { Postponed } from "../steps.js";
 
 export class BatchRun {
   readonly from: string;
   readonly requestBytes: number;
+  /** The time from the agent's call until the batch began. */
+  readonly ageMs: number;
+  readonly isAfterFailure: boolean;
   /** The number of units that this attempt has answered. */
   index = 0;
   replyBytes = 0;
@@ -13,22 +18,28 @@ export class BatchRun {
   /** Whether a unit is running. After an exception, it shows whether a unit or other work was interrupted. */
   isInUnit = false;
   mayMaintain = true;
-  scriptsMayPause = false;
   /** Whether no attempt can succeed. */
   hasFailed = false;
   /** Each lane's ticket and units. */
   readonly #lanes: readonly (readonly string[])[];
   /** The packed replies of each lane. */
   #replies: string[] = [];
+  /** The index of the mark that asks for the order, or -1. */
+  readonly #orderLane: number;
+  /** The packed times of each lane's units, if the agent has asked for them. */
+  #times: string[] | undefined;
   #lane = 0;
   #position = 1;
   /** The unit that has stopped an earlier attempt. It is named by its place, because lanes can end elsewhere in each attempt. */
-  #stop: { lane: number; position: number; failure: ErrorReply } | undefined;
+  #stop: { lane: number; position: number; failure: ErrorReply | Postponed } | undefined;
 
-  constructor(request: string, from: string) {
+  constructor(request: string, from: string, ageMs: number) {
     this.from = from;
+    this.ageMs = ageMs;
     this.requestBytes = request.length;
     this.#lanes = unpack(request).map((lane) => unpack(lane));
+    this.isAfterFailure = this.#lanes.at(-1)?.[0] === MARK.afterFailure;
+    this.#orderLane = this.#lanes.findLastIndex(([ticket]) => ticket === MARK.order);
   }
 
   /** The ticket of the next unit's lane. */
@@ -37,7 +48,7 @@ export class BatchRun {
   }
 
   /** The reply that takes the next unit's place, because that unit has stopped an earlier attempt. */
-  get failure(): ErrorReply | undefined {
+  get failure(): ErrorReply | Postponed | undefined {
     const stop = this.#stop;
     return stop?.lane === this.#lane && stop.position === this.#position ? stop.failure : undefined;
   }
@@ -48,6 +59,7 @@ export class BatchRun {
     this.replyBytes = 0;
     this.isInUnit = false;
     this.#replies = this.#lanes.map(() => "");
+    if (this.#orderLane >= 0) this.#times = this.#lanes.map(() => "");
     this.#lane = 0;
     this.#position = 1;
   }
@@ -60,7 +72,8 @@ export class BatchRun {
   }
 
   /** With `endsLane`, the lane's later units do not run. */
-  add(reply: string, endsLane: boolean): void {
+  add(reply: string, endsLane: boolean, micros: number): void {
+    if (this.#times !== undefined) this.#times[this.#lane] += packOne(String(micros));
     const isLast = endsLane || this.failure !== undefined;
     this.#replies[this.#lane] += packOne(reply);
     this.replyBytes += reply.length;
@@ -69,8 +82,14 @@ export class BatchRun {
     if (isLast) this.#endLane();
   }
 
-  /** The next attempt answers the running unit with `failure`, and ends there. */
-  fail(failure: ErrorReply): void {
+  /** Ends the lane before its next unit. The agent sends that unit again, if its client is still there. */
+  postpone(): void {
+    this.index += 1;
+    this.#endLane();
+  }
+
+  /** The next attempt answers or postpones the running unit with `failure`, and ends there. */
+  fail(failure: ErrorReply | Postponed): void {
     this.#stop = { lane: this.#lane, position: this.#position, failure };
   }
 
@@ -81,7 +100,9 @@ export class BatchRun {
     this.hasFailed = true;
   }
 
-  answer(): string {
+  answer(log: { readonly lastNumber: number }): string {
+    if (this.#times !== undefined)
+      this.#replies[this.#orderLane] = pack([String(log.lastNumber), ...this.#times]);
     return pack(this.#replies);
   }
 

@@ -9,9 +9,11 @@ import { type CommandRecord, nameOf } from "../command-records.js";
 import { type Args, Blocked, type Run } from "../commands/command.js";
 import { PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
 import { type EventClass, Session, type SessionHost } from "../commands/session.js";
+import type { ChainWalks } from "../data/chain-walks.js";
 import { Keyspace } from "../data/keyspace.js";
+import { HEAP_BYTES } from "../data/memory-meter.js";
 import { HIDDEN_DATABASE } from "../data/stored-format.js";
-import { LIMITS } from "../limits.js";
+import { LIMITS, mebibytesOf } from "../limits.js";
 import { FLAG_OF_CLASS } from "../notification-flags.js";
 import { pack, packOne, unpack } from "../packing.js";
 import {
@@ -24,10 +26,10 @@ import {
   type Reply,
 } from "../replies.js";
 import type { ScriptEngine } from "../script-engine.js";
-import { Paused, type Steps } from "../steps.js";
+import { Paused, Postponed, type Steps } from "../steps.js";
 import { DEFAULT_THRESHOLDS, type Thresholds } from "../thresholds.js";
+import type { Capacity, Room } from "./capacity.js";
 import { EventLog } from "./event-log.js";
-import { evict } from "./eviction.js";
 import { Expiries } from "./expiries.js";
 import { Flushing } from "./flushing.js";
 import { deleteOrphans } from "./orphans.js";
@@ -51,6 +53,19 @@ const FULL = new Refusal(
   "raise maxBytes of the store redis, or its agents' memory, or set whenFull",
 );
 
+const AFTER_FAILURE = new Refusal(
+  "to repeat a large command after its primary has failed",
+  "it has changed nothing, and may have caused that failure",
+);
+
+/** What the primary keeps when it replaces its runner. */
+export interface LastingState {
+  readonly waiters: Waiters;
+  readonly watches: Watches;
+  readonly walks: ChainWalks;
+  readonly capacity: Capacity;
+}
+
 export class CommandRunner implements SessionHost {
   readonly keyspace: Keyspace;
   readonly random: Random;
@@ -61,41 +76,51 @@ export class CommandRunner implements SessionHost {
   nowMicros = 0;
   /** The packed events of the running batch. */
   events = "";
-  scriptsMayPause = false;
   notificationFlags: string;
   thresholds: Thresholds;
   readonly #view: AtomicView;
   readonly #host: PrimaryHost;
   readonly #waiters: Waiters;
+  readonly #capacity: Capacity;
   readonly #expiries: Expiries;
+  readonly #tooLarge: Refusal;
   /** The running client's ticket, which begins with its id. */
   #ticket = "";
   /** Whether a transaction or a script is running. Their commands never block, and may overtake blocked clients. */
   #isNested = false;
   /** Whether the store has room for the running unit. It is computed at the unit's first need. */
-  #hasRoom: boolean | undefined;
+  #room: Room | undefined;
+  /** Whether the running unit may have made the previous primary fail. */
+  #isAfterFailure = false;
+  #changesBeforeUnit = 0;
+  #eventsBeforeTrial = "";
   /** When the running unit began or last went on. */
   #turnMicros = 0;
 
-  constructor(
-    view: AtomicView,
-    host: PrimaryHost,
-    waiters: Waiters,
-    watches: Watches,
-    sweepCursor?: number,
-  ) {
+  constructor(view: AtomicView, host: PrimaryHost, state: LastingState, sweepCursor?: number) {
+    const { waiters, watches, walks, capacity } = state;
     this.#view = view;
     this.#host = host;
     this.#waiters = waiters;
+    this.#capacity = capacity;
+    this.#tooLarge = new Refusal(
+      `a command, transaction or script that needs over ${mebibytesOf(host.limits.unitBytes)} of memory`,
+      "let it handle fewer items at once, or give the agents a larger heap",
+    );
     this.random = host.random;
     this.scripts = host.scripts;
     const keyspace = new Keyspace(view, {
+      walks,
+      indexBytes: host.limits.indexBytes,
       sha256: host.sha256,
       onAdded: (address) => {
         watches.onAdded(address);
         this.notify("new", "new", address.database, address.key);
       },
-      onChanged: (address) => waiters.onChanged(address),
+      onChanged: (address) => {
+        waiters.onChanged(address);
+        capacity.onChanged(address);
+      },
       onSaved: ({ address, expiresAtMs }) => {
         if (expiresAtMs !== undefined) this.#expiries.note(address.headKey, expiresAtMs);
       },
@@ -106,6 +131,7 @@ export class CommandRunner implements SessionHost {
       },
     });
     this.keyspace = keyspace;
+    this.endUnit();
     this.session = new Session(this);
     this.log = new EventLog(keyspace, view.maxBytes);
     this.flushing = new Flushing(view, keyspace);
@@ -123,73 +149,91 @@ export class CommandRunner implements SessionHost {
 
   /** When {@link maintain} has work. */
   get dueAtMs(): number {
-    if (this.flushing.isRunning || this.#view.hasForeignRecords) return 0;
+    const hasSteps = this.flushing.isRunning || !this.keyspace.trash.isEmpty;
+    if (hasSteps || this.#view.hasForeignRecords) return 0;
     return Math.min(this.#expiries.dueAtMs, this.log.dueAtMs);
   }
 
   /** Reads the clock, which then stands still until the next call. */
   readClock(): void {
     this.nowMicros = this.#host.nowMicros();
-    this.#hasRoom = undefined;
     this.#turnMicros = this.nowMicros;
     this.keyspace.nowMs = Math.floor(this.nowMicros / 1_000);
-    this.keyspace.handledBytes = 0;
   }
 
   /** Does a step of the work that no command has asked for. Only a batch that may write can call it. */
   maintain(): void {
     if (this.#view.hasForeignRecords) deleteOrphans(this.#view);
+    this.keyspace.trash.step();
     if (this.flushing.isRunning) return this.flushing.step();
     this.#expiries.run();
     if (this.log.dueAtMs <= this.keyspace.nowMs) this.log.trim();
   }
 
-  beginUnit(ticket: string): void {
+  beginUnit(ticket: string, isAfterFailure: boolean): void {
     this.#ticket = ticket;
     this.#isNested = false;
+    this.#isAfterFailure = isAfterFailure;
+    this.#room = undefined;
+    this.keyspace.walks.mayPostpone = true;
+    this.#startCounting();
+  }
+
+  /** Whether the running unit has changed something, so that stopping it means discarding the batch. */
+  get hasChanged(): boolean {
+    return this.keyspace.changes !== this.#changesBeforeUnit;
+  }
+
+  /** Only a unit can be refused or postponed. */
+  endUnit(): void {
+    this.keyspace.meter.restart();
+    this.keyspace.walks.mayPostpone = false;
+    this.#capacity.forgetTrial();
   }
 
   /** Runs a client's command. */
   *run(command: PrimaryCommand, words: readonly string[]): Steps<Reply | Blocked> {
     // As in Redis, a client that was blocked is served even by a full store.
     const isGrowing = command.access === "grow" && !this.session.isRetry;
-    if (command.isScript) this.#makeRoom();
-    if (isGrowing && this.isFull()) return outOfMemory();
+    if (isGrowing || command.isScript) this.#awaitRoom();
+    if (isGrowing && this.#room === "full") {
+      if (!isMove(command)) return this.#refuseGrowth();
+      this.beforeGrowth();
+    }
     this.#isNested = command.isScript;
     const result = this.#execute(this.session, command, words);
-    return result instanceof Paused ? yield* this.#finish(result) : result;
+    return this.#afterTrial(result instanceof Paused ? yield* this.#finish(result) : result);
   }
 
   /** Runs the packed commands of a transaction, if `isAllowed` still holds after the eviction that they need. */
   *runAll(commands: readonly string[], isAllowed: () => boolean): Steps<Reply> {
     const found = commands.map((packed) => PRIMARY_COMMANDS.get(nameOf(unpack(packed, 0, 2))));
     const isGrowing = found.some((command) => command?.access === "grow");
-    if (found.some((command) => command?.isScript)) this.#makeRoom();
-    if (isGrowing && this.isFull())
-      return new Failure(`EXECABORT Transaction discarded because of: ${outOfMemory().message}`);
+    if (isGrowing || found.some((command) => command?.isScript)) this.#awaitRoom();
     if (!isAllowed()) return NULL_ARRAY;
+    if (isGrowing) this.beforeGrowth();
     this.#isNested = true;
     const replies: Reply[] = [];
     for (const [index, command] of found.entries()) {
       const words = unpack(commands[index] as string);
-      if (this.isTurnOver()) yield* this.#pause();
+      if (this.isTurnOver()) yield* this.pause();
       const result: Reply | Paused<Reply> =
         command === undefined
           ? { type: "encoded", text: words[1] ?? "" }
           : this.call(this.session, command, words);
-      replies.push(result instanceof Paused ? yield* this.#finish(result) : result);
+      const reply = result instanceof Paused ? yield* this.#finish(result) : result;
+      replies.push(isGrowing ? reply : this.#afterTrial(reply));
     }
-    return replies;
+    const result = this.#afterTrial(replies);
+    if (!(result instanceof ErrorReply)) return result;
+    return new Failure(`EXECABORT Transaction discarded because of: ${result.message}`);
   }
 
   call(db: Session, command: CommandRecord, words: readonly string[]): Reply | Paused<Reply> {
+    if (db.isInScript) this.keyspace.meter.onReplyPassed();
     const result = this.#execute(db, command as PrimaryCommand, words);
     if (!(result instanceof Blocked)) return result;
     return result.wait.atOnce === undefined ? NULL_ARRAY : result.wait.atOnce;
-  }
-
-  get wantsPause(): (() => boolean) | undefined {
-    return this.scriptsMayPause ? () => this.isTurnOver() : undefined;
   }
 
   isTurnOver(): boolean {
@@ -210,9 +254,14 @@ export class CommandRunner implements SessionHost {
   }
 
   isFull(): boolean {
-    this.#makeRoom();
-    if (!this.#hasRoom) this.#host.onRefusal(FULL);
-    return !this.#hasRoom;
+    if (this.#makeRoom() === "full") this.#host.onRefusal(FULL);
+    return this.#room === "full";
+  }
+
+  beforeGrowth(): void {
+    if (this.#room !== "full" || this.#capacity.isOnTrial) return;
+    this.#capacity.beginTrial(this.keyspace);
+    this.#eventsBeforeTrial = this.events;
   }
 
   flush(databases: readonly number[]): void {
@@ -226,8 +275,9 @@ export class CommandRunner implements SessionHost {
   publish(channel: string, message: string, isSharded: boolean): number {
     const count = this.#host.audienceOf(channel, isSharded);
     this.keyspace.changes += 1;
-    this.keyspace.onHandled(channel.length + message.length);
-    this.events += packOne(pack([isSharded ? EVENT.sharded : EVENT.message, channel, message]));
+    this.keyspace.meter.keep(HEAP_BYTES.record + channel.length + message.length);
+    const kind = isSharded ? EVENT.sharded : EVENT.message;
+    this.events += packOne(pack([kind, channel, message, String(this.nowMicros)]));
     if (this.events.length > LIMITS.eventBytes)
       throw new Refusal(
         "over 48 MiB of messages at once",
@@ -238,38 +288,65 @@ export class CommandRunner implements SessionHost {
 
   notify(eventClass: EventClass, event: string, database: number, key: string): void {
     const flags = this.notificationFlags;
+    this.#capacity.onEvent(event);
     if (flags === "" || database === HIDDEN_DATABASE || !flags.includes(FLAG_OF_CLASS[eventClass]))
       return;
     if (flags.includes("K")) this.publish(`__keyspace@${database}__:${key}`, event, false);
     if (flags.includes("E")) this.publish(`__keyevent@${database}__:${event}`, key, false);
   }
 
+  /** Lets the agent answer its members. No other batch runs meanwhile. */
+  *pause(): Steps {
+    const ms = (this.#host.nowMicros() - this.nowMicros) / 1_000;
+    if (this.#isAfterFailure && ms > LIMITS.afterFailure.ms) throw AFTER_FAILURE;
+    this.keyspace.save();
+    yield;
+    this.#turnMicros = this.#host.nowMicros();
+  }
+
+  #startCounting(): void {
+    const { meter, changes } = this.keyspace;
+    const { unitBytes } = this.#host.limits;
+    this.#changesBeforeUnit = changes;
+    if (this.#isAfterFailure)
+      meter.restart(Math.min(unitBytes, LIMITS.afterFailure.bytes), AFTER_FAILURE);
+    else meter.restart(unitBytes, this.#tooLarge);
+  }
+
   /** As in Redis, keys are evicted only before a unit, so that none vanishes within a script or a transaction. */
-  #makeRoom(): void {
-    const view = this.#view;
-    // While a holder is short of memory, the keyspace may not grow.
-    const maxBytes = view.isShortOfMemory ? view.usedBytes - 1 : view.maxBytes + this.log.bytes;
-    this.#hasRoom ??=
-      view.usedBytes <= maxBytes ||
-      evict(view, this.keyspace, maxBytes, ({ database, key }) => {
-        this.#host.counts.evictedKeys += 1;
-        this.notify("evicted", "evicted", database, key);
-      });
+  #makeRoom(): Room {
+    if (this.#room !== undefined) return this.#room;
+    this.keyspace.meter.restart();
+    this.#room = this.#capacity.makeRoom(this.keyspace, this.log.bytes, ({ database, key }) => {
+      this.#host.counts.evictedKeys += 1;
+      this.notify("evicted", "evicted", database, key);
+    });
+    this.#startCounting();
+    return this.#room;
+  }
+
+  #awaitRoom(): void {
+    if (this.#makeRoom() === "soon") throw new Postponed();
+  }
+
+  #afterTrial<Result>(result: Result): Result | Failure {
+    if (!this.#capacity.isOnTrial || this.#capacity.endTrial(this.keyspace)) return result;
+    this.events = this.#eventsBeforeTrial;
+    return this.#refuseGrowth();
+  }
+
+  #refuseGrowth(): Failure {
+    this.#host.onRefusal(FULL);
+    return outOfMemory();
   }
 
   *#finish(paused: Paused<Reply>): Steps<Reply> {
     let result: Reply | Paused<Reply> = paused;
     while (result instanceof Paused) {
-      yield* this.#pause();
+      yield* this.pause();
       result = result.resume();
     }
     return result;
-  }
-
-  *#pause(): Steps {
-    this.keyspace.save();
-    yield;
-    this.#turnMicros = this.#host.nowMicros();
   }
 
   #execute(db: Session, command: PrimaryCommand, words: readonly string[]): ReturnType<Run> {
@@ -305,4 +382,9 @@ export class CommandRunner implements SessionHost {
     host.onRun(command.name, words, micros, result instanceof ErrorReply, this.#ticket);
     return result;
   }
+}
+
+/** Whether a command that can grow the keyspace also takes from it, as LMOVE does. */
+function isMove({ keySpecs }: CommandRecord): boolean {
+  return keySpecs.some(({ flags }) => flags.includes("delete"));
 }

@@ -47,6 +47,12 @@ export class EventLog {
     this.dueAtMs = value === undefined ? Infinity : 0;
   }
 
+  /** The number of the last entry, or 0. */
+  get lastNumber(): number {
+    const value = this.#value;
+    return value === undefined ? 0 : positionOf(value)[1] + value.size - 1;
+  }
+
   /** Returns the log, which it creates if necessary. Only a batch that may write can call it. */
   open(): Value {
     const value = this.#value ?? this.#keyspace.create(HIDDEN_DATABASE, LOG_KEY, "list");

@@ -10,18 +10,20 @@ const SLACK = { share: 0.01, mostBytes: 64 * 1_024 };
 /** One call visits at most this many records. If that frees too little, the next batch goes on. */
 const VISITED_RECORDS = 10_000;
 
-/**
- * Evicts keys until the store has at most `maxBytes`. Returns false if it stays above that, and has no key that the
- * setting `whenFull` lets it evict.
- */
+/** Whether the store has a key that the setting `whenFull` lets it evict. */
+export function canEvict({ whenFull }: AtomicView, keyspace: Keyspace): boolean {
+  return whenFull !== "refuse" && keyspace.totals()[whenFull === "evict" ? "keys" : "expiring"] > 0;
+}
+
+/** Evicts keys until the store has at most `maxBytes`, or until the pages of deleted keys have yet to be freed. */
 export function evict(
   view: AtomicView,
   keyspace: Keyspace,
   maxBytes: number,
   onEvicted: (address: Address) => void,
-): boolean {
-  const kind = view.whenFull === "evict" ? "keys" : "expiring";
-  if (view.whenFull === "refuse" || keyspace.totals()[kind] === 0) return false;
+): void {
+  if (!keyspace.trash.isEmpty || !canEvict(view, keyspace)) return;
+  const needsLifetime = view.whenFull !== "evict";
   // While memory is short, `maxBytes` follows the used bytes down, so any slack would be evicted at each write.
   const slack = view.isShortOfMemory ? 0 : Math.min(SLACK.mostBytes, SLACK.share * maxBytes);
   const goal = maxBytes - slack;
@@ -32,12 +34,12 @@ export function evict(
     const value =
       address?.database === HIDDEN_DATABASE ? undefined : address && keyspace.live(address);
     // A record that must stay moves to the end of the order, so that the next call need not pass it again.
-    if (value === undefined || (kind === "expiring" && value.expiresAtMs === undefined))
+    if (value === undefined || (needsLifetime && value.expiresAtMs === undefined))
       view.use(recordKey);
     else {
       keyspace.delete(value);
       onEvicted(value.address);
+      if (!keyspace.trash.isEmpty) return;
     }
   }
-  return view.usedBytes <= maxBytes || keyspace.totals()[kind] > 0;
 }

@@ -42,6 +42,8 @@ export class Flushing {
     keyspace.create(HIDDEN_DATABASE, FLUSH_KEY, "string").text = String.fromCharCode(...databases);
     this.isRunning = true;
     this.#cursor = 0;
+    // A step is small, and a flush must not be refused.
+    if (!isUrgent) keyspace.meter.restart();
     this.step(isUrgent ? Infinity : STEP_RECORDS);
   }
 
@@ -98,8 +100,6 @@ export class Flushing {
       const address = keyspace.addressIn(headKey);
       const value = address && keyspace.stored(address);
       if (value !== undefined) keyspace.delete(value);
-      // Do not count deleted values against the limit on handled bytes, because they are not kept in memory.
-      keyspace.handledBytes = 0;
     }
     return next;
   }

@@ -1,7 +1,7 @@
 // Deletes the pages that belong to no key. A merge with an unrelated copy leaves them, where both copies had a key.
 
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
-import { idIn } from "../data/sequence.js";
+import { idIn } from "../data/page-chain.js";
 import { databaseIn, expiryIn, ID_LENGTH, isHashed } from "../data/stored-format.js";
 import { unpack } from "../packing.js";
 

@@ -1,6 +1,7 @@
 // What the primary needs from its agent.
 
 import type { Random } from "../../../base/core/random.js";
+import type { MemoryLimits } from "../limits.js";
 import type { Refusal } from "../replies.js";
 import type { ScriptEngine } from "../script-engine.js";
 
@@ -16,6 +17,7 @@ export interface PrimaryHost {
   readonly random: Random;
   readonly scripts: ScriptEngine;
   readonly counts: PrimaryCounts;
+  readonly limits: MemoryLimits;
   /** The expanded flags for keyspace notifications from the agent's settings. */
   readonly notificationFlags: string;
   /** Whole microseconds since 1970. Each call returns more than the last, unless the clock is set back. */

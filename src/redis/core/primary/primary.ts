@@ -3,18 +3,31 @@
 // Invariant: a unit takes effect whole or not at all. If it is stopped halfway, the batch is discarded, and runs again
 // with a refusal in that unit's place.
 
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { BLOCKED, decodeUnit, HELD, SIGNAL, UNIT, type Unit } from "../batch-format.js";
-import { nameOf, RECORDS } from "../command-records.js";
+import { type CommandRecord, nameOf, RECORDS } from "../command-records.js";
 import { Blocked } from "../commands/command.js";
 import { PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
+import { ChainWalks } from "../data/chain-walks.js";
 import { LIMITS } from "../limits.js";
 import { detached, pack, packOne } from "../packing.js";
-import { caught, ErrorReply, encodeReply, Failure, Refusal, type Reply } from "../replies.js";
-import { NeedsPauses } from "../script-engine.js";
+import {
+  caught,
+  ErrorReply,
+  encodeInSteps,
+  encodeReply,
+  Failure,
+  isList,
+  Refusal,
+  type Reply,
+  replyTooLarge,
+} from "../replies.js";
+import { Postponed, type Steps } from "../steps.js";
 import { Agents } from "./agents.js";
 import { BatchRun } from "./batch-run.js";
-import { CommandRunner } from "./command-runner.js";
+import { Capacity } from "./capacity.js";
+import { CommandRunner, type LastingState } from "./command-runner.js";
 import { keyspaceFiguresOf } from "./keyspace-figures.js";
 import type { PrimaryHost } from "./primary-host.js";
 import type { Waiter } from "./waiter.js";
@@ -27,6 +40,10 @@ import { mayBeHeld } from "./woken-waiters.js";
 const BATCH = { micros: 20_000, bytes: 1_048_576 };
 /** An entry of the log that is larger is not sent as a signal. The agents fetch it. */
 const SIGNALLED_BYTES = 256 * 1_024;
+/** A blocking pop that is older may come from a connection that has closed since, so its agent must send it again. */
+const LATE_MS = 100;
+/** A reply is encoded in steps if its command has taken this much memory, or if it has this many items. */
+const LONG_REPLY = { bytes: 1_048_576, items: 10_000 };
 
 export class Primary {
   readonly #view: AtomicView;
@@ -34,6 +51,9 @@ export class Primary {
   readonly #waiters = new Waiters();
   readonly #watches: Watches;
   readonly #agents: Agents;
+  readonly #state: LastingState;
+  /** The tickets whose blocking pop was late. Their next attempt runs in any case, so a busy primary serves them too. */
+  readonly #lateTickets = new Map<string, true>();
   #runner: CommandRunner;
 
   constructor(view: AtomicView, host: PrimaryHost) {
@@ -42,12 +62,14 @@ export class Primary {
     this.#host = host;
     this.#watches = new Watches(id);
     this.#agents = new Agents(id, view, this.#waiters);
+    const [waiters, watches] = [this.#waiters, this.#watches];
+    this.#state = { waiters, watches, walks: new ChainWalks(), capacity: new Capacity(view) };
     this.#runner = this.#newRunner();
   }
 
   /** Runs a batch from the agent at the address `from`, and returns its answer. */
-  *run(request: string, from: string): Generator<void, string> {
-    const batch = new BatchRun(request, from);
+  *run(request: string, from: string, ageMs: number): Generator<void, string> {
+    const batch = new BatchRun(request, from, ageMs);
     const startMicros = this.#host.nowMicros();
     for (;;) {
       try {
@@ -65,17 +87,11 @@ export class Primary {
     this.#watches.endBatch(false);
     this.#host.wakeAt(Math.min(this.#runner.dueAtMs, this.#waiters.dueAtMs));
     if (this.#host.nowMicros() - startMicros > BATCH.micros) this.#view.yieldTurn();
-    return packOne(this.#agents.tokenOf(from)) + batch.answer();
+    return packOne(this.#agents.tokenOf(from)) + batch.answer(this.#runner.log);
   }
 
   #newRunner(sweepCursor?: number): CommandRunner {
-    const runner = new CommandRunner(
-      this.#view,
-      this.#host,
-      this.#waiters,
-      this.#watches,
-      sweepCursor,
-    );
+    const runner = new CommandRunner(this.#view, this.#host, this.#state, sweepCursor);
     runner.readClock();
     return runner;
   }
@@ -87,10 +103,8 @@ export class Primary {
     this.#agents.onHeard(batch.from, keyspace.nowMs);
     batch.restart(runner.nowMicros + BATCH.micros);
     if (this.#view.isWrite && batch.mayMaintain) runner.maintain();
-    runner.scriptsMayPause = batch.scriptsMayPause;
     const woken: Waiter[] = [];
     yield* this.#runUnits(batch, woken);
-    keyspace.handledBytes = 0;
     this.#agents.update(keyspace.nowMs);
     // Looking at a key can expire it, which adds an event.
     this.#waiters.wake(runner.session, woken);
@@ -109,45 +123,75 @@ export class Primary {
       const bytes = batch.replyBytes + runner.events.length;
       const isSpent = bytes > BATCH.bytes || runner.nowMicros > batch.endMicros;
       if (runner.flushing.isRunning || (isSpent && batch.index > 0)) return;
-      const unit = unitIn(text);
+      const { unit, blocking } = unitIn(text);
       if (mayBeHeld(unit)) {
         this.#waiters.wake(runner.session, woken);
         if (this.#waiters.woken.holds(batch.ticket, unit, runner.nowMicros)) {
-          batch.add(HELD, true);
+          batch.add(HELD, true, runner.nowMicros);
           continue;
         }
       }
+      const isLate = this.#isLate(batch, blocking);
       batch.isInUnit = true;
-      const reply = batch.failure
-        ? encodeReply(batch.failure, 2)
-        : yield* this.#runUnit(batch, unit);
+      const reply = isLate ? undefined : yield* this.#runUnit(batch, unit);
+      runner.endUnit();
       batch.isInUnit = false;
-      batch.add(reply, reply[0] === BLOCKED && isCommand(unit));
+      if (reply === undefined) batch.postpone();
+      else batch.add(reply, reply[0] === BLOCKED && isCommand(unit), runner.nowMicros);
     }
   }
 
-  *#runUnit(batch: BatchRun, unit: Unit): Generator<void, string> {
+  #isLate({ ticket, ageMs }: BatchRun, blocking: CommandRecord | undefined): boolean {
+    if (blocking === undefined || blocking.access === "read") return false;
+    if (this.#lateTickets.delete(ticket) || ageMs <= LATE_MS) return false;
+    setLatest(this.#lateTickets, detached(ticket), true, LIMITS.connections);
+    return true;
+  }
+
+  /** Returns the reply, or undefined if the unit is postponed. */
+  *#runUnit(batch: BatchRun, unit: Unit): Steps<string | undefined> {
     const runner = this.#runner;
-    const { keyspace, session } = runner;
-    const { changes } = keyspace;
+    const { session } = runner;
+    const { failure } = batch;
+    if (failure instanceof Postponed) return undefined;
+    if (failure !== undefined) return encodeReply(failure, 2);
     session.database = unit.database;
     session.protocol = unit.protocol;
-    runner.beginUnit(batch.ticket);
+    runner.beginUnit(batch.ticket, batch.isAfterFailure);
     session.isRetry = unit.kind === UNIT.retry;
     try {
-      const isRequest = unit.kind !== UNIT.transaction && !isCommand(unit);
-      const result = isRequest ? this.#answerRequest(batch, unit) : yield* this.#start(unit);
+      const result = isRequest(unit) ? this.#answerRequest(batch, unit) : yield* this.#start(unit);
       if (result instanceof Blocked) return this.#block(batch, unit, result);
       if (unit.kind === UNIT.retry) this.#waiters.remove(batch.ticket);
+      if (this.#isLong(result)) return yield* this.#encodeLong(result, unit);
       const text = encodeReply(result, unit.protocol);
-      if (text.length > LIMITS.replyBytes) throw replyTooLarge();
+      if (text.length > this.#host.limits.replyBytes) throw this.#replyTooLarge();
       return text;
     } catch (error) {
+      if (error instanceof Postponed && !runner.hasChanged) return undefined;
       if (unit.kind === UNIT.retry) this.#waiters.remove(batch.ticket);
-      if (!(error instanceof Refusal) || keyspace.changes !== changes) throw error;
+      if (!(error instanceof Refusal) || runner.hasChanged) throw error;
       this.#host.onRefusal(error);
       return encodeReply(error, 2);
     }
+  }
+
+  #isLong(reply: Reply): boolean {
+    if (this.#runner.keyspace.meter.bytes > LONG_REPLY.bytes) return true;
+    return isList(reply) && reply.length > LONG_REPLY.items;
+  }
+
+  *#encodeLong(reply: Reply, { protocol }: Unit): Steps<string> {
+    const steps = encodeInSteps(reply, protocol, this.#host.limits.replyBytes);
+    for (;;) {
+      const { done, value } = steps.next();
+      if (done) return value;
+      if (this.#runner.isTurnOver()) yield* this.#runner.pause();
+    }
+  }
+
+  #replyTooLarge(): Refusal {
+    return replyTooLarge(this.#host.limits.replyBytes);
   }
 
   #start({ kind, words }: Unit): Generator<void, Reply | Blocked> {
@@ -220,8 +264,8 @@ export class Primary {
 
   /** Decides what the next attempt does differently. Returns false if there should be none. */
   #prepareRetry(batch: BatchRun, error: unknown): boolean {
-    if (error instanceof NeedsPauses) {
-      batch.scriptsMayPause = true;
+    if (error instanceof Postponed) {
+      batch.fail(error);
       return true;
     }
     if (!(error instanceof Refusal) && !isTooLong(error)) this.#host.onFault(error);
@@ -232,7 +276,7 @@ export class Primary {
   }
 
   #failureOf(error: unknown): ErrorReply {
-    if (isTooLong(error)) return this.#refused(replyTooLarge());
+    if (isTooLong(error)) return this.#refused(this.#replyTooLarge());
     if (error instanceof Refusal) return this.#refused(error);
     return new Failure(
       "ERR the command met an internal error, and changed nothing: see the primary's log",
@@ -251,10 +295,15 @@ function isTooLong(error: unknown): boolean {
 }
 
 /** A waiter keeps its command's words, so those of a blocking command must not keep the whole request alive. */
-function unitIn(text: string): Unit {
+function unitIn(text: string): { unit: Unit; blocking: CommandRecord | undefined } {
   const unit = decodeUnit(text);
-  const mayBlock = isCommand(unit) && RECORDS.get(nameOf(unit.words))?.flags.has("blocking");
-  return mayBlock ? decodeUnit(detached(text)) : unit;
+  const record = isCommand(unit) ? RECORDS.get(nameOf(unit.words)) : undefined;
+  if (record?.flags.has("blocking")) return { unit: decodeUnit(detached(text)), blocking: record };
+  return { unit, blocking: undefined };
+}
+
+function isRequest(unit: Unit): boolean {
+  return unit.kind !== UNIT.transaction && !isCommand(unit);
 }
 
 function isCommand({ kind }: Unit): boolean {
@@ -264,8 +313,4 @@ function isCommand({ kind }: Unit): boolean {
 /** The reply to a unit that is no command. The mark sets it apart from an error. */
 function asText(text: string): Reply {
   return { type: "encoded", text: `+${text}` };
-}
-
-function replyTooLarge(): Refusal {
-  return new Refusal("a reply of over 64 MiB", "ask for less at once");
 }

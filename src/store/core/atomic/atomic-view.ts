@@ -10,11 +10,11 @@ import { clockAt } from "../model/store-frames.js";
 import { type StoreRecord, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
 
 /**
- * Runs one batch, and returns its answer. `from` is the caller's address. It must not throw. A long batch yields, so
- * that the holder can answer other members. No other batch runs on the view meanwhile, but a paused batch may be
- * abandoned and never resumed.
+ * Runs one batch, and returns its answer. `from` is the caller's address, and `ageMs` the time since its call. It must
+ * not throw. A long batch yields, so that the holder can answer other members. No other batch runs on the view
+ * meanwhile, but a paused batch may be abandoned and never resumed.
  */
-export type RunBatch = (request: string, from: string) => Generator<void, string>;
+export type RunBatch = (request: string, from: string, ageMs: number) => Generator<void, string>;
 
 /** Starts a program on a view. A new view replaces the old one whenever the records change other than by a batch. */
 export type Program = (view: AtomicView) => RunBatch;
@@ -213,6 +213,15 @@ export class AtomicView {
   /** Lets the holder answer its members before it runs another batch. */
   yieldTurn(): void {
     this.#parts.yieldTurn();
+  }
+
+  /** Returns a function that undoes the running batch's later writes. */
+  savepoint(): () => void {
+    const [buffer, growth] = [new Map(this.#buffer), this.#growth];
+    return () => {
+      this.#buffer = buffer;
+      this.#growth = growth;
+    };
   }
 
   /** Forgets all that the running batch has done so far. */

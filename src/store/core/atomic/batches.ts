@@ -5,13 +5,25 @@
 
 import { answerOf, type Effect, unchanged } from "../copy/operations.js";
 import type { Call } from "../model/store-frames.js";
+import { sizeOf } from "../model/store-record.js";
 import { type AtomicParts, AtomicView, type Program, type RunBatch } from "./atomic-view.js";
+
+/** No batch begins while the records and answers that await the backup are larger, because they are on the heap. */
+const MAX_PENDING_BYTES = 16 * 1_048_576;
+
+/** A call at its holder. */
+interface Received {
+  readonly call: Call;
+  readonly channel: { readonly address: string };
+  readonly endsAtMs: number;
+}
 
 interface Running {
   readonly view: AtomicView;
   readonly run: RunBatch;
   readonly term: number;
   readonly revision: number;
+  pendingBytes: number;
   paused: { readonly call: Call; readonly steps: ReturnType<RunBatch> } | undefined;
 }
 
@@ -30,23 +42,33 @@ export class Batches {
   }
 
   /**
-   * Runs a batch. Returns undefined if the batch has paused: passing the same call again resumes it. If another call is
-   * executed first, the paused batch starts from the beginning.
+   * Runs a batch. Returns undefined if the batch must wait or has paused: passing the same call again resumes it. If
+   * another call is executed first, the paused batch starts from the beginning.
    */
-  execute(call: Call, from: string, now: number): Effect | undefined {
+  execute({ call, channel, endsAtMs }: Received, now: number): Effect | undefined {
     const { id, operation } = call;
     if (this.#program === undefined) return unchanged(answerOf(id, "absent"));
     if (this.#running?.paused !== undefined && this.#running.paused.call !== call)
       this.#running = undefined;
     const running = this.#current(this.#program);
     const { view, run, paused } = running;
+    if (paused === undefined && running.pendingBytes > MAX_PENDING_BYTES) return undefined;
     view.begin(operation.name === "run", now);
-    const steps = paused?.steps ?? run(operation.value ?? "", from);
+    const ageMs = call.ageMs + now - (endsAtMs - call.timeoutMs);
+    const steps = paused?.steps ?? run(operation.value ?? "", channel.address, ageMs);
     const { done, value } = steps.next();
     running.paused = done ? undefined : { call, steps };
     if (!done) return void view.yieldTurn();
     if (paused !== undefined) view.renewStamps();
-    const { records, onCommit } = view.end();
+    const { records, onCommit: afterCommit } = view.end();
+    const bytes = records.reduce((sum, record) => sum + sizeOf(record), value.length);
+    running.pendingBytes += bytes;
+    const onCommit = (): void => {
+      // The holder retries the calls that wait once its turn has ended.
+      if (running.pendingBytes > MAX_PENDING_BYTES) view.yieldTurn();
+      running.pendingBytes -= bytes;
+      afterCommit();
+    };
     return { answer: { ...answerOf(id, "done"), value }, records, onCommit };
   }
 
@@ -61,7 +83,14 @@ export class Batches {
     const { term } = this.#parts.shard;
     const { revision } = this.#parts.copy;
     const view = new AtomicView(this.#parts);
-    this.#running = { view, run: program(view), term, revision, paused: undefined };
+    this.#running = {
+      view,
+      run: program(view),
+      term,
+      revision,
+      pendingBytes: 0,
+      paused: undefined,
+    };
     return this.#running;
   }
 }

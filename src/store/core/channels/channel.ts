@@ -142,7 +142,10 @@ export class Channel {
     const clock = this.#senderClock;
     const atMs = clockAt(now);
     const hasUnknownDelay = !clock.canJudgeAt(atMs);
-    shiftFrame(frame, clock.offsetOf(frame.clockMs, atMs));
+    const offsetMs = clock.offsetOf(frame.clockMs, atMs);
+    shiftFrame(frame, offsetMs);
+    if (clock.isLate && frame.kind === "calls")
+      for (const call of frame.calls) call.ageMs += atMs - frame.clockMs - offsetMs;
     // After this process has stalled, every frame looks late. Checking each with its caller would slow the recovery.
     const mayBeLate = (hasUnknownDelay || clock.isLate) && !hasJustStalled;
     this.callerCheck.onFrame(mayBeLate, now);

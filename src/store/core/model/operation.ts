@@ -71,6 +71,8 @@ export interface Operation {
   readonly updateAgeMs?: number | undefined;
   /** The `update()` call that issued this read or write. The field is used only on the calling member. */
   readonly partOf?: Operation | undefined;
+  /** What a batch sends in place of `value` to the successor of a holder that has failed with it. */
+  readonly valueAfterFailure?: string | undefined;
   /** Set on an operator's `get`, which counts neither as a hit or a miss, nor as a use in the eviction order. */
   readonly isPeek?: boolean | undefined;
 }

@@ -30,9 +30,9 @@ export interface Call {
    * receiver drops the call, and the caller resends it to the next holder.
    */
   readonly claimId: number;
-  /** The time left until the call's deadline. `ageMs` is the time since the call was made. */
+  /** The time left until the call's deadline. `ageMs` is the time from its making to its arrival. */
   readonly timeoutMs: number;
-  readonly ageMs: number;
+  ageMs: number;
   /** The lowest id of the caller's pending calls to this shard. */
   readonly oldestId: number;
   /**
