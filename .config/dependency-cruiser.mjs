@@ -31,7 +31,7 @@ const ORDER = {
   dashboard: "public styles model parts views .",
   "dashboard/model": "common connection members member-table graph figures .",
   "dashboard/parts": "hooks . members actions layout",
-  "dashboard/views": "members graph reach owners stores .",
+  "dashboard/views": "members graph reach stores owners .",
 };
 
 /** The modules that adapters may import, besides `base/` and the other adapters. */

@@ -10,7 +10,8 @@ import type { LineValue, Sample } from "../model/figures/figures.js";
 import { palette } from "./palette.js";
 
 const HEIGHT_PX = 170;
-const Y_AXIS_PX = 62;
+/** The width of a character on the vertical axis, at most, and the space beside its labels. */
+const Y_AXIS_PX = { character: 7, gap: 14, least: 62 };
 const X_AXIS_PX = 30;
 const X_TICK_PX = 90;
 const LEAST_SPAN_S = 60;
@@ -112,10 +113,19 @@ function plotOptions(chart: ChartModel, widthPx: number): uPlot.Options {
         space: X_TICK_PX,
         values: (_, ticks) => ticks.map((at) => timeOfDay(at * 1_000)),
       },
-      { ...axis, size: Y_AXIS_PX, values: (_, ticks) => ticks.map((value) => chart.format(value)) },
+      {
+        ...axis,
+        size: axisWidthOf,
+        values: (_, ticks) => ticks.map((value) => chart.format(value)),
+      },
     ],
     series: [{}, ...chart.series.map((each, index) => plotSeries(each, series[index] ?? muted))],
   };
+}
+
+function axisWidthOf(_: uPlot, labels: readonly string[] | null): number {
+  const longest = Math.max(0, ...(labels ?? []).map(({ length }) => length));
+  return Math.max(Y_AXIS_PX.least, Y_AXIS_PX.gap + longest * Y_AXIS_PX.character);
 }
 
 function plotSeries({ name }: Series, stroke: string): uPlot.Series {

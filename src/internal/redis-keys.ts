@@ -6,7 +6,15 @@ export { REDIS_STORE } from "../redis/core/batch-format.js";
 export {
   type FoundKey,
   type KeySearch,
-  readValuePage,
   searchKeys,
 } from "../redis/whole-keys/key-search.js";
 export { RedisKeys } from "../redis/whole-keys/redis-keys.js";
+export { SeenKeys } from "../redis/whole-keys/seen-keys.js";
+export { countRedisCommands, redisRolesOf, slowRedisCommands } from "../redis/whole-keys/status.js";
+export {
+  type EntryPart,
+  exportRedisKeys,
+  importRedisKeys,
+  type TransferredEntry,
+} from "../redis/whole-keys/transfer.js";
+export { readValuePage } from "../redis/whole-keys/value-pages.js";

@@ -54,6 +54,18 @@ export const STORE_DEFINITIONS: readonly MetricDefinition[] = [
     "1 if the store evicts keys when it is full, instead of refusing writes",
     "isEvicting",
   ),
+  metric(
+    "gauge",
+    "store_when_full",
+    "1 for what this peer does when the store is full",
+    ["store", "policy"],
+    (peer) => {
+      const labels = peer
+        .storeStats()
+        .flatMap(({ name, own }) => (own?.whenFull ? [[name, own.whenFull] as const] : []));
+      return Array.from(new Map(labels), ([store, policy]): Sample => [{ store, policy }, 1]);
+    },
+  ),
   byShare("evictions_total", "Keys that this peer evicted", "evictions"),
   byShare("refused_writes_total", "Writes that this peer had no room for", "refusedWrites"),
   byShare("lost_shards_total", "Shards that opened here after all copies were lost", "lostShards"),
@@ -73,7 +85,7 @@ function byStore(
 function byShare(
   name: string,
   help: string,
-  key: Exclude<keyof StoreShare, "journal">,
+  key: Exclude<keyof StoreShare, "journal" | "whenFull">,
 ): MetricDefinition {
   return byStore(name, help, ({ own }) => Number(own?.[key] ?? 0));
 }

@@ -7,6 +7,7 @@ import type { WaitOptions } from "../base/time/waits.js";
 import type { Peer } from "../peer/peer.js";
 import { type AtomicOptions, AtomicStore } from "../store/atomic-store.js";
 import { AgentRoster } from "./cluster/agent-roster.js";
+import { AgentSettings } from "./cluster/agent-settings.js";
 import { Channels } from "./cluster/channels.js";
 import { ClusterFigures } from "./cluster/cluster-figures.js";
 import { EventFollower } from "./cluster/event-follower.js";
@@ -51,9 +52,10 @@ export class AgentServices implements Services {
   readonly traffic: Services["traffic"];
   readonly slowLog: SlowLog;
   readonly monitors: Monitors;
-  readonly hasDisk: boolean;
+  readonly scripts: LuaRunner;
   readonly link: PrimaryLink;
   readonly roster: AgentRoster;
+  readonly settings: AgentSettings;
   readonly clusterFigures: ClusterFigures;
   readonly channels: Channels;
   readonly follower: EventFollower;
@@ -78,7 +80,7 @@ export class AgentServices implements Services {
     this.traffic = this.figures.traffic;
     this.roster = new AgentRoster(peer, (addresses) => hub.leaveOut(addresses));
     const nowMicros = microsecondClock(environment);
-    this.hasDisk = peer.runtime.setup.options.dataDir !== undefined;
+    this.scripts = new LuaRunner(options.enginePath, environment, this.limits);
     this.monitors = new Monitors(this.roster, environment, nowMicros);
     this.slowLog = new SlowLog(this.roster, (id) => {
       const client = this.clients.get(id);
@@ -100,10 +102,12 @@ export class AgentServices implements Services {
           return (request, from, ageMs) => primary.run(request, from, ageMs);
         },
         countKeys: (counts) => totalsIn(counts).keys,
+        shareOf: (whenFull) => this.figures.shareOf(this.settings.chosen.whenFull ?? whenFull),
         onSignal: (text) => this.#onSignal(text),
         onRouteChanged: () => this.follower.catchUpSoon(),
       },
     );
+    this.settings = new AgentSettings(peer, this.roster, this.#store);
     this.link = new PrimaryLink(this.#store, environment, {
       onNewToken: () => {
         for (const queue of this.blocked) queue.wake();
@@ -143,7 +147,7 @@ export class AgentServices implements Services {
     const { environment } = peer;
     return {
       random: environment.random,
-      scripts: new LuaRunner(options.enginePath, environment, this.limits),
+      scripts: this.scripts,
       limits: this.limits,
       counts: this.traffic,
       notificationFlags: expandedFlags(options.notifications ?? "") ?? "",
@@ -164,6 +168,10 @@ export class AgentServices implements Services {
         if (micros >= SLOW_LOG.micros)
           void this.slowLog.add(nowMicros(), micros, words, Number.parseInt(lane, 10));
       },
+      hasOlderHolder: () => this.settings.hasOlderHolder,
+      holderSettings: () => this.settings.holderSettings(),
+      onChosen: (limits) => this.settings.onChosen(limits),
+      onNearlyFull: (usedBytes, maxBytes) => this.figures.onNearlyFull(usedBytes, maxBytes),
       onRefusal: (refusal) => this.figures.onRefusal(refusal),
       onFault: (error) =>
         peer.logger.error({ err: error }, "redis: a command met an internal error"),

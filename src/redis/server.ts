@@ -14,6 +14,7 @@ import { Connection, type ConnectionHost } from "./clients/connection.js";
 import { REDIS_STORE } from "./core/batch-format.js";
 import { LIMITS, mebibytesOf } from "./core/limits.js";
 import { expandedFlags } from "./core/notification-flags.js";
+import { type RedisTls, TlsPort } from "./tls-port.js";
 
 /**
  * How long a closing server keeps reading, to pick up the connections and input that the kernel has already received.
@@ -26,6 +27,7 @@ const KEEP_ALIVE_MS = 300_000;
 
 export interface RedisOptions extends ServiceOptions {
   readonly address: string;
+  readonly tls?: RedisTls | undefined;
 }
 
 /** @throws GossipError INVALID_OPTION */
@@ -59,6 +61,7 @@ export class RedisServer implements ConnectionHost {
   readonly #services: AgentServices;
   readonly #connections = new Set<Connection>();
   readonly #listener: Server;
+  readonly #tls: TlsPort | undefined;
   /** Resolves once the server has stopped listening, and its last connection has ended. */
   readonly #closed = Promise.withResolvers<void>();
   #bufferedBytes = 0;
@@ -67,6 +70,8 @@ export class RedisServer implements ConnectionHost {
   constructor(peer: Peer, options: RedisOptions) {
     this.#address = options.address;
     this.#services = new AgentServices(peer, options, (change) => this.onBuffered(change));
+    const warn = (message: string): void => this.#services.figures.warnOnce(message);
+    this.#tls = options.tls && new TlsPort(options.tls, peer.environment, warn);
     const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
     this.#listener = createServer({ ...socketOptions, allowHalfOpen: true }, (socket) =>
       this.#accept(socket),
@@ -95,6 +100,7 @@ export class RedisServer implements ConnectionHost {
   async close(): Promise<void> {
     if (this.#listener.listening) await pause(ARRIVED_MS);
     this.#listener.close();
+    for (const socket of this.#tls?.opening ?? []) socket.destroy();
     for (const connection of this.#connections) connection.drain();
     const cancel = this.#services.environment.setTimer(() => {
       for (const connection of this.#connections) connection.stopReading();
@@ -124,7 +130,7 @@ export class RedisServer implements ConnectionHost {
 
   #accept(socket: Socket): void {
     const { figures } = this.#services;
-    if (this.#connections.size >= LIMITS.connections) {
+    if (this.#connections.size + (this.#tls?.opening.size ?? 0) >= LIMITS.connections) {
       figures.warnOnce(`refused a connection, because ${LIMITS.connections} are open`);
       this.#services.traffic.rejectedConnections += 1;
       socket
@@ -132,6 +138,12 @@ export class RedisServer implements ConnectionHost {
         .end("-ERR max number of clients reached\r\n", () => socket.destroy());
       return;
     }
+    if (this.#tls === undefined) this.#serve(socket);
+    else this.#tls.accept(socket, (opened) => this.#serve(opened));
+  }
+
+  #serve(socket: Socket): void {
+    const { figures } = this.#services;
     figures.acceptedConnections += 1;
     this.#connections.add(new Connection(socket, this.#services, this));
     figures.openConnections = this.#connections.size;

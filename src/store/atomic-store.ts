@@ -61,6 +61,28 @@ export class AtomicStore {
     return this.#member.side.fault;
   }
 
+  get rules(): StoreRules {
+    return this.#member.rules;
+  }
+
+  /** Whether this member runs the batches. */
+  get isServing(): boolean {
+    return (this.#member.core.holder?.shardCount ?? 0) > 0;
+  }
+
+  isHeldBy(address: string): boolean {
+    return this.#member.directory.holders.has(address);
+  }
+
+  /** Changes the option at this member. It may be called within a batch. */
+  setMaxBytes(maxBytes: number): void {
+    Object.assign(this.#member.rules, { maxBytes });
+  }
+
+  get journal(): StoreMember["journal"] {
+    return this.#member.journal;
+  }
+
   get isStopped(): boolean {
     return this.#member.stage !== "running";
   }

@@ -35,6 +35,10 @@ export interface StoreShare {
   readonly writes?: number;
   /** Whether this member evicts keys when the store is full. That requires `whenFull: "evict"` at all holders. */
   readonly isEvicting?: boolean;
+  /** What this member does when the store is full: `refuse`, `evict`, or for the Redis keys `evict-expiring`. */
+  readonly whenFull?: string;
+  /** For the Redis keys, the number of commands that this agent has got. Their primary counts the hits and misses. */
+  readonly commands?: number;
   /** The number of keys that this member has evicted. */
   readonly evictions: number;
   /** The number of writes that this member has refused because the store was full. */
@@ -79,6 +83,7 @@ export function shareOf({
     nearCacheHits: core.cache.hitCount,
     writes: caller.figures.writes,
     isEvicting: shortage.evicts,
+    whenFull: shortage.whenFull,
     evictions: holder?.eviction.count ?? 0,
     refusedWrites: holder?.budget.refusals ?? 0,
     lostShards: holder?.losses.shards ?? 0,
@@ -87,5 +92,6 @@ export function shareOf({
     journal: journal === undefined ? "off" : journalState,
     journalBytes: journal?.bytes ?? 0,
     awaitedJournals,
+    ...core.atomicUser?.shareOf(shortage.whenFull),
   };
 }

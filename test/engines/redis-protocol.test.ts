@@ -4,7 +4,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../bench/messages/brokers.js";
 import { COMMANDS } from "../../src/redis/commands/command-table.js";
-import { answered } from "../support/redis/comparable-replies.js";
+import { answered, isAboutLifetimes } from "../support/redis/comparable-replies.js";
 import { connectTo, startRedisServers } from "../support/redis/servers.js";
 import { seededRandom } from "../support/seeded-random.js";
 import { ChangingAgents } from "./support/changing-agents.js";
@@ -40,10 +40,14 @@ async function expectSame(pair, commands, context = "") {
   const replies = await Promise.all(pair.map((client) => client.pipeline(commands)));
   const [ours, theirs] = replies.map((each) => [...answered(commands, each)]);
   // The servers run a command at slightly different times, so their times of expiry differ by that much.
-  for (const [index, [[name], reply]] of theirs.entries()) {
-    if (!/ttl$|expiretime$/i.test(name) || !/^:\d/.test(reply)) continue;
-    const shift = Math.abs(Number(ours[index]?.[1].slice(1)) - Number(reply.slice(1)));
-    if (shift <= (/^p/i.test(name) ? 5_000 : 5)) ours[index][1] = reply;
+  for (const [index, [words, reply]] of theirs.entries()) {
+    if (!isAboutLifetimes(words)) continue;
+    const [own, other] = [[ours[index]?.[1]].flat(), [reply].flat()];
+    const isClose = (item, at) =>
+      item === own[at] ||
+      (/^:\d/.test(item) &&
+        Math.abs(own[at]?.slice(1) - item.slice(1)) <= (/^h?p/i.test(words[0]) ? 5_000 : 5));
+    if (own.length === other.length && other.every(isClose)) ours[index][1] = reply;
   }
   const differences = theirs
     .map(([words, reply], index) =>
@@ -72,9 +76,9 @@ test.each([2, 3])(
       count += commands.length;
     }
     // The random steps flush rarely, so that the keys can grow.
-    await expectSame(pair, [["FLUSHALL"], ["DBSIZE"]], "at the end");
+    await expectSame(pair, [["FLUSHDB"], ["FLUSHALL"], ["DBSIZE"]], "at the end");
     const namesOf = (table) => new Set(agents.figures.flatMap((each) => [...each[table].keys()]));
-    expect([...namesOf("refusals")]).toEqual(["an unknown command"]);
+    expect([...namesOf("refusals")]).toEqual([]);
     const used = namesOf("commands");
     const unused = [...COMMANDS.keys()].filter((name) => !used.has(name));
     expect(unused.filter((name) => !NOT_RANDOM.test(name))).toEqual([]);
@@ -295,6 +299,6 @@ test("INFO has every section and field of Redis", async () => {
   );
   // The agent leaves out what it does not measure, and it has no modules.
   const absent =
-    /eventloop|^(module|listener0|used_active_time.*|.*watch.*|total_blocking.*)$|^(pubsub_clients|expired_fields|evicted_scripts|acl_access_denied_auth|.*_disconnections)$/;
+    /eventloop|^(module|listener0|used_active_time.*|total_(watched|blocking).*|evicted_scripts|.*_disconnections)$/;
   expect(theirs.filter((name) => !ours.includes(name) && !absent.test(name))).toEqual([]);
 });

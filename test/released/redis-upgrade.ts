@@ -1,5 +1,6 @@
 // Replaces three agents without disks while clients use their Redis ports. Each build is the primary for the other.
 
+import { deepEqual, match } from "node:assert/strict";
 import type { BuiltRevision } from "../../scripts/revision.js";
 import { RespClient } from "../support/redis/resp-client.js";
 import { gossip, outputOf, settle, startAgent } from "./build.js";
@@ -7,6 +8,9 @@ import { checkRedisKeys, writeRedisKeys } from "./redis-keys.js";
 import { RedisLoad } from "./redis-load.js";
 
 type Agent = Awaited<ReturnType<Agents["start"]>>;
+
+/** An old primary would let the field outlive its lifetime. */
+const EXPIRING_FIELD = ["HSETEX", "tokens", "EX", 60, "FIELDS", 1, "a", "b"];
 
 export async function rollRedis(release: BuiltRevision, build: BuiltRevision): Promise<void> {
   await using agents = new Agents();
@@ -19,6 +23,9 @@ export async function rollRedis(release: BuiltRevision, build: BuiltRevision): P
   await agents.end(old.pop(), "SIGTERM");
   fresh.push(await agents.add(build));
   await agents.movePrimaryFrom(old);
+  await withClient(fresh[0], async (client) => {
+    match(await client.call(...EXPIRING_FIELD), /^-ERR .* release 0.12.0/);
+  });
   const primary = await agents.movePrimaryFrom(fresh);
   await agents.end(primary, "SIGKILL");
   fresh.push(await agents.add(build));
@@ -34,6 +41,7 @@ export async function rollRedis(release: BuiltRevision, build: BuiltRevision): P
       await client.call("DEL", ...keys.map((key) => key.slice(1)));
     }
     await checkRedisKeys(client);
+    deepEqual(await client.pipeline(["SELECT 9", EXPIRING_FIELD]), ["+OK", ":1"]);
   });
 }
 

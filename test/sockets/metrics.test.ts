@@ -208,6 +208,7 @@ describe("the files in deploy/", () => {
 
 async function allMetrics(): Promise<Metric[]> {
   const peer = await startPeer();
+  await peer.store("sessions").ready();
   const registry = peerMetrics(peer);
   return (await registry.getMetricsAsJSON()) as unknown as Metric[];
 }

@@ -37,11 +37,11 @@ function meanMs(name: string, of: string): Series {
   return { name, values: (samples) => means(samples, `${of}.sumMs`, `${of}.count`) };
 }
 
-function aSecond(number: number): string {
+export function aSecond(number: number): string {
   return `${number >= 10 ? count(Math.round(number)) : number.toFixed(1)}/s`;
 }
 
-function percent(number: number): string {
+export function percent(number: number): string {
   return `${number.toFixed(number >= 10 ? 0 : 1)} %`;
 }
 
@@ -49,6 +49,13 @@ const PERCENT = 100;
 
 /** The charts of one store, from the samples of `stores.ts`. */
 export const STORE_CHARTS: readonly ChartModel[] = [
+  {
+    title: "Commands",
+    about: "Those of all Redis clients and scripts, as INFO counts them.",
+    needs: "commands",
+    series: [rate("Commands", "commands")],
+    format: aSecond,
+  },
   {
     title: "Calls",
     about: "Reads, and writes or deletes, by all members.",

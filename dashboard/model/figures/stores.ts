@@ -28,10 +28,17 @@ export async function readStores(options: CallOptions): Promise<ListStoresRespon
  * jump, which would produce false rates.
  */
 function sampleOf(
-  { hits, misses, writes, evictions, fullness }: StoreSummary,
+  { hits, misses, writes, evictions, fullness, commands }: StoreSummary,
   isComplete: boolean,
 ): Sample {
-  const counters = { reads: hits + misses, hits, misses, writes, evictions };
+  const counters = {
+    reads: hits + misses,
+    hits,
+    misses,
+    writes,
+    evictions,
+    ...(commands !== undefined && { commands }),
+  };
   const level = fullness === undefined ? {} : { percentFull: Math.floor(100 * fullness) };
   return { atMs: Date.now(), figures: { ...(isComplete && counters), ...level } };
 }

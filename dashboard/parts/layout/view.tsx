@@ -20,7 +20,10 @@ export function View({ title, about, tools, fills = false, children }: ViewProps
   useEffect(() => {
     document.title = `${title} · gossip`;
     // Move the focus to the heading on navigation, but not on page load, when the focus belongs at the top of the page.
-    if (hasShown) heading.current?.focus({ preventScroll: true });
+    if (hasShown) {
+      heading.current?.focus({ preventScroll: true });
+      window.scrollTo(0, 0);
+    }
     hasShown = true;
   }, [title]);
   return (

@@ -13,6 +13,7 @@ import { usePolled } from "../../parts/hooks/use-polled.js";
 import { TableCard } from "../../parts/layout/table-card.js";
 import { Empty, View } from "../../parts/layout/view.js";
 import { MemberLink } from "../../parts/members/member-link.js";
+import { RedisRoles } from "../stores/redis-status.js";
 import { KeySpread } from "./key-spread.js";
 import { ShardCards } from "./shard-cards.js";
 
@@ -28,12 +29,21 @@ export function OwnersView() {
       about="Which member holds which shard and owns which key, as this agent sees it."
       tools={<CordonButton />}
     >
+      <RedisOwners />
       <ShardCards />
       <KeyLookup />
       <KeySpread />
       <Conditions />
     </View>
   );
+}
+
+const readRedisStatus = (options: CallOptions) => admin.getRedisStatus({}, options);
+
+function RedisOwners() {
+  const { answer, placeholder } = usePolled(readRedisStatus);
+  const hasRedis = answer !== undefined && (answer.primary !== "" || answer.commands.length > 0);
+  return hasRedis ? <RedisRoles status={answer} placeholder={placeholder} /> : null;
 }
 
 function KeyLookup() {
@@ -47,6 +57,10 @@ function KeyLookup() {
   return (
     <section class="card">
       <h2>Who owns a key</h2>
+      <p class="muted small">
+        This is the answer of <code>peer.owner</code>. It does not apply to the keys of stores or of
+        Redis.
+      </p>
       <form class="key-form" onSubmit={submit}>
         <label class="field">
           <span>Key</span>

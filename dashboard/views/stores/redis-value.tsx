@@ -1,53 +1,18 @@
 // The dialog that shows one Redis key's value, a page at a time.
 
-import type { ComponentChildren } from "preact";
-import { useCallback, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type {
   GetRedisValuePageResponse,
-  RedisItem,
   RedisKey,
-  RedisText,
 } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
-import { bytes, count, counted } from "../../model/common/format.js";
-import { shownBytes } from "../../model/common/redis-text.js";
+import { counted } from "../../model/common/format.js";
+import { shownBytes, typedBytes } from "../../model/common/redis-text.js";
 import { admin } from "../../model/connection/admin-client.js";
 import { useCall } from "../../parts/hooks/use-call.js";
-import { Table } from "../../parts/layout/table.js";
 import { Empty } from "../../parts/layout/view.js";
 import { Pager } from "../../parts/pager.js";
+import { Groups, Items, LAYOUTS, type OpenText } from "./redis-items.js";
 import { Expiry, placeholderFor, ValueDialog } from "./store-entry.js";
-
-type Cell = (item: RedisItem & { readonly position: number }) => ComponentChildren;
-
-interface Layout {
-  readonly name: string;
-  /** What the value's length counts, in the singular and the plural. */
-  readonly unit: readonly [one: string, many?: string];
-  /** The cell of each column, by its heading. A string has no table. */
-  readonly columns?: Readonly<Record<string, Cell>>;
-}
-
-const first: Cell = ({ texts }) => textOf(texts[0]);
-const second: Cell = ({ texts }) => textOf(texts[1]);
-const position: Cell = (item) => count(item.position);
-
-/** The keys are what Redis's TYPE says. */
-const LAYOUTS: Readonly<Record<string, Layout>> = {
-  string: { name: "string", unit: ["byte"] },
-  hash: { name: "hash", unit: ["field"], columns: { Field: first, Value: second } },
-  list: { name: "list", unit: ["item"], columns: { Index: position, Item: first } },
-  set: { name: "set", unit: ["member"], columns: { Member: first } },
-  zset: {
-    name: "sorted set",
-    unit: ["member"],
-    columns: { Rank: position, Score: second, Member: first },
-  },
-  stream: {
-    name: "stream",
-    unit: ["entry", "entries"],
-    columns: { ID: first, Fields: streamFields },
-  },
-};
 
 export const TYPE_NAMES: ReadonlyMap<string, string> = new Map(
   Object.entries(LAYOUTS).map(([type, { name }]) => [type, name]),
@@ -62,45 +27,42 @@ interface RedisValueProps {
   onClose(): void;
 }
 
-interface Page extends GetRedisValuePageResponse {
+/** What the dialog shows: some items of the value, or one text of an item. */
+interface Query {
   readonly offset: number;
+  readonly filter: string;
+  readonly text?: { index: number; name: Uint8Array; position: number };
+  /** The query that has led to the text. */
+  readonly back?: Query;
+}
+
+interface Page extends GetRedisValuePageResponse {
+  readonly query: Query;
 }
 
 export function RedisValueDialog({ redisKey: key, onClose }: RedisValueProps) {
-  const [offset, setOffset] = useState(0);
-  const read = async (signal: AbortSignal): Promise<Page> => ({
-    ...(await admin.getRedisValuePage({ key, offset }, { signal })),
-    offset,
-  });
-  const { answer, error } = useCall(useCallback(read, [key, offset]));
+  const [query, setQuery] = useState<Query>({ offset: 0, filter: "" });
+  const read = async (signal: AbortSignal): Promise<Page> => {
+    const { offset, filter, text } = query;
+    const request = { key, offset, filter: typedBytes(filter), ...(text && { text }) };
+    return { ...(await admin.getRedisValuePage(request, { signal })), query };
+  };
+  const { answer, error } = useCall(useCallback(read, [key, query]));
   // A page stays until the next one arrives, so that the pager keeps its place and the focus.
   const latest = useRef<Page>(undefined);
   latest.current = answer ?? latest.current;
   const page = latest.current;
-  const layout = LAYOUTS[page?.type ?? ""];
   return (
     <ValueDialog title={titleOf(key)} onClose={onClose}>
-      {page === undefined || layout === undefined ? (
+      {page === undefined ? (
         <Empty>{placeholderFor(error)}</Empty>
       ) : (
         <div class="dialog-body">
-          <p>
-            A {layout.name} of {counted(page.length, ...layout.unit)} in database {key.database}.{" "}
-            <Expiry atMs={page.expiresAtMs} />
-          </p>
+          <Heading page={page} query={query} database={key.database} onQuery={setQuery} />
           {error === undefined ? (
-            <Items key={page.offset} page={page} layout={layout} />
+            <Body page={page} query={query} onQuery={setQuery} />
           ) : (
             <Empty>{placeholderFor(error)}</Empty>
-          )}
-          {(page.length > page.pageLength || offset > 0) && (
-            <Pager
-              hasEnds
-              start={offset}
-              pageLength={page.pageLength}
-              total={page.length}
-              onStart={setOffset}
-            />
           )}
         </div>
       )}
@@ -108,47 +70,72 @@ export function RedisValueDialog({ redisKey: key, onClose }: RedisValueProps) {
   );
 }
 
-function Items({
-  page: { items, offset },
-  layout,
-}: {
+interface PartProps {
   readonly page: Page;
-  readonly layout: Layout;
-}) {
-  const rows = items.map((item, index) => ({ ...item, position: offset + index }));
-  // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
-  if (layout.columns === undefined) return <pre tabIndex={0}>{textOf(items[0]?.texts[0])}</pre>;
-  return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
-    <section class="redis-items" aria-label="Items" tabIndex={0}>
-      <Table rows={rows} columns={layout.columns} />
-    </section>
-  );
+  /** It is ahead of the page's own while the next page is read. */
+  readonly query: Query;
+  onQuery(query: Query): void;
 }
 
-function streamFields({ texts, omittedTexts }: RedisItem) {
-  const fields = texts.filter((_, at) => at % 2 === 1);
+function Heading({ page, query, database, onQuery }: PartProps & { readonly database: number }) {
+  const { name = "", unit = [""] } = LAYOUTS[page.type] ?? {};
+  const { back } = query;
+  const backButton = useRef<HTMLButtonElement>(null);
+  useEffect(() => backButton.current?.focus(), [back]);
+  if (back !== undefined)
+    return (
+      <button
+        ref={backButton}
+        type="button"
+        class="button whole-text"
+        onClick={() => onQuery(back)}
+      >
+        Back to the items
+      </button>
+    );
   return (
     <>
-      <dl>
-        {fields.map((field, at) => (
-          <div key={at}>
-            <dt>{textOf(field)}</dt>
-            <dd>{textOf(texts[2 * at + 2])}</dd>
-          </div>
-        ))}
-      </dl>
-      {omittedTexts > 0 && <em class="muted">and {counted(omittedTexts / 2, "more field")}</em>}
+      <p>
+        A {name} of {counted(page.length, ...unit)} in database {database}.{" "}
+        <Expiry atMs={page.expiresAtMs} />
+      </p>
+      {page.groups.length > 0 && <Groups groups={page.groups} />}
+      {page.type !== "string" && page.length > page.pageLength && (
+        <label class="field">
+          <span>Find {unit[1] ?? `${unit[0]}s`} that contain</span>
+          <input
+            type="search"
+            defaultValue={query.filter}
+            autocapitalize="off"
+            spellcheck={false}
+            onKeyDown={(event) => event.key === "Enter" && event.preventDefault()}
+            onInput={({ currentTarget }) => onQuery({ offset: 0, filter: currentTarget.value })}
+          />
+        </label>
+      )}
     </>
   );
 }
 
-function textOf(text: RedisText | undefined) {
-  if (text === undefined || text.length === 0) return <em class="muted">empty</em>;
+function Body({ page, query, onQuery }: PartProps) {
+  const total = page.matches ?? page.length;
+  const open: OpenText = ({ index, texts }, position) => {
+    const name = texts[0]?.start ?? new Uint8Array();
+    onQuery({ offset: 0, filter: "", text: { index, name, position }, back: query });
+  };
+  if (page.matches === 0) return <Empty>Nothing matches.</Empty>;
   return (
     <>
-      {shownBytes(text.start, true)}
-      {text.start.length < text.length && <em class="muted"> … {bytes(text.length)} in all</em>}
+      <Items key={page.query} page={page} onOpen={open} />
+      {(total > page.pageLength || query.offset > 0) && (
+        <Pager
+          hasEnds
+          start={query.offset}
+          pageLength={page.pageLength}
+          total={total}
+          onStart={(offset) => onQuery({ ...query, offset })}
+        />
+      )}
     </>
   );
 }

@@ -7,6 +7,12 @@ import { Fullness } from "../../parts/fullness.js";
 import type { Polled } from "../../parts/hooks/use-polled.js";
 import { TableCard } from "../../parts/layout/table-card.js";
 
+const WHEN_FULL: Readonly<Record<string, string>> = {
+  refuse: "refuses",
+  evict: "evicts",
+  "evict-expiring": "evicts expiring keys",
+};
+
 interface StoreCardProps extends Polled<ListStoresResponse> {
   /** The store whose details the view shows. */
   readonly shown?: string | undefined;
@@ -34,10 +40,7 @@ export function StoreCard({ answer, placeholder, shown }: StoreCardProps) {
         "Fullest holder": ({ fullness, evicting }) => (
           <Fullness fullness={fullness} isEvicting={evicting} />
         ),
-        "When full": ({ fullness, evicting }) => {
-          if (fullness === undefined) return UNKNOWN;
-          return evicting ? "evicts" : "refuses";
-        },
+        "When full": ({ whenFull }) => WHEN_FULL[whenFull] ?? UNKNOWN,
         Holders: ({ holders }) => count(holders.length),
         Keys: ({ keys }) => count(keys),
         "Size with backups": (store) => bytes(store.bytes),

@@ -13,6 +13,7 @@ import { usePolled } from "../../parts/hooks/use-polled.js";
 import { TableCard } from "../../parts/layout/table-card.js";
 import { View } from "../../parts/layout/view.js";
 import { MemberLink } from "../../parts/members/member-link.js";
+import { RedisStatus } from "./redis-status.js";
 import { StoreBrowser } from "./store-browser.js";
 import { StoreCard } from "./store-card.js";
 import { SurvivalCard } from "./survival-card.js";
@@ -31,9 +32,10 @@ export function StoresView({ chosen }: { readonly chosen: string | undefined }) 
     >
       <SurvivalCard />
       <StoreCard {...polled} shown={store?.name} />
+      {store?.redis && <RedisStatus />}
       {store && <Holders store={store} />}
       {store && <StoreBrowser store={store} isChosen={store.name === chosen} />}
-      {store && <History name={store.name} />}
+      {store && <History store={store} />}
     </View>
   );
 }
@@ -72,12 +74,12 @@ function journalState({ journal, journalBytes, awaitedJournals }: StoreShare) {
   return journal === "working" ? `working, ${bytes(journalBytes)} on disk` : journal;
 }
 
-function History({ name }: { readonly name: string }) {
+function History({ store: { name, redis } }: { readonly store: StoreSummary }) {
   const samples = spanOf(storeSamples.value.get(name) ?? [], FIGURES_KEPT_MS);
   const times = samples.map(({ atMs }) => atMs / 1_000);
   return (
     <div class="charts">
-      {STORE_CHARTS.map((chart) => (
+      {STORE_CHARTS.filter(({ needs }) => redis || needs !== "commands").map((chart) => (
         <Chart key={chart.title} chart={chart} times={times} samples={samples} />
       ))}
     </div>

@@ -51,6 +51,7 @@ import { Diagnosis } from "./doctor/diagnosis.js";
 import type { RemoteHandlers } from "./messaging/remote-handlers.js";
 import { stateMethods } from "./messaging/state-actions.js";
 import { topicMethods } from "./messaging/topic-reads.js";
+import { redisStatus } from "./stores/redis-status.js";
 import { storeMethods } from "./stores/store-actions.js";
 import { listStores } from "./stores/store-list.js";
 
@@ -96,6 +97,7 @@ export function adminMethods(parts: AdminServiceParts): AdminMethods {
     getStatsHistory: ({ cursor }) => historyMessage(history.since(cursor)),
     listShards: ({ name }) => listShards(peer.shardStats(), name),
     listStores: (_, { signal }) => listStores(peer, signal),
+    getRedisStatus: () => redisStatus(peer),
     getInfo: () => ({ address: peer.address, info: infoMessage(peer.info) }),
 
     getOwners({ key, count, where, spread }) {

@@ -1,7 +1,7 @@
 // Reads the user's TLS certificates and key, and validates them as far as is possible without a connection.
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { createSecureContext } from "node:tls";
+import { createSecureContext, type SecureContext } from "node:tls";
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../base/core/errors.js";
 import { thrownText } from "../../base/core/thrown.js";
@@ -41,6 +41,22 @@ export async function readTls(options: TlsOptions, option = OPTION): Promise<Tls
   const material = { ca: ca.join("\n"), cert, key };
   checkTogether(material, option);
   return material;
+}
+
+/** Reads a server's certificate and key, whose options are `${option}-cert` and `${option}-key`. */
+export async function readSecureContext(
+  certPath: string,
+  keyPath: string,
+  option: string,
+): Promise<SecureContext> {
+  const [cert, key] = [
+    await readPem(certPath, `${option}-cert`),
+    await readPem(keyPath, `${option}-key`),
+  ];
+  return attempt(
+    () => createSecureContext({ cert, key }),
+    `${option}-cert and ${option}-key are no pair`,
+  );
 }
 
 /** Copies the application's TLS options into a plain object, reading each property only once. */

@@ -6,6 +6,7 @@ import { failureOf } from "../cluster/primary-link.js";
 import { encodeUnit, UNIT, type UnitKind } from "../core/batch-format.js";
 import { CONTAINERS, nameOf, RECORDS } from "../core/command-records.js";
 import type { PrimaryCommand } from "../core/commands/command-table.js";
+import { isNewCommand, olderAgentRefusal } from "../core/new-commands.js";
 import { refusalOf, shownName, unknownCommand } from "../core/refused-commands.js";
 import {
   checkArity,
@@ -233,6 +234,8 @@ export class Client {
       fail(
         `Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
       );
+    if (this.services.settings.hasOlderHolder && isNewCommand(command, words.length))
+      throw olderAgentRefusal(shownName(name));
     traffic.onCommand(command.name, this.activeAtMs);
     monitors.onCommand(command.name, this.database, this.output.address, words);
     return command;

@@ -2,6 +2,7 @@
 
 import type { Environment } from "../../transport/host/environment.js";
 import type { AgentRoster } from "../cluster/agent-roster.js";
+import type { AgentSettings } from "../cluster/agent-settings.js";
 import type { Channels, SharedFrame } from "../cluster/channels.js";
 import type { ClusterFigures } from "../cluster/cluster-figures.js";
 import type { Figures } from "../cluster/figures.js";
@@ -23,12 +24,12 @@ export interface SharedServices<Client> extends QueueServices {
   readonly traffic: Traffic;
   readonly slowLog: SlowLog;
   readonly monitors: Monitors;
-  /** Whether the agent keeps the keys on a disk too. */
-  readonly hasDisk: boolean;
+  readonly scripts: { readonly memoryBytes: number };
   readonly clusterFigures: ClusterFigures;
   readonly channels: Channels;
   readonly limits: MemoryLimits;
   readonly roster: AgentRoster;
+  readonly settings: AgentSettings;
   readonly clients: Map<number, Client>;
   readonly commands: ReadonlyMap<string, CommandOf<Client> | PrimaryCommand>;
   /** The password's bytes. If it is undefined, AUTH accepts any password, because clients may still send an old one. */

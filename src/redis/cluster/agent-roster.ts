@@ -32,7 +32,6 @@ export class AgentRoster {
       .digest("hex");
     this.#peer = peer;
     this.#table = new AdapterHost(peer).registryTable(TABLE);
-    this.#table.set(TABLE, new Uint8Array());
     this.#table.observe(() => onChange(this.addresses));
     onChange(this.addresses);
     peer.runtime.usable.requests.handlers.add(REQUEST, {}, (bytes: Uint8Array) => {
@@ -45,27 +44,60 @@ export class AgentRoster {
     return [...this.#table.ownersOf(TABLE)];
   }
 
+  /** Adds this agent to the roster. `onChange` is called now, and after each change of any agent's announcement. */
+  join(announcement: unknown, onChange: () => void): void {
+    this.announce(announcement);
+    this.#table.observe(onChange);
+    onChange();
+  }
+
+  announce(announcement: unknown): void {
+    if (!this.#peer.runtime.shutdown.aborted) this.#table.set(TABLE, encoded(announcement));
+  }
+
+  /** Returns each agent's address and announcement. An empty one is undefined. */
+  announcements<Value>(): [string, Value | undefined][] {
+    const values = this.#peer.runtime.features.registry.core.ownersOf(TABLE, TABLE);
+    return Array.from(values, ([address, text]) => [
+      address,
+      text === "" ? undefined : JSON.parse(text),
+    ]);
+  }
+
   handle<Task, Answer>({ name }: Question<Task, Answer>, answer: (task: Task) => Answer): void {
     this.#handlers.set(name, answer);
   }
 
   /** Returns the answers of all agents that answer in time. This agent's comes first. */
   async ask<Task, Answer>(
-    { name }: Question<Task, Answer>,
+    question: Question<Task, Answer>,
     task: Task,
     timeoutMs = TIMEOUT_MS,
   ): Promise<Answer[]> {
     const peer = this.#peer;
-    const own = this.#handlers.get(name)?.(task as never);
-    const requests = this.addresses
-      .filter((address) => address !== peer.address)
-      .map((address) => peer.request(address, REQUEST, encoded([name, task]), { timeoutMs }));
-    const results = await Promise.allSettled(requests);
-    const others = results.flatMap((each) =>
-      each.status === "fulfilled" ? [parsed(each.value as Uint8Array)] : [],
-    );
-    return [own, ...others].filter((answer) => answer !== null) as Answer[];
+    const own = (this.#handlers.get(question.name)?.(task as never) ?? null) as Answer | null;
+    const others = this.addresses.filter((address) => address !== peer.address);
+    const answers = await askAgents(peer, question, task, timeoutMs, others);
+    return own === null ? answers : [own, ...answers];
   }
+}
+
+/** Returns the answers of the agents that answer in time. The peer need not be one of them. */
+export async function askAgents<Task, Answer>(
+  peer: Peer,
+  { name }: Question<Task, Answer>,
+  task: Task,
+  timeoutMs: number,
+  addresses = [...new AdapterHost(peer).registryTable(TABLE).ownersOf(TABLE)],
+): Promise<Answer[]> {
+  const results = await Promise.allSettled(
+    addresses.map((address) =>
+      peer.request(address, REQUEST, encoded([name, task]), { timeoutMs }),
+    ),
+  );
+  return results
+    .flatMap((each) => (each.status === "fulfilled" ? [parsed(each.value as Uint8Array)] : []))
+    .filter((answer) => answer !== null) as Answer[];
 }
 
 function encoded(value: unknown): Uint8Array {

@@ -3,6 +3,9 @@
 import { type Logger, warnOnce } from "../../base/logger.js";
 import type { Clock } from "../../base/time/clock.js";
 import type { RedisFigures } from "../../peer/redis-figures.js";
+import type { UserShare } from "../../store/core/store-core.js";
+import { RECORDS } from "../core/command-records.js";
+import { FULL } from "../core/primary/command-runner.js";
 import type { Refusal } from "../core/replies.js";
 import { Traffic } from "./traffic.js";
 
@@ -18,6 +21,7 @@ export class Figures implements RedisFigures {
   readonly #logger: Logger;
   readonly #clock: Clock;
   readonly #refusedAtMs = new Map<string, number>();
+  #warnedOfSizeAtMs = -Infinity;
   /** The causes that have been logged in the current outage. */
   readonly #outageCauses = new Set<string>();
 
@@ -43,6 +47,35 @@ export class Figures implements RedisFigures {
     this.#refusedAtMs.set(kind, this.#clock.now());
     if (count > 0) return;
     this.#logger.warn({ refused: kind }, `redis: refused ${kind}: ${advice}`);
+  }
+
+  /** Returns the figures that the store's statistics show. They are those of INFO. */
+  shareOf(whenFull: string): UserShare {
+    const { commands, byCommand, hits, misses, evictedKeys } = this.traffic;
+    let writes = 0;
+    for (const [name, { calls }] of byCommand)
+      if (RECORDS.get(name)?.flags.has("write")) writes += calls;
+    return {
+      commands: commands.total,
+      hits,
+      misses,
+      writes,
+      evictions: evictedKeys,
+      refusedWrites: this.refusals.get(FULL.kind) ?? 0,
+      whenFull,
+      isEvicting: whenFull !== "refuse",
+    };
+  }
+
+  onNearlyFull(usedBytes: number, maxBytes: number): void {
+    const nowMs = this.#clock.now();
+    if (nowMs < this.#warnedOfSizeAtMs + RECENT_MS) return;
+    this.#warnedOfSizeAtMs = nowMs;
+    const percent = Math.floor((100 * usedBytes) / maxBytes);
+    this.#logger.warn(
+      { usedBytes, maxBytes },
+      `redis: the keys take ${percent} % of their limit, at which writes are refused: ${FULL.advice}`,
+    );
   }
 
   /** Logs why commands wait, or without a cause that they no longer do. */

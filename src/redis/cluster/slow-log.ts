@@ -16,7 +16,7 @@ export interface SlowCommand {
 
 export type ClientName = readonly [address: string, name: string];
 
-const ENTRIES: Question<null, SlowCommand[]> = { name: "slow-log" };
+export const ENTRIES: Question<null, SlowCommand[]> = { name: "slow-log" };
 const RESET: Question<null, null> = { name: "slow-log-reset" };
 const CLIENT: Question<number, ClientName | null> = { name: "client-name" };
 
@@ -49,13 +49,20 @@ export class SlowLog {
 
   /** The newest comes first. */
   async entries(): Promise<SlowCommand[]> {
-    const all = (await this.#roster.ask(ENTRIES, null)).flat();
-    return all.sort((a, b) => b.atMicros - a.atMicros).slice(0, SLOW_LOG.entries);
+    return newestOf(await this.#roster.ask(ENTRIES, null));
   }
 
   async reset(): Promise<void> {
     await this.#roster.ask(RESET, null);
   }
+}
+
+/** Merges the agents' logs. The newest command comes first. */
+export function newestOf(logs: readonly SlowCommand[][]): SlowCommand[] {
+  return logs
+    .flat()
+    .sort((a, b) => b.atMicros - a.atMicros)
+    .slice(0, SLOW_LOG.entries);
 }
 
 function shortened(words: readonly string[]): string[] {

@@ -38,7 +38,9 @@ export class Traffic implements PrimaryCounts {
   hits = 0;
   misses = 0;
   expiredKeys = 0;
+  expiredFields = 0;
   evictedKeys = 0;
+  wrongPasswords = 0;
   reads = 0;
   writes = 0;
   rejectedConnections = 0;

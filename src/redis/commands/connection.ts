@@ -17,8 +17,10 @@ export const VALKEY_VERSION = "9.1.0";
 function authenticate(client: Client, given: string): void {
   const { password = given } = client.services;
   const hashOf = (text: string): Buffer => createHash("sha256").update(text, "latin1").digest();
-  if (!timingSafeEqual(hashOf(given), hashOf(password)))
+  if (!timingSafeEqual(hashOf(given), hashOf(password))) {
+    client.services.traffic.wrongPasswords += 1;
     throw new ErrorReply("WRONGPASS invalid username-password pair or user is disabled.");
+  }
   client.isAuthenticated = true;
 }
 
@@ -45,7 +47,16 @@ function hello(client: Client, [version, ...words]: Words): Reply {
   if (!client.isAuthenticated) throw new ErrorReply("NOAUTH HELLO needs the option AUTH.");
   client.name = name;
   client.protocol = protocol;
-  const server = ["server", "redis", "version", REDIS_VERSION, "proto", protocol, "id", client.id];
+  const server = [
+    "server",
+    "valkey",
+    "version",
+    VALKEY_VERSION,
+    "proto",
+    protocol,
+    "id",
+    client.id,
+  ];
   return { type: "map", items: [...server, "mode", "standalone", "role", "master", "modules", []] };
 }
 

@@ -9,10 +9,7 @@ function all(value: string | number, names: string): Fields {
 
 export const UNUSED_FIELDS: Readonly<Record<string, Fields>> = {
   Server: {
-    ...all(
-      0,
-      "redis_git_dirty redis_build_id hz configured_hz clients_hz lru_clock io_threads_active",
-    ),
+    ...all(0, "redis_git_dirty redis_build_id hz configured_hz clients_hz io_threads_active"),
     ...all("libuv", "monotonic_clock multiplexing_api"),
     redis_git_sha1: "00000000",
     arch_bits: 64,
@@ -29,14 +26,13 @@ export const UNUSED_FIELDS: Readonly<Record<string, Fields>> = {
   Memory: {
     ...all(
       0,
-      `used_memory_startup allocator_allocated allocator_active allocator_resident used_memory_lua
-      used_memory_vm_eval number_of_functions number_of_libraries used_memory_vm_functions used_memory_vm_total
+      `used_memory_startup allocator_allocated allocator_active allocator_resident
+      number_of_functions number_of_libraries used_memory_vm_functions
       used_memory_functions allocator_frag_bytes allocator_rss_bytes rss_overhead_bytes mem_not_counted_for_evict
       mem_replication_backlog mem_total_replication_buffers mem_clients_slaves mem_cluster_links mem_aof_buffer
-      active_defrag_running lazyfree_pending_objects lazyfreed_objects allocator_muzzy mem_replicas_repl_buffer
+      active_defrag_running lazyfreed_objects allocator_muzzy mem_replicas_repl_buffer
       mem_cluster_slot_import mem_cluster_slot_export mem_overhead_db_hashtable_rehashing`,
     ),
-    ...all("0B", "used_memory_lua_human used_memory_vm_total_human"),
     ...all("1.00", "allocator_frag_ratio allocator_rss_ratio rss_overhead_ratio"),
     mem_allocator: "libc",
   },
@@ -54,7 +50,7 @@ export const UNUSED_FIELDS: Readonly<Record<string, Fields>> = {
       `rdb_last_bgsave_time_sec rdb_current_bgsave_time_sec aof_last_rewrite_time_sec
       aof_current_rewrite_time_sec`,
     ),
-    ...all("ok", "rdb_last_bgsave_status aof_last_bgrewrite_status aof_last_write_status"),
+    rdb_last_bgsave_status: "ok",
   },
   Stats: all(
     0,
@@ -81,8 +77,5 @@ export const UNUSED_FIELDS: Readonly<Record<string, Fields>> = {
     master_failover_state: "no-failover",
     second_repl_offset: -1,
   },
-  CPU: all(
-    "0.000000",
-    "used_cpu_sys_children used_cpu_user_children used_cpu_sys_main_thread used_cpu_user_main_thread",
-  ),
+  CPU: all("0.000000", "used_cpu_sys_children used_cpu_user_children"),
 };

@@ -38,6 +38,9 @@ export function answerInfoQuestions(services: Services): void {
     const growth = Object.entries(totals()).map(([name, n]) => [name, n - (atReset[name] ?? 0)]);
     const nowMs = environment.now();
     const { user, system } = process.cpuUsage();
+    const main = process.threadCpuUsage();
+    const { journal } = services.link.store;
+    const all = [...clients.values()];
     const inputs = Array.from(clients.values(), ({ bytes }) => bytes);
     const outputs = Array.from(clients.values(), ({ output }) => output.unsentBytes);
     return {
@@ -46,9 +49,15 @@ export function answerInfoQuestions(services: Services): void {
         ...Object.fromEntries(growth),
         userMicros: user,
         systemMicros: system,
+        mainUserMicros: main.user,
+        mainSystemMicros: main.system,
       },
       shares: {
         clients: clients.size,
+        subscribers: all.filter(({ isSubscribed }) => isSubscribed).length,
+        watchers: all.filter(({ watches }) => watches !== "").length,
+        journals: Number(journal !== undefined),
+        failingJournals: Number(journal?.fault !== undefined),
         blocked: blocked.size,
         blockedWithTimeout: [...blocked].filter(({ hasTimeout }) => hasTimeout).length,
         clientBytes: [...inputs, ...outputs].reduce((sum, bytes) => sum + bytes, 0),
@@ -58,6 +67,8 @@ export function answerInfoQuestions(services: Services): void {
       },
       peaks: {
         rss: process.memoryUsage.rss(),
+        luaBytes: services.scripts.memoryBytes,
+        journalBytes: journal?.bytes ?? 0,
         inputBuffer: Math.max(0, ...inputs),
         outputBuffer: Math.max(0, ...outputs),
       },
@@ -72,7 +83,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     return {
       redis_version: REDIS_VERSION,
       valkey_version: VALKEY_VERSION,
-      server_name: "gossip",
+      server_name: "valkey",
       redis_mode: "standalone",
       server_mode: "standalone",
       gossip_version: VERSION,
@@ -82,6 +93,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       run_id: roster.runId,
       tcp_port: output.localAddress.split(":").at(-1),
       server_time_usec: Math.floor(environment.wallClockMs() * 1_000),
+      lru_clock: Math.floor(environment.wallClockMs() / 1_000) % 2 ** 24,
       uptime_in_seconds: seconds,
       uptime_in_days: Math.floor(seconds / 86_400),
       executable: process.execPath,
@@ -92,6 +104,8 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     maxclients: LIMITS.connections,
     client_recent_max_input_buffer: counts["inputBuffer"],
     client_recent_max_output_buffer: counts["outputBuffer"],
+    pubsub_clients: counts["subscribers"] ?? 0,
+    watching_clients: counts["watchers"] ?? 0,
     blocked_clients: counts["blocked"],
     clients_in_timeout_table: counts["blockedWithTimeout"],
   }),
@@ -108,6 +122,10 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       used_memory_dataset: usedBytes - scriptBytes,
       used_memory_dataset_perc: `${ratioOf(100 * (usedBytes - scriptBytes), usedBytes)}%`,
       ...sizeOf("total_system_memory", totalmem()),
+      ...sizeOf("used_memory_lua", counts["luaBytes"] ?? 0),
+      used_memory_vm_eval: counts["luaBytes"] ?? 0,
+      ...sizeOf("used_memory_vm_total", counts["luaBytes"] ?? 0),
+      lazyfree_pending_objects: keyspace.trashCount ?? 0,
       used_memory_scripts_eval: scriptBytes,
       number_of_cached_scripts: keyspace.scriptCount,
       ...sizeOf("used_memory_scripts", scriptBytes),
@@ -118,7 +136,15 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       mem_clients_normal: counts["clientBytes"],
     };
   },
-  Persistence: (_, { services }) => ({ aof_enabled: Number(services.hasDisk) }),
+  Persistence({ counts }) {
+    const status = counts["failingJournals"] ? "err" : "ok";
+    return {
+      aof_enabled: Number(Boolean(counts["journals"])),
+      aof_last_write_status: status,
+      aof_last_bgrewrite_status: status,
+      aof_current_size: counts["journalBytes"] ?? 0,
+    };
+  },
   async Stats({ counts }, { services }) {
     const [channels, patterns, sharded] = await services.clusterFigures.nameCounts.join();
     return {
@@ -131,6 +157,8 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       instantaneous_output_kbps: ratioOf(counts["outputRate"], 1_024),
       rejected_connections: counts["rejectedConnections"],
       expired_keys: counts["expiredKeys"],
+      expired_fields: counts["expiredFields"] ?? 0,
+      acl_access_denied_auth: counts["wrongPasswords"] ?? 0,
       evicted_keys: counts["evictedKeys"],
       evicted_clients: counts["evictedClients"],
       keyspace_hits: counts["hits"],
@@ -148,6 +176,8 @@ const SECTIONS: Readonly<Record<string, Section>> = {
   CPU: ({ counts }) => ({
     used_cpu_sys: ratioOf(counts["systemMicros"], 1e6, 6),
     used_cpu_user: ratioOf(counts["userMicros"], 1e6, 6),
+    used_cpu_sys_main_thread: ratioOf(counts["mainSystemMicros"], 1e6, 6),
+    used_cpu_user_main_thread: ratioOf(counts["mainUserMicros"], 1e6, 6),
   }),
   Modules: () => ({}),
   Commandstats: ({ counts }) =>
@@ -169,9 +199,9 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     Object.fromEntries(
       [...keyspace.databases.entries()]
         .filter(([, { keys }]) => keys > 0)
-        .map(([index, { keys, expiring, averageTtlMs }]) => [
+        .map(([index, { keys, expiring, averageTtlMs, withFieldLifetimes = 0 }]) => [
           `db${index}`,
-          `keys=${keys},expires=${expiring},avg_ttl=${averageTtlMs}`,
+          `keys=${keys},expires=${expiring},avg_ttl=${averageTtlMs},keys_with_volatile_items=${withFieldLifetimes}`,
         ]),
     ),
 };

@@ -45,6 +45,8 @@ export const UNIT = {
   notifications: "n",
   /** Optionally, some new `Thresholds` as JSON. The reply has all of them. */
   thresholds: "e",
+  /** Some new `StoreLimits` as JSON. */
+  limits: "l",
   /** The reply is `KeyspaceFigures` as JSON. */
   figures: "s",
   /** The name of an operation in `primary/whole-keys.ts`, and its words. The reply is its packed fields. */
@@ -79,6 +81,8 @@ export interface KeyspaceFigures {
   readonly databases: readonly {
     readonly keys: number;
     readonly expiring: number;
+    /** The hashes whose fields have lifetimes. A primary of release 0.12.0 omits it. */
+    readonly withFieldLifetimes?: number;
     /** As in Redis, it is estimated from a sample. */
     readonly averageTtlMs: number;
   }[];
@@ -88,6 +92,8 @@ export interface KeyspaceFigures {
   readonly backupCount: number;
   readonly scriptCount: number;
   readonly scriptBytes: number;
+  /** The deleted collections whose pages have yet to be freed. */
+  readonly trashCount?: number;
 }
 
 export interface Unit {

@@ -61,8 +61,8 @@ export function refusalOf({ name }: CommandRecord): ErrorReply {
  */
 export function unknownCommand([name = "", ...args]: readonly string[]): ErrorReply {
   const known = ELSEWHERE.exec(name.toLowerCase())?.[0].replace(/\.$/, ".*");
-  const kind = known === undefined ? "an unknown command" : shownName(known);
-  const refusal = new Refusal(kind, SEE_GUIDE);
+  const kind = known === undefined ? "a module's command" : shownName(known);
+  const refusal = known || name.includes(".") ? new Refusal(kind, SEE_GUIDE) : new ErrorReply();
   const upToNull = (word: string, length: number): string =>
     word.slice(0, length).split("\0", 1)[0] ?? "";
   let shown = "";

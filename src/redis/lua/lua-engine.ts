@@ -95,6 +95,10 @@ export class LuaEngine {
     return this.#call === undefined && this.#failure === undefined && !this.#memory.hasGrown;
   }
 
+  get memoryBytes(): number {
+    return this.#memory.bytes.length;
+  }
+
   /** Whether the script has paused within a command. */
   get isInCommand(): boolean {
     return this.#unfinished !== undefined;

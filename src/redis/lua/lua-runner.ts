@@ -50,6 +50,10 @@ export class LuaRunner implements ScriptEngine {
     this.#limits = limits;
   }
 
+  get memoryBytes(): number {
+    return this.#engine?.memoryBytes ?? 0;
+  }
+
   shaOf(source: string): string {
     return createHash("sha1").update(source, "latin1").digest("hex");
   }

@@ -84,7 +84,7 @@ test("the whole key in an envelope of version 1 is imported as bytes", () => {
 });
 
 test.each([
-  ["a later version", { redis: 3, type: "list", items: ["a"] }],
+  ["a later version", { redis: 4, type: "list", items: ["a"] }],
   ["an unknown type", { type: "graph", items: ["a"] }],
   ["no items", { type: "list" }],
   ["an object as an item", { type: "list", items: [{}] }],

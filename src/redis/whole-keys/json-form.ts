@@ -1,5 +1,6 @@
 // Redis's keys and values as text and JSON. `gossip store` shows them so, and exports have them so. Release 0.11.0 kept
-// them so in an ordinary store, which is version 1 of this form. Version 2 adds streams.
+// them so in an ordinary store, which is version 1 of this form. Version 2 adds streams, and version 3 the lifetimes
+// of fields.
 //
 // A key of database 0 that is UTF-8 text is shown as it is. Other keys use the escape character ␛:
 // - A key of another database begins with `␛#`, the database's number and a colon.
@@ -18,9 +19,12 @@ import { DATABASE_COUNT, TYPES, type Type } from "../core/data/stored-format.js"
 import { ID_BYTES, idText, parseId } from "../core/data/stream-id.js";
 import { pack, unpack } from "../core/packing.js";
 
-const VERSION = 2;
+const VERSIONS: readonly number[] = [1, 2, 3];
 const ESCAPE = "␛";
 const EMPTY_KEY = `${ESCAPE}-`;
+/** An entry's `expiresAt` holds times up to this one. */
+const MAX_EXPIRY_MS = 1e15;
+const TIME = /^\d{1,19}$/;
 const SMALL_INTEGER = /^(0|-?[1-9]\d{0,13})$/;
 
 export interface Place {
@@ -28,7 +32,7 @@ export interface Place {
   readonly key: string;
 }
 
-/** A key's content, as `core/primary/whole-keys.ts` defines it. */
+/** A key's content, as `core/primary/key-parts.ts` defines it. */
 export interface Content {
   readonly type: Type;
   readonly items: readonly string[];
@@ -49,6 +53,8 @@ interface Envelope {
   readonly items: readonly (string | number | readonly string[])[];
   /** A stream's groups and counters, in Base64. */
   readonly state?: string | undefined;
+  /** The fields of a hash that expire, each followed by that time in decimal milliseconds since 1970. */
+  readonly lifetimes?: readonly string[] | undefined;
   readonly expiresAt?: string | undefined;
   readonly key?: string | undefined;
   /** Set if any text in the envelope is not UTF-8. Each character then stands for one byte. */
@@ -86,7 +92,10 @@ export function jsonOf({ type, items, state, expiresAt }: Content): unknown {
   const entries = items.map((item) =>
     type === "stream" ? [idText(item), ...unpack(item, ID_BYTES)] : item,
   );
-  const isBinary = !entries.flat().every(isText);
+  const lifetimes = type === "hash" && state !== "" ? unpack(state) : undefined;
+  const isShown = (entry: string | string[]): boolean =>
+    typeof entry === "string" ? isText(entry) : entry.every(isText);
+  const isBinary = !entries.every(isShown) || lifetimes?.every(isText) === false;
   const shown = (bytes: string): string => (isBinary ? bytes : textOf(bytes));
   const itemOf = (item: string | string[], index: number): Envelope["items"][number] => {
     if (typeof item !== "string") return item.map(shown);
@@ -95,10 +104,11 @@ export function jsonOf({ type, items, state, expiresAt }: Content): unknown {
       : shown(item);
   };
   return {
-    redis: type === "stream" ? VERSION : 1,
+    redis: lifetimes ? 3 : 1 + Number(type === "stream"),
     type,
     items: entries.map(itemOf),
-    state: state === "" ? undefined : Buffer.from(state, "latin1").toString("base64"),
+    state: type === "stream" ? Buffer.from(state, "latin1").toString("base64") : undefined,
+    lifetimes: lifetimes?.map(shown),
     expiresAt,
     isBinary: isBinary || undefined,
   } satisfies Envelope;
@@ -111,22 +121,25 @@ export function contentOf(value: unknown): Content {
   if (typeof value === "string") return string(bytesOf(value));
   if (Object(value).redis === undefined) return string(bytesOf(JSON.stringify(value)));
   const envelope = checked(value as Envelope);
-  const { type, items, state = "", expiresAt, key, isBinary } = envelope;
+  const { type, items, state = "", lifetimes = [], expiresAt, key, isBinary } = envelope;
   const bytesIn = (item: unknown): string => (isBinary ? String(item) : bytesOf(String(item)));
   return {
     type,
     items: items.map((item) =>
       Array.isArray(item) ? streamEntryOf(item.map(bytesIn)) : bytesIn(item),
     ),
-    state: Buffer.from(state, "base64").toString("latin1"),
+    state:
+      type === "stream"
+        ? Buffer.from(state, "base64").toString("latin1")
+        : pack(lifetimes.map(bytesIn)),
     expiresAt,
     key: key === undefined ? undefined : bytesIn(key),
   };
 }
 
 function checked(envelope: Envelope): Envelope {
-  const { redis, type, items, state = "", expiresAt = "0" } = envelope;
-  if (redis !== 1 && redis !== VERSION)
+  const { redis, type, items, state = "", lifetimes = [], expiresAt = "0" } = envelope;
+  if (!VERSIONS.includes(redis))
     throw invalid("the value's format is unknown: import it with the release that wrote it");
   const isItem = (item: unknown, index: number): boolean => {
     if (type === "stream") return Array.isArray(item) && item.length % 2 === 1;
@@ -136,7 +149,11 @@ function checked(envelope: Envelope): Envelope {
   };
   const hasPairs = (type !== "hash" && type !== "zset") || items?.length % 2 === 0;
   const isWhole = TYPES.includes(type) && Array.isArray(items) && hasPairs && items.every(isItem);
-  if (isWhole && typeof state === "string" && /^\d{1,19}$/.test(expiresAt)) return envelope;
+  const hasLifetimes =
+    Array.isArray(lifetimes) &&
+    (lifetimes.length === 0 || (type === "hash" && lifetimes.length % 2 === 0)) &&
+    lifetimes.every((item, index) => index % 2 === 0 || TIME.test(item));
+  if (isWhole && hasLifetimes && typeof state === "string" && TIME.test(expiresAt)) return envelope;
   throw invalid(
     `the value is no Redis ${TYPES.includes(type) ? type : "value"}: write it as gossip store get shows one`,
   );
@@ -150,6 +167,23 @@ function streamEntryOf([id = "", ...fields]: readonly string[]): string {
 
 function isText(bytes: string): boolean {
   return Buffer.byteLength(bytes) === bytes.length || isUtf8(Buffer.from(bytes, "latin1"));
+}
+
+/** Converts a key's content and its expiry time in decimal, or an empty text, to the fields of an entry. */
+export function entryOf(
+  content: Content,
+  expiry: string,
+): { value: unknown; expiresAt: number | undefined } {
+  const isFar = Number(expiry) > MAX_EXPIRY_MS;
+  return {
+    value: jsonOf(isFar ? { ...content, expiresAt: expiry } : content),
+    expiresAt: expiry && !isFar ? Number(expiry) : undefined,
+  };
+}
+
+/** The inverse of {@link entryOf}, for the expiry time. */
+export function expiryOf(content: Content, expiresAt = Infinity): string {
+  return content.expiresAt ?? (expiresAt === Infinity ? "" : String(Math.round(expiresAt)));
 }
 
 function invalid(message: string): GossipError {

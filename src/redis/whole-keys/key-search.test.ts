@@ -2,8 +2,9 @@
 
 import { beforeAll, expect, test } from "vitest";
 import { range, startAgents } from "../../../test/simulated/redis/agents.js";
-import { readValuePage, searchKeys } from "./key-search.js";
+import { searchKeys } from "./key-search.js";
 import { RedisKeys } from "./redis-keys.js";
+import { readValuePage } from "./value-pages.js";
 
 let redis: RedisKeys;
 let run: <Result>(promise: Promise<Result>) => Promise<Result>;
@@ -19,6 +20,12 @@ beforeAll(async () => {
         "HSET user:2 name bob",
         "SET tag[1] x",
         ["RPUSH", "jobs", ...range(250)],
+        ["HSET", "wide", ...range(6_000).flatMap((field) => [`f${field}`, field])],
+        ["HSET", "wide", "long", `${"x".repeat(6_000)}end`],
+        "XADD events 1 f v",
+        "XADD events 2 f v",
+        "XGROUP CREATE events mail 0",
+        "XREADGROUP GROUP mail ada COUNT 1 STREAMS events >",
         "SELECT 3",
         "SET user:3 eve",
       ),
@@ -48,9 +55,9 @@ test.each([{ database: 16 }, { type: "graph" }])("the search %j is refused", asy
 });
 
 test("the pages of a collection show each item once, in order", async () => {
-  const pageAt = (offset) => run(readValuePage(redis, { database: 0, key: "jobs" }, offset));
+  const pageAt = (offset) => run(readValuePage(redis, { database: 0, key: "jobs" }, { offset }));
   const { items, pageLength, ...first } = await pageAt(0);
-  expect(first).toEqual({ type: "list", length: 250, expiresAtMs: undefined });
+  expect(first).toEqual({ type: "list", length: 250, groups: [] });
   expect(items.length).toBeLessThan(250);
   for (let offset = pageLength; offset < 250; offset += pageLength)
     items.push(...(await pageAt(offset)).items);
@@ -58,11 +65,49 @@ test("the pages of a collection show each item once, in order", async () => {
 });
 
 test("a string's page has its expiry and its bytes from the offset on, and a key of another database has no page", async () => {
-  expect(await run(readValuePage(redis, { database: 0, key: "user:1" }, 1))).toMatchObject({
+  expect(
+    await run(readValuePage(redis, { database: 0, key: "user:1" }, { offset: 1 })),
+  ).toMatchObject({
     type: "string",
     length: 3,
     expiresAtMs: 99_999_999_999_999,
     items: [{ texts: [{ length: 2, start: "da" }], omittedTexts: 0 }],
   });
-  expect(await run(readValuePage(redis, { database: 3, key: "user:1" }, 0))).toBeUndefined();
+  expect(
+    await run(readValuePage(redis, { database: 3, key: "user:1" }, { offset: 0 })),
+  ).toBeUndefined();
+});
+
+const pageOf = (key, request) =>
+  run(readValuePage(redis, { database: 0, key }, { offset: 0, ...request }));
+
+test("a filter finds the fields of a large hash that contain a text, and the equal one comes first", async () => {
+  const { items, matches } = await pageOf("wide", { filter: "f599" });
+  expect([matches, items.length, items[0].texts[1].start]).toEqual([11, 11, "599"]);
+});
+
+test("a hash's value that its page cuts off can be read to its end", async () => {
+  const [{ index, texts }] = (await pageOf("wide", { filter: "long" })).items;
+  expect(texts[1].start.length).toBeLessThan(texts[1].length);
+  const { items } = await pageOf("wide", { text: { index, name: "long", position: 1 } });
+  expect(items[0].texts[0].start).toBe(`${"x".repeat(6_000)}end`);
+});
+
+test("a stream's page has its groups and their consumers", async () => {
+  expect((await pageOf("events")).groups).toMatchObject([
+    { name: "mail", pending: 1, undelivered: 1, consumers: [{ name: "ada", pending: 1 }] },
+  ]);
+});
+
+test("a search finds each key once, although the primary crashes during it", async () => {
+  const { sim, run, connect, primary } = await startAgents(3);
+  await run(connect().call(["MSET", ...range(4_000).flatMap((key) => [key, 1])]));
+  const first = primary();
+  const keys = RedisKeys.visit(sim.peers.find((each) => each !== first).peer, "redis");
+  const steps = searchKeys(keys, { database: 0, pattern: "*", type: "" });
+  const { value: before } = await run(steps.next());
+  sim.crash(first);
+  const after = (await run(Array.fromAsync(steps))).flat();
+  expect([before.length > 0, after.length > 0]).toEqual([true, true]);
+  expect(before.length + after.length).toBe(4_000);
 });

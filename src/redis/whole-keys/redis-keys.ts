@@ -12,14 +12,23 @@ import { type KeyspaceFigures, REDIS_STORE, UNIT } from "../core/batch-format.js
 import type { Type } from "../core/data/stored-format.js";
 import { pack, unpack } from "../core/packing.js";
 import type { FOR_UPGRADE, WholeKeyOperation } from "../core/primary/whole-keys.js";
-import { type Content, contentOf, jsonOf, type Place, placeOf, shownKey } from "./json-form.js";
+import {
+  type Content,
+  contentOf,
+  entryOf,
+  expiryOf,
+  type Place,
+  placeOf,
+  shownKey,
+} from "./json-form.js";
+import { SeenKeys } from "./seen-keys.js";
 
 /** A key is written in pieces of about this size, so that no step blocks the primary for long. */
 const PIECE = { bytes: 1_048_576, items: 4_000 };
-/** An entry's `expiresAt` holds times up to this one. */
-const MAX_EXPIRY_MS = 1e15;
 const READ_ATTEMPTS = 3;
-const WRITES: readonly WholeKeyOperation[] = ["add", "put", "delete", "markUpgraded"];
+/** A primary of release 0.12.0 lacks these. */
+const NEW_OPERATIONS: readonly WholeKeyOperation[] = ["view", "beginExport", "import"];
+const WRITES: readonly WholeKeyOperation[] = ["add", "put", "import", "delete", "markUpgraded"];
 
 interface PutOptions {
   readonly expiresAt: number | undefined;
@@ -48,18 +57,18 @@ export class RedisKeys {
 
   /** Resolves with the number of keys in each database. */
   async counts(): Promise<number[]> {
-    const { databases }: KeyspaceFigures = JSON.parse(
-      await this.#link.askOrFail(UNIT.figures, [], false, 0).catch(rethrow),
-    );
+    const { databases } = await this.#figures();
     return databases.map(({ keys }) => keys);
   }
 
-  /** Yields the shown keys that begin with the prefix. A failover can make it repeat some. */
+  /** Yields the shown keys that begin with the prefix. */
   async *keys({ prefix = "" }: { readonly prefix?: string }): AsyncGenerator<string> {
     for (const [database, count] of (await this.counts()).entries()) {
+      const seen = new SeenKeys(count);
       for (let cursor = count > 0 ? "" : "0"; cursor !== "0";) {
         const [next = "0", ...keys] = await this.call("list", [cursor], database);
         yield* keys
+          .filter((key) => seen.add(key))
           .map((key) => shownKey({ database, key }))
           .filter((key) => key.startsWith(prefix));
         cursor = next;
@@ -88,11 +97,7 @@ export class RedisKeys {
   }
 
   /** Writes a key whole, and resolves with whether it has. The version of an absent key is 0. */
-  async put(
-    shown: string,
-    value: unknown,
-    { expiresAt = Infinity, ifVersion }: PutOptions,
-  ): Promise<boolean> {
+  async put(shown: string, value: unknown, { expiresAt, ifVersion }: PutOptions): Promise<boolean> {
     const condition = String(ifVersion ?? "");
     const content = contentOf(value);
     const { database, key } = placeOf(shown);
@@ -101,8 +106,7 @@ export class RedisKeys {
     const pieces = piecesOf(content);
     const last = pieces.pop() ?? [];
     for (const items of pieces) await this.call("add", start.concat(items));
-    const expiry =
-      content.expiresAt ?? (expiresAt === Infinity ? "" : String(Math.round(expiresAt)));
+    const expiry = expiryOf(content, expiresAt);
     const placing = pack([draft, content.key ?? key, condition, expiry, content.state]);
     return (await this.call("put", [placing].concat(start, last), database)).length > 0;
   }
@@ -121,12 +125,24 @@ export class RedisKeys {
     words: readonly string[],
     database = 0,
   ): Promise<string[]> {
+    if (NEW_OPERATIONS.includes(operation)) await this.#checkRelease();
     const all = [operation as string].concat(words);
     return unpack(
       await this.#link
         .askOrFail(UNIT.wholeKey, all, WRITES.includes(operation), database)
         .catch(rethrow),
     );
+  }
+
+  async #checkRelease(): Promise<void> {
+    if ((await this.#figures()).trashCount !== undefined) return;
+    const message =
+      "the primary runs release 0.12.0: finish the upgrade, or ask an agent of that release";
+    throw new GossipError("REQUEST_FAILED", message);
+  }
+
+  async #figures(): Promise<KeyspaceFigures> {
+    return JSON.parse(await this.#link.askOrFail(UNIT.figures, [], false, 0).catch(rethrow));
   }
 
   async #read({ database, key }: Place): Promise<StoreEntry<unknown> | "changed" | undefined> {
@@ -140,11 +156,9 @@ export class RedisKeys {
       items = items.concat(piece.slice(5));
       next = piece[4] ?? "0";
     }
-    const isFar = Number(expiry) > MAX_EXPIRY_MS;
     return {
-      value: jsonOf({ type: type as Type, items, state, expiresAt: isFar ? expiry : undefined }),
+      ...entryOf({ type: type as Type, items, state }, expiry ?? ""),
       version: Number(version),
-      expiresAt: expiry && !isFar ? Number(expiry) : undefined,
     };
   }
 }

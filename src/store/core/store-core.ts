@@ -48,6 +48,15 @@ const STAMP_HEADROOM = 2 ** 50;
  */
 const MAX_UNREAD_FRAMES = 65_536;
 
+/** These replace the fields of the same names in the member's `StoreShare`. */
+export type UserShare = Record<
+  "commands" | "hits" | "misses" | "writes" | "evictions" | "refusedWrites",
+  number
+> & {
+  readonly whenFull: string;
+  readonly isEvicting: boolean;
+};
+
 /**
  * The user of an atomic store at one member. Its callbacks must not throw, and must not call the store synchronously.
  */
@@ -55,6 +64,8 @@ export interface AtomicUser {
   readonly program: Program;
   /** Returns how many of the user's keys the records hold. One key may take many records. */
   countKeys(classCounts: Int32Array): number;
+  /** Returns the figures that only the user can count. `whenFull` is what the holders' settings allow. */
+  shareOf(whenFull: string): UserShare;
   onSignal(text: string): void;
   /** Called when the holder or the link to it may have changed, so that signals may have been lost. */
   onRouteChanged(): void;

@@ -74,7 +74,7 @@ const WHOLE_READS = {
 
 /** These commands are not run in scripts, because their replies are random or unordered, or depend on the time. */
 const UNSTABLE =
-  /^([hsz]rand|spop|[hsz]scan|smembers|s(inter|union|diff)$|hkeys|hvals|hgetall|p?ttl|p?expiretime|xinfo|xpending)/i;
+  /^([hsz]rand|spop|[hsz]scan|smembers|s(inter|union|diff)$|hkeys|hvals|hgetall|h?p?ttl|h?p?expiretime|xinfo|xpending)/i;
 /** A wrong argument in these commands could make a short lifetime, an endless reply or a refused value. */
 const NEVER_DAMAGED =
   /^(p?set(ex|range|bit)?$|[hm]setex|h?getex|h?p?expire|[hsz]rand|[hsz]scan|bitfield|object|memory)/i;

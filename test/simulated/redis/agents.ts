@@ -54,25 +54,25 @@ export async function startAgents(count, { seed = count, peerOptions, ...options
   const sim = new Simulator({ seed, peers: count, options: peerOptions });
   const agents = new Map();
   const run = (promise, withinMs?) => settle(sim, promise, withinMs);
-  const open = async (member) => {
+  const open = async (member, changed = {}) => {
     const services = new AgentServices(
       member.peer,
-      { enginePath: ENGINE_PATH, ...options },
+      { enginePath: ENGINE_PATH, ...options, ...changed },
       () => {},
     );
     await services.ready();
     agents.set(member, services);
   };
-  await run(Promise.all(sim.peers.map(open)));
+  await run(Promise.all(sim.peers.map((member) => open(member))));
   const shareOf = ({ peer }) => peer.storeStats().find(({ name }) => name === "redis")?.own;
   return {
     sim,
     run,
     connect: (member = sim.peer(0)) => connect(agents.get(member)),
     /** Starts a stopped member again, and resolves when it serves. */
-    restart(member) {
+    restart(member, changed?) {
       sim.restart(member, { seeds: sim.running.map(({ address }) => address) });
-      return open(member);
+      return open(member, changed);
     },
     servicesOf: (member) => agents.get(member),
     primary: () => sim.running.find((member) => shareOf(member)?.heldShards === 1),

@@ -25,7 +25,7 @@ test("CLIENT UNBLOCK ends a wait at another agent, as a timeout or with an error
 test("CLIENT LIST and CLIENT KILL select by type and id, and KILL spares its caller unless told otherwise", async () => {
   const { run, client, other, id } = await twoClients();
   await run(other.call("SUBSCRIBE news"));
-  const line = new RegExp(`^\\$id=${id} .* flags=P db=0 sub=1 psub=0 .*\n$`);
+  const line = new RegExp(`^\\$id=${id} .* flags=P capa= db=0 sub=1 psub=0 .*\n$`);
   for (const list of await run(client.call("CLIENT LIST TYPE pubsub", `CLIENT LIST ID ${id}`)))
     expect(list).toMatch(line);
   const kills = ["CLIENT KILL TYPE normal", "CLIENT KILL TYPE pubsub"];

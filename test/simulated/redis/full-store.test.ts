@@ -124,3 +124,14 @@ test.each([
   await run(restart(sim.peer(0)));
   expect(await run(connect().call("LLEN jobs"))).toEqual([length]);
 });
+
+test("INFO says err while the journals' disks are full", async () => {
+  const { sim, run, connect } = await startAgents(2, { peerOptions: { dataDir: "disk" } });
+  const statusWith = async (isFull) => {
+    for (const { files } of sim.peers) files.isFull = isFull;
+    await run(connect().call("INCR a"));
+    await sim.runForAsync(isFull ? 2_000 : 30_000);
+    return /aof_last_write_status:(\w+)/.exec(await run(connect().call("INFO persistence")))[1];
+  };
+  expect([await statusWith(true), await statusWith(false)]).toEqual(["err", "ok"]);
+});

@@ -5,25 +5,13 @@ import { Flushing } from "../../../src/redis/core/primary/flushing.js";
 import { RedisKeys } from "../../../src/redis/whole-keys/redis-keys.js";
 import { range, startAgents } from "./agents.js";
 
-test("an export has every key of every database, and its import restores values and lifetimes", async () => {
+test("a listing has every key of every database once", async () => {
   const { sim, run, connect, servicesOf } = await startAgents(1);
-  const [client, keys] = [connect(), new RedisKeys(servicesOf(sim.peer(0)).link)];
+  const keys = new RedisKeys(servicesOf(sim.peer(0)).link);
   const texts = range(1_200).map((index) => `SET text${index} ${index}`);
-  await run(client.call(...texts, "SELECT 2", "HSET h f v", "SADD s a", "ZADD z 1.5 a"));
-  await run(client.call("RPUSH l a b", "EXPIRE l 1000", "XADD x 1 f v", "XGROUP CREATE x g 0"));
-  await run(client.call("XREADGROUP GROUP g ada STREAMS x >"));
-  const reads = ["HGETALL h", "SMEMBERS s", "ZRANGE z 0 -1 WITHSCORES", "LRANGE l 0 -1"];
-  const readAll = () => run(client.call(...reads, "PEXPIRETIME l", "XINFO STREAM x FULL"));
-  const before = await readAll();
-
-  const names = await run(Array.fromAsync(keys.keys({})));
-  expect(new Set(names).size).toBe(1_205);
-  const collections = await run(Array.fromAsync(keys.keys({ prefix: "␛#2:" })));
-  const entries = await run(Promise.all(collections.map((name) => keys.entry(name))));
-  await run(client.call("FLUSHDB"));
-  for (const [index, { value, expiresAt }] of entries.entries())
-    await run(keys.put(collections[index], JSON.parse(JSON.stringify(value)), { expiresAt }));
-  expect(await readAll()).toEqual(before);
+  await run(connect().call(...texts, "SELECT 2", "HSET h f v"));
+  expect(await run(Array.fromAsync(keys.keys({})))).toHaveLength(1_201);
+  expect(await run(Array.fromAsync(keys.keys({ prefix: "␛#2:" })))).toEqual(["␛#2:h"]);
 });
 
 test("a whole key is written only if its version still matches, which is 0 for an absent key", async () => {

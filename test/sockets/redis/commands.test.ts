@@ -68,14 +68,14 @@ test("CONFIG SET accepts a fixed setting's present value, and otherwise changes 
   const { client } = await startRedisServers(1);
   expect(
     await client.pipeline([
-      "CONFIG SET maxmemory-policy noeviction",
-      "CONFIG SET list-compress-depth 1 maxmemory-policy allkeys-lru",
+      "CONFIG SET appendonly no",
+      "CONFIG SET list-compress-depth 1 appendonly yes",
       "CONFIG SET list-compress-depth -1",
       "CONFIG GET list-compress-depth",
     ]),
   ).toEqual([
     "+OK",
-    expect.stringContaining("refuses CONFIG SET of maxmemory-policy"),
+    expect.stringContaining("refuses CONFIG SET of appendonly"),
     expect.stringContaining("refuses"),
     ["*", "$list-compress-depth", "$0"],
   ]);

@@ -27,13 +27,18 @@ test("an unsupported command gets an error that suggests an alternative, and is 
   ]);
 });
 
+test("a probe that a single Redis refuses too is no refusal", async () => {
+  const { client, peers } = await startRedisServers(1);
+  await client.pipeline(["CLUSTER SLOTS", "SENTINEL masters", "READONLY", "ASKING", "BGSAVE"]);
+  expect(peers[0].runtime.redis.recentRefusals()).toEqual(["BGSAVE"]);
+});
+
 test("the log names a refused command only if it is a known one, because any other word may be a password", async () => {
   const { client, logger } = await startRedisServers(1);
   const strays = ["hunter", "MEMORY hunter", "CLIENT hunter", "geoaddhunter", "json.hunter"];
   const replies = await client.pipeline([...strays, "CLIENT NO-EVICT on", "OBJECT IDLETIME a"]);
   expect(replies).toEqual(replies.map(() => expect.stringMatching(/^-ERR unknown/)));
   expect(logger.messages.flatMap((text) => /refused (.*?):/.exec(text)?.[1] ?? [])).toEqual([
-    "an unknown command",
     "JSON.*",
     "CLIENT NO-EVICT",
     "OBJECT IDLETIME",

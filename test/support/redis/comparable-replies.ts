@@ -45,6 +45,10 @@ function comparable([given, ...args], reply) {
   return [plain[1], sorted(plain[2], hasPairs ? 2 : 1)];
 }
 
+export function isAboutLifetimes([name]) {
+  return /ttl$|expiretime$/i.test(name);
+}
+
 /** Pairs each reply of a pipeline with its command, also those within the reply to EXEC. */
 export function* answered(commands, replies) {
   let queued = [];

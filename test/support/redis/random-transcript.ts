@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import { CommandMaker } from "../../engines/support/redis-commands.js";
 import { seededRandom } from "../seeded-random.js";
-import { answered } from "./comparable-replies.js";
+import { answered, isAboutLifetimes } from "./comparable-replies.js";
 
 export const CHECKSUMS_FILE = fileURLToPath(new URL("random-transcript.txt", import.meta.url));
 const STEPS = 12_000;
@@ -32,6 +32,6 @@ function comparesLifetimes(words) {
 }
 
 function withoutLifetime([words, reply]) {
-  const isLifetime = /ttl$|expiretime$/i.test(words[0]) && /^:\d/.test(reply);
-  return [words, isLifetime ? ":lifetime" : reply];
+  const hide = (item) => (/^:\d/.test(item) ? ":lifetime" : item);
+  return [words, isAboutLifetimes(words) ? [reply].flat().map(hide) : reply];
 }

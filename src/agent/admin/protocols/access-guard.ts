@@ -25,6 +25,7 @@ const OPEN_METHODS: ReadonlySet<string> = new Set<keyof typeof AdminService.meth
   "getInfo",
   "getKeySpread",
   "getOwners",
+  "getRedisStatus",
   "getStats",
   "getStatsHistory",
   "listLinks",

@@ -16,6 +16,7 @@ export function plainRoutes(methods: AdminMethods): readonly PlainRoute[] {
     unaryRoute("/v1/owners/spread", method.getKeySpread, methods.getKeySpread),
     unaryRoute("/v1/shards", method.listShards, methods.listShards),
     unaryRoute("/v1/stores", method.listStores, methods.listStores),
+    unaryRoute("/v1/redis", method.getRedisStatus, methods.getRedisStatus),
     unaryRoute("/v1/topics", method.listTopics, methods.listTopics),
     unaryRoute("/v1/topic", method.getTopic, methods.getTopic),
     unaryRoute("/v1/messages", method.pollMessages, methods.pollMessages),

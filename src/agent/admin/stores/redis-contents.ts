@@ -21,6 +21,7 @@ import type { AdminMethods } from "../common/admin-methods.js";
 import type { WatcherSlots } from "../common/watcher-slots.js";
 import type { BrowsedStore } from "./browsed-store.js";
 import { compareTexts, FirstItems } from "./first-items.js";
+import { redisSlowLog } from "./redis-status.js";
 import { MAX_PAGE_KEYS, measureUsage } from "./store-contents.js";
 import type { Usage } from "./usage-tally.js";
 
@@ -49,7 +50,12 @@ export function redisMethods(
       return await slots.during(() => keyPage(redis, request, signal));
     },
 
-    getRedisValuePage: async (request) => valuePage(await redisKeys(), request),
+    getRedisValuePage: async (request, { signal }) => valuePage(await redisKeys(), request, signal),
+
+    async getRedisSlowLog() {
+      await redisKeys();
+      return { slowCommands: await redisSlowLog(peer, Infinity) };
+    },
 
     async *measureRedisUsage(request, { signal }) {
       yield* slots.hold(signal, measureMatches(peer, await redisKeys(), request, signal));
@@ -82,15 +88,29 @@ async function keyPage(
   return { keys, remaining: count - keys.length, databaseSizes: await redis.counts() };
 }
 
-async function valuePage(redis: RedisKeys, { key, offset }: GetRedisValuePageRequest) {
-  const page = await readValuePage(redis, placeOf(key), offset);
-  if (page === undefined) throw new ConnectError("the database has no such key", Code.NotFound);
-  const { expiresAtMs, ...rest } = page;
-  const items = page.items.map(({ texts, omittedTexts }) => ({
-    texts: texts.map(({ start, length }) => ({ start: Buffer.from(start, "latin1"), length })),
-    omittedTexts,
-  }));
-  return { ...rest, items, ...(expiresAtMs !== undefined && { expiresAtMs }) };
+async function valuePage(redis: RedisKeys, request: GetRedisValuePageRequest, signal: AbortSignal) {
+  const { key, offset, filter, text } = request;
+  const page = await readValuePage(redis, placeOf(key), {
+    offset,
+    filter: latin1Of(filter),
+    text: text && { ...text, name: latin1Of(text.name) },
+    signal,
+  });
+  if (page === undefined)
+    throw new ConnectError("the database has no such key or item", Code.NotFound);
+  const bytesOf = (latin1: string): Uint8Array => Buffer.from(latin1, "latin1");
+  return {
+    ...page,
+    items: page.items.map((item) => ({
+      ...item,
+      texts: item.texts.map(({ start, length }) => ({ start: bytesOf(start), length })),
+    })),
+    groups: page.groups.map((group) => ({
+      ...group,
+      name: bytesOf(group.name),
+      consumers: group.consumers.map((each) => ({ ...each, name: bytesOf(each.name) })),
+    })),
+  };
 }
 
 async function* measureMatches(

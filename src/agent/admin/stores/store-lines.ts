@@ -1,20 +1,26 @@
 // The format of a store export: a header line, one line per key, and a final line with the number of keys.
 //
-// An export of the Redis keys has version 2. A key or a value there can exceed the limits of a store. Its line is then
-// cut into pieces, each in a line with the fields `piece` (the same id for all), `text`, and finally `isLast`.
+// An export of the Redis keys has version 3. A large key has several lines, each with some of its items, and with the field
+// `part`. Version 2 lacks that field. A line can still exceed the limits of a store. It is then cut into pieces, each in a
+// line with the fields `piece` (the same id for all), `text`, and finally `isLast`. That last one has `isPart` if further
+// lines of the key follow.
 
 import { randomUUID } from "node:crypto";
 import { isUint8Array } from "node:util/types";
-import type { StoreEntry } from "gossip";
 import { checkKey, GossipError, MAX_VALUE_BYTES } from "gossip/internal/peer.js";
-import { MAX_KEY_BYTES, setLatest } from "gossip/internal/redis-keys.js";
+import {
+  type EntryPart,
+  MAX_KEY_BYTES,
+  setLatest,
+  type TransferredEntry,
+} from "gossip/internal/redis-keys.js";
 import { changedNumberIn } from "../http/json-numbers.js";
 
 const FORMAT = "gossip-store";
-const VERSIONS = { store: 1, redis: 2 };
+const VERSIONS = { store: 1, redis: 3 };
 /** An agent keeps the pieces of this many lines at once. */
 const MAX_CUT_LINES = 8;
-const ENTRY_FIELDS = ["key", "value", "base64", "expiresAt"];
+const ENTRY_FIELDS = ["key", "value", "base64", "expiresAt", "part"];
 /**
  * The earliest `expiresAt` that an import accepts, a date in 1973. A smaller number is probably a duration, or a time
  * in seconds. If it were accepted, the key would be skipped as expired.
@@ -34,11 +40,8 @@ export const MAX_LINE_BYTES = 7 * MAX_VALUE_BYTES;
 /** The maximum number of lines in one `ImportStore` call, whose writes all run concurrently. */
 export const MAX_IMPORT_LINES = 2_000;
 
-export interface EntryLine {
+export interface EntryLine extends TransferredEntry {
   readonly type: "entry";
-  readonly key: string;
-  readonly value: unknown;
-  readonly expiresAt: number | undefined;
 }
 
 interface PieceLine {
@@ -46,6 +49,7 @@ interface PieceLine {
   readonly id: string;
   readonly text: string;
   readonly isLast: boolean;
+  readonly isPart: boolean;
 }
 
 export type StoreLine =
@@ -58,18 +62,20 @@ export function headerLine(store: string, isRedis: boolean): string {
   return lineOf({ format: FORMAT, version: isRedis ? VERSIONS.redis : VERSIONS.store, store });
 }
 
-export function entryLine(key: string, { value, expiresAt }: StoreEntry<unknown>): string {
-  const content = isUint8Array(value)
-    ? { base64: Buffer.from(value).toString("base64") }
-    : { value };
-  const line = lineOf({ key, ...content, expiresAt });
+export function entryLine({ key, value, expiresAt, part }: TransferredEntry): string {
+  const line = lineOf(
+    isUint8Array(value)
+      ? { key, base64: Buffer.from(value).toString("base64"), expiresAt, part }
+      : { key, value, expiresAt, part },
+  );
   const fits = line.length <= MAX_VALUE_BYTES || sizeOf(value) <= MAX_VALUE_BYTES;
   if (fits && Buffer.byteLength(key) <= MAX_KEY_BYTES) return line;
-  const piece = randomUUID();
+  const piece = part?.id ?? randomUUID();
   let lines = "";
   for (let at = 0; at < line.length; at += MAX_VALUE_BYTES) {
     const isLast = at + MAX_VALUE_BYTES >= line.length || undefined;
-    lines += lineOf({ piece, text: line.slice(at, at + MAX_VALUE_BYTES), isLast });
+    const isPart = (isLast && part?.isLast === false) || undefined;
+    lines += lineOf({ piece, text: line.slice(at, at + MAX_VALUE_BYTES), isLast, isPart });
   }
   return lines;
 }
@@ -111,10 +117,16 @@ export function parseLine(text: string): StoreLine {
   const { format, version, end, keys, piece } = fields;
   if ("key" in fields) return withinLimits(entryOf(fields), text);
   if (typeof piece === "string" && typeof fields["text"] === "string")
-    return { type: "piece", id: piece, text: fields["text"], isLast: fields["isLast"] === true };
+    return {
+      type: "piece",
+      id: piece,
+      text: fields["text"],
+      isLast: fields["isLast"] === true,
+      isPart: fields["isPart"] === true,
+    };
   if (end === true && typeof keys === "number") return { type: "end", keys };
   if (format !== FORMAT) throw invalid('it has no "key": write lines like {"key":"a","value":1}');
-  if (version === VERSIONS.store || version === VERSIONS.redis) return { type: "header" };
+  if (version === 1 || version === 2 || version === VERSIONS.redis) return { type: "header" };
   throw invalid("the format's version is unknown: import it with the release that wrote it");
 }
 
@@ -137,15 +149,31 @@ function fieldsOf(text: string): Readonly<Record<string, unknown>> {
 }
 
 function entryOf(fields: Readonly<Record<string, unknown>>): EntryLine {
-  const { key, value, base64, expiresAt } = fields;
+  const { key, value, base64, expiresAt, part } = fields;
   const other = Object.keys(fields).find((name) => !ENTRY_FIELDS.includes(name));
   if (other !== undefined)
-    throw invalid(`the field "${other.slice(0, 40)}" is unknown: use ${ENTRY_FIELDS.join(", ")}`);
+    throw invalid(
+      `the field "${other.slice(0, 40)}" is unknown: use key, value, base64, expiresAt`,
+    );
   if (typeof key !== "string") throw invalid("the key is not text: put it in quotes");
   if ((value === undefined) === (base64 === undefined))
     throw invalid('it needs either "value" or "base64"');
   const stored = base64 === undefined ? value : bytesOf(base64);
-  return { type: "entry", key, value: stored, expiresAt: expiryOf(expiresAt) };
+  return { type: "entry", key, value: stored, expiresAt: expiryOf(expiresAt), part: partOf(part) };
+}
+
+function partOf(part: unknown): EntryPart | undefined {
+  if (part === undefined) return undefined;
+  const { id, index, isLast } = Object(part);
+  if (
+    typeof id === "string" &&
+    id.length <= 100 &&
+    Number.isInteger(index) &&
+    index >= 0 &&
+    typeof isLast === "boolean"
+  )
+    return { id, index, isLast };
+  throw invalid('"part" is damaged: copy or export it again');
 }
 
 function withinLimits(line: EntryLine, text: string): EntryLine {

@@ -23,6 +23,8 @@ const SHARE = v.object({
   ...v.entriesFromList(["isEvicting", "isShortOfMemory"], v.boolean()),
   memoryLimit: v.optional(v.pipe(v.string(), v.maxLength(5_000)), ""),
   fullness: NUMBER,
+  whenFull: v.optional(v.pipe(v.string(), v.maxLength(20))),
+  commands: v.optional(NUMBER),
   journal: v.pipe(v.string(), v.maxLength(20)),
 });
 
@@ -94,11 +96,14 @@ export async function holderShares(
 
 function addShare(store: StoreSummary, address: string, share: Share): void {
   for (const figure of [...SUMMED, "writes"] as const) store[figure] += share[figure];
+  if (share.commands !== undefined) store.commands = (store.commands ?? 0) + share.commands;
   if (!store.holders.includes(address)) return;
   const { fullness, isEvicting, isShortOfMemory } = share;
   store.shares.push(
     create(StoreShareSchema, { ...share, address, shortOfMemory: isShortOfMemory }),
   );
   store.evicting ||= isEvicting;
+  if (share.heldShards > 0 || store.whenFull === "")
+    store.whenFull = share.whenFull ?? (isEvicting ? "evict" : "refuse");
   if (fullness !== undefined) store.fullness = Math.max(store.fullness ?? 0, fullness);
 }

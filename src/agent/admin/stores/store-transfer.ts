@@ -2,7 +2,7 @@
 
 import { create } from "@bufbuild/protobuf";
 import { nextTurn, type Peer, thrownText } from "gossip/internal/peer.js";
-import { RedisKeys } from "gossip/internal/redis-keys.js";
+import { exportRedisKeys, importRedisKeys, RedisKeys } from "gossip/internal/redis-keys.js";
 import {
   ImportFailureSchema,
   type ImportStoreResponse,
@@ -57,25 +57,44 @@ export async function* exportStore(
   prefix: string,
   signal: AbortSignal,
 ): AsyncGenerator<{ text: string; keys: number }> {
+  if (store instanceof RedisKeys) return yield* exportRedis(store, prefix);
   let keys = 0;
   const lineOf = async (key: string): Promise<string> => {
     const entry = await store.entry(key);
     if (entry === undefined) return "";
     keys += 1;
-    return entryLine(key, entry);
+    return entryLine({ key, value: entry.value, expiresAt: entry.expiresAt });
   };
-  yield { text: headerLine(store.name, store instanceof RedisKeys), keys };
+  yield { text: headerLine(store.name, false), keys };
   let readsAtOnce = 1;
   for await (const page of keyPages(peer, store, prefix, signal)) {
     while (page.length > 0) {
       const lines = await Promise.all(page.splice(0, readsAtOnce).map(lineOf));
       const text = lines.join("");
-      for (let at = 0; at < text.length; at += PIECE_BYTES)
-        yield { text: text.slice(at, at + PIECE_BYTES), keys };
+      yield* chunksOf(text, keys);
       readsAtOnce = nextReadsAtOnce(readsAtOnce, text.length / lines.length, PAGE_KEYS);
     }
   }
   yield { text: endLine(keys), keys };
+}
+
+async function* exportRedis(
+  redis: RedisKeys,
+  prefix: string,
+): AsyncGenerator<{ text: string; keys: number }> {
+  let [keys, header] = [0, headerLine(redis.name, true)];
+  for await (const entries of exportRedisKeys(redis, prefix)) {
+    keys += entries.filter(({ part }) => part?.isLast ?? true).length;
+    yield* chunksOf(header + entries.map(entryLine).join(""), keys);
+    header = "";
+  }
+  yield { text: endLine(keys), keys };
+}
+
+/** Yields at least one chunk, so that the caller hears of a scan that finds nothing. */
+function* chunksOf(text: string, keys: number): Generator<{ text: string; keys: number }> {
+  for (let at = 0; at === 0 || at < text.length; at += PIECE_BYTES)
+    yield { text: text.slice(at, at + PIECE_BYTES), keys };
 }
 
 /**
@@ -96,14 +115,18 @@ export async function importLines(
     const message = `there are ${lines.length} lines: send at most ${MAX_IMPORT_LINES} in one call`;
     throw invalid(message);
   }
+  const parsed = lines.map(parseAt);
+  if (store instanceof RedisKeys) return await importRedis(store, parsed, isOverwriting, pieces);
   const response = create(ImportStoreResponseSchema);
   const ifVersion = isOverwriting ? undefined : 0;
-  const write = async ({ key, value, expiresAt = Infinity }: EntryLine): Promise<void> => {
+  const write = async ({ key, value, expiresAt = Infinity, part }: EntryLine): Promise<void> => {
+    if (part !== undefined)
+      throw invalid("it is a part of a Redis key: import it into the store redis");
     if (expiresAt <= Date.now()) response.expired += 1;
     else if (await store.put(key, value, { expiresAt, ifVersion })) response.imported += 1;
     else response.existing += 1;
   };
-  const writes = lines.map(parseAt).map(async (line) => {
+  const writes = parsed.map(async (line) => {
     const whole = line.type === "piece" ? pieces.add(line) : line;
     if (whole?.type === "entry") await write(whole);
   });
@@ -115,6 +138,26 @@ export async function importLines(
       });
   }
   return response;
+}
+
+async function importRedis(
+  redis: RedisKeys,
+  lines: readonly StoreLine[],
+  isOverwriting: boolean,
+  pieces: LinePieces,
+): Promise<ImportStoreResponse> {
+  const [entries, indexes]: [EntryLine[], number[]] = [[], []];
+  for (const [index, line] of lines.entries()) {
+    const whole = line.type === "piece" ? pieces.add(line) : line;
+    if (whole?.type !== "entry") continue;
+    entries.push(whole);
+    indexes.push(index);
+  }
+  const { failure, ...counts } = await importRedisKeys(redis, entries, isOverwriting);
+  return create(ImportStoreResponseSchema, {
+    ...counts,
+    ...(failure && { failure: { ...failure, index: indexes[failure.index] ?? 0 } }),
+  });
 }
 
 function parseAt(text: string, index: number): StoreLine {

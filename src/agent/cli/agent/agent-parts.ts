@@ -63,9 +63,12 @@ export interface AgentParts extends Started {
  * Validates the admin and Redis settings, and returns the Redis options. Call it before the peer starts, so that a
  * mistake fails before other members see the peer.
  */
-export async function prepareParts(settings: FullSettings): Promise<RedisOptions | undefined> {
+export async function prepareParts(
+  settings: FullSettings,
+  hasProgram: boolean,
+): Promise<RedisOptions | undefined> {
   if (settings.admin !== "none") resolveAdminOptions(await adminOptionsOf(settings));
-  const redis = await redisOptionsOf(settings);
+  const redis = await redisOptionsOf(settings, hasProgram);
   if (redis !== undefined) await probeRedisPort(redis);
   return redis;
 }

@@ -5,6 +5,7 @@ import type { RedisOptions } from "gossip/internal/redis.js";
 import type { Logger as PinoLogger } from "pino";
 import { CommandFailed } from "../common/command-failed.js";
 import { readText } from "../common/file-text.js";
+import { usage } from "../common/usage.js";
 import type { FullSettings } from "./agent-settings.js";
 
 /** The path is relative to this file's place in the build output; see scripts/build/code.ts. */
@@ -18,16 +19,52 @@ export interface AgentRedis {
 }
 
 /** Reads and validates the Redis settings. Returns undefined if the agent has no Redis port. */
-export async function redisOptionsOf(settings: FullSettings): Promise<RedisOptions | undefined> {
+export async function redisOptionsOf(
+  settings: FullSettings,
+  hasProgram = false,
+): Promise<RedisOptions | undefined> {
   const { redis: address, redisPasswordFile: path } = settings;
+  await checkRoom(settings);
   if (address === undefined) return undefined;
   const { checkRedisOptions } = await import("gossip/internal/redis.js");
   const password = path && (await readPassword(path));
   const store = storeOptionsOf(settings);
   const notifications = settings.redisNotifications;
-  const options = { address, password, store, notifications, enginePath: LUA_ENGINE };
+  const options = {
+    address,
+    password,
+    tls: await tlsOf(settings, hasProgram),
+    store,
+    notifications,
+    enginePath: LUA_ENGINE,
+  };
   checkRedisOptions(options);
   return options;
+}
+
+async function tlsOf(
+  settings: FullSettings,
+  sparesLocalClients: boolean,
+): Promise<RedisOptions["tls"]> {
+  const { redisTlsCert: cert, redisTlsKey: key } = settings;
+  if (cert === undefined && key === undefined) return undefined;
+  if (cert === undefined || key === undefined)
+    throw usage("--redis-tls-cert and --redis-tls-key go together: give both, or neither");
+  const { readSecureContext } = await import("gossip/internal/redis.js");
+  const reread = () => readSecureContext(cert, key, "--redis-tls");
+  return { context: await reread(), reread, sparesLocalClients };
+}
+
+/** Refuses a limit for the keys that this agent's memory cannot hold. */
+async function checkRoom({ redisMaxBytes, memoryLimitBytes }: FullSettings): Promise<void> {
+  if (redisMaxBytes === undefined) return;
+  const { PROCESS_MEMORY, roomIn } = await import("gossip/internal/redis.js");
+  const { limitBytes, source } = PROCESS_MEMORY.resident(memoryLimitBytes);
+  const mebibytes = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)} MiB`;
+  if (redisMaxBytes <= roomIn(limitBytes)) return;
+  throw usage(
+    `--redis-max-bytes is ${mebibytes(redisMaxBytes)}, but the agent's memory of ${mebibytes(limitBytes)} (${source}) holds at most ${mebibytes(roomIn(limitBytes))}: lower it, or give the agent more memory`,
+  );
 }
 
 function storeOptionsOf(settings: FullSettings): RedisOptions["store"] {
@@ -74,7 +111,10 @@ export async function startRedis(
   const listen = async (): Promise<string> => {
     await server.ready({ signal: closing.signal });
     const redis = await server.listen().catch(namingTheFlag);
-    logger.info({ address: peer.address, redis }, `Redis protocol on redis://${redis}`);
+    logger.info(
+      { address: peer.address, redis },
+      `Redis protocol on ${options.tls ? "rediss" : "redis"}://${redis}`,
+    );
     return redis;
   };
   const listening = listen();

@@ -76,7 +76,7 @@ class Agent {
   async run(): Promise<Ending> {
     const { settings, config } = this.#setup;
     const logger = this.#logger;
-    const redis = await prepareParts(settings);
+    const redis = await prepareParts(settings, this.#setup.program !== undefined);
     const peer = await Promise.race([this.#startPeer(), this.#stopSignal]);
     if (typeof peer === "string") {
       // No member knows the peer yet, so there is no need to leave.

@@ -74,6 +74,17 @@ const SETTINGS = {
     },
     NOT_EMPTY,
   ),
+  redisTlsCert: text(
+    {
+      flag: "--redis-tls-cert <file>",
+      description: "a certificate as PEM, with which the Redis port serves rediss://",
+    },
+    NOT_EMPTY,
+  ),
+  redisTlsKey: text(
+    { flag: "--redis-tls-key <file>", description: "the key of that certificate" },
+    NOT_EMPTY,
+  ),
   ...REDIS_LIMIT_SETTINGS,
   redisNotifications: text(
     {

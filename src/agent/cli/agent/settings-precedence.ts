@@ -100,6 +100,7 @@ const GUESSED_NAMES = [
     /^GOSSIP_(REDIS_|STORE_)?MAX_?(BYTES|MEMORY|MEM|SIZE)$|^GOSSIP_REDIS_(MEMORY|SIZE)/,
     "REDIS_MAX_BYTES",
   ],
+  [/^GOSSIP_REDIS_(TLS|SSL|CERT)$/, "REDIS_TLS_CERT"],
 ] as const;
 
 /** Refuses an unknown environment variable whose name resembles that of a setting, unless that variable is set too. */

@@ -46,7 +46,7 @@ test.each([
   ["too large", '{"key":"a","value":9007199254740993}'],
   ["1048578 bytes", `{"key":"a","value":"${"x".repeat(2 ** 20)}"}`],
   ["encoding", '{"key":"\xe9","value":1}'],
-  ["version", '{"format":"gossip-store","version":3}'],
+  ["version", '{"format":"gossip-store","version":4}'],
   ["had 2 keys", '{"end":true,"keys":2}'],
   ["cut off", HEADER],
 ])(

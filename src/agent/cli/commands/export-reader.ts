@@ -70,11 +70,11 @@ class FileCheck {
     this.#isEmpty = false;
     const line = parseLine(text);
     if (line.type === "entry") {
-      this.#keys += 1;
-      return line.key;
+      this.#keys += Number(line.part?.isLast ?? true);
+      return line.part?.id ?? line.key;
     }
     if (line.type === "piece") {
-      this.#keys += Number(line.isLast);
+      this.#keys += Number(line.isLast && !line.isPart);
       return line.id;
     }
     if (line.type === "header") this.checkEnd();

@@ -41,7 +41,7 @@ function show({ stores }: ListStoresResponse, flags: ClientFlags): void {
     `${store.lostShards}`,
     ...(store.fullness === undefined
       ? ["-", "-"]
-      : [`${Math.floor(100 * store.fullness)}%`, store.evicting ? "evict" : "refuse"]),
+      : [`${Math.floor(100 * store.fullness)}%`, printable(store.whenFull)]),
   ]);
   const head = HEAD.map((word) => word.toUpperCase());
   if (rows.length > 0) console.log(plainTable(head, rows, flags));

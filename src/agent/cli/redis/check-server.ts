@@ -2,12 +2,12 @@
 
 import { GossipError, printable, thrownText } from "gossip/internal/peer.js";
 import { DATABASE_COUNT, supportOf } from "gossip/internal/redis.js";
+import { SeenKeys } from "gossip/internal/redis-keys.js";
 import type { Redis } from "ioredis";
 import { CommandFailed } from "../common/command-failed.js";
 import { startProgress } from "../output/progress.js";
 import { examineKey } from "./check-keys.js";
 import { clientOf, connect, databasesOf, extrasOf, nameOf } from "./connections.js";
-import { SeenKeys } from "./seen-keys.js";
 
 const KEYS_AT_ONCE = 500;
 const MIB = 1_048_576;

@@ -1,13 +1,13 @@
 // `gossip redis copy`: walks through the source's databases, and reports what it could not copy.
 
 import { GossipError, printable, thrownText } from "gossip/internal/peer.js";
+import { SeenKeys } from "gossip/internal/redis-keys.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { usage } from "../common/usage.js";
 import { startProgress } from "../output/progress.js";
 import { clientOf, connect, databasesOf, extrasOf, hasCommand, nameOf } from "./connections.js";
 import { copyKeys, type Outcome } from "./copy-keys.js";
 import type { Route } from "./copy-strings.js";
-import { SeenKeys } from "./seen-keys.js";
 
 const KEYS_AT_ONCE = 1_000;
 /** While one page is written, the next ones are read. */

@@ -2,6 +2,7 @@
 
 import { globTest } from "../../../base/core/glob.js";
 import { randomIndex } from "../../../base/core/random.js";
+import { Hash } from "../data/hash.js";
 import { type Entry, NameMap } from "../data/name-map.js";
 import { TYPES, type Type } from "../data/stored-format.js";
 import type { Value } from "../data/value.js";
@@ -93,7 +94,7 @@ export function scanCollection(
   db: Session,
   type: "hash" | "set" | "zset",
   [key = "", given = "", ...words]: readonly string[],
-  itemsOf: (entries: Entry[], hasTexts: boolean) => Reply[],
+  itemsOf: (entries: Entry[], hasTexts: boolean, value: Value) => Reply[],
 ): Reply {
   const start = cursorOf(given);
   const value = db.get(key, type);
@@ -112,6 +113,7 @@ export function scanCollection(
     itemsOf(
       entries.filter(([name]) => matches(name)),
       hasTexts,
+      value,
     ),
   ];
 }
@@ -123,11 +125,15 @@ export function signedCountOf(text: string): number {
 }
 
 /** Picks `count` different entries of a hash, a set or a sorted set. A negative count allows repetitions. */
-export function sample({ random }: Session, value: Value | undefined, count: number): Entry[] {
+export function sample(
+  { random, nowMs }: Session,
+  value: Value | undefined,
+  count: number,
+): Entry[] {
   if (value === undefined) return [];
-  const map = new NameMap(value);
+  const map = liveEntriesOf(value, nowMs);
   const { size } = map;
-  if (count >= size) return map.entries();
+  if (count >= size || size === 0) return map.entries();
   if (-count > LIMITS.randomItems)
     throw new Refusal("over a million random items", "ask for fewer");
   if (count < 0) return Array.from({ length: -count }, () => map.at(randomIndex(size, random)));
@@ -140,6 +146,14 @@ export function sample({ random }: Session, value: Value | undefined, count: num
     moved.set(index, moved.get(last) ?? last);
     return map.at(picked);
   });
+}
+
+/** Expired fields are deleted within moments, so they are seldom in the way. */
+function liveEntriesOf(value: Value, nowMs: number): Pick<NameMap, "size" | "at" | "entries"> {
+  const hash = value.type === "hash" ? new Hash(value, nowMs) : undefined;
+  if (!hash?.expiredCount) return new NameMap(value);
+  const entries = hash.entries();
+  return { size: entries.length, at: (index) => entries[index] as Entry, entries: () => entries };
 }
 
 /** HRANDFIELD and ZRANDMEMBER. `option` is the word that asks for the entries' texts too, which `replyOf` converts. */

@@ -6,6 +6,7 @@ import { shownName } from "../refused-commands.js";
 import { ErrorReply, hasArity, OK, pongOf, Refusal } from "../replies.js";
 import { BITMAP_COMMANDS } from "./bitmaps.js";
 import type { Commands, Run } from "./command.js";
+import { FIELD_LIFETIME_COMMANDS } from "./field-lifetimes.js";
 import { GEO_COMMANDS } from "./geo.js";
 import { HASH_COMMANDS } from "./hashes.js";
 import { HYPERLOGLOG_COMMANDS } from "./hyperloglogs.js";
@@ -48,7 +49,7 @@ export const PRIMARY_GROUPS: Readonly<Record<string, Commands>> = {
   keys: { ...KEY_COMMANDS, ...LIFETIME_COMMANDS, ...SORT_COMMANDS, ...OBJECT_COMMANDS },
   strings: STRING_COMMANDS,
   bitmaps: BITMAP_COMMANDS,
-  hashes: HASH_COMMANDS,
+  hashes: { ...HASH_COMMANDS, ...FIELD_LIFETIME_COMMANDS },
   sets: SET_COMMANDS,
   lists: LIST_COMMANDS,
   "sorted sets": SORTED_SET_COMMANDS,

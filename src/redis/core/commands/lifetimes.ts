@@ -39,6 +39,12 @@ export function positiveExpiryOf(db: Session, unit: TimeUnit, text: string): Int
   return amount > 0 ? expiryOf(db, unit, amount) : failExpiry(db);
 }
 
+/** Like {@link positiveExpiryOf}, for a field, whose lifetime may be 0. */
+export function fieldExpiryOf(db: Session, unit: TimeUnit, text: string): Integer {
+  const amount = exactOf(text);
+  return amount >= 0 ? expiryOf(db, unit, amount) : failExpiry(db);
+}
+
 export function setExpiry(db: Session, value: Value, atMs: Integer): void {
   value.expiresAtMs = atMs;
   db.notify("generic", "expire", value.address.key);
@@ -46,10 +52,7 @@ export function setExpiry(db: Session, value: Value, atMs: Integer): void {
 
 export function expireOrDelete(db: Session, value: Value, atMs: Integer): void {
   if (atMs > db.nowMs) setExpiry(db, value, atMs);
-  else {
-    db.keyspace.delete(value);
-    db.notify("expired", "expired", value.address.key);
-  }
+  else db.keyspace.expire(value);
 }
 
 /** Removes a lifetime, and returns whether there was one. */
@@ -60,7 +63,7 @@ export function persist(db: Session, value: Value | undefined): boolean {
   return true;
 }
 
-function conditionsOf(words: readonly string[]): string[] {
+export function conditionsOf(words: readonly string[]): string[] {
   const conditions = words.map((word) => {
     const condition = word.toLowerCase();
     return CONDITIONS.includes(condition) ? condition : fail(`Unsupported option ${word}`);
@@ -72,7 +75,7 @@ function conditionsOf(words: readonly string[]): string[] {
   return conditions;
 }
 
-function isMet(condition: string, oldMs: Integer | undefined, newMs: Integer): boolean {
+export function isMet(condition: string, oldMs: Integer | undefined, newMs: Integer): boolean {
   if (condition === "nx") return oldMs === undefined;
   if (condition === "xx") return oldMs !== undefined;
   return condition === "gt" ? newMs > (oldMs ?? Infinity) : newMs < (oldMs ?? Infinity);
@@ -90,16 +93,23 @@ function expire(unit: TimeUnit): Run {
   };
 }
 
-function timeLeft({ unitMs, isAbsolute }: TimeUnit): Run {
+/** Converts an expiry time to the reply of a command such as TTL. */
+export function timeIn(
+  { unitMs, isAbsolute }: TimeUnit,
+  atMs: Integer | undefined,
+  nowMs: number,
+): Integer {
+  if (atMs === undefined) return -1;
+  const baseMs = isAbsolute ? 0 : nowMs;
+  if (typeof atMs === "number" && atMs < SMALL_MS) return Math.round((atMs - baseMs) / unitMs);
+  const unit = BigInt(unitMs);
+  return narrowed((BigInt(atMs) - BigInt(baseMs) + unit / 2n) / unit);
+}
+
+function timeLeft(unit: TimeUnit): Run {
   return (db, [key]) => {
     const value = db.keyspace.inspect(db.database, key);
-    if (value === undefined) return -2;
-    const atMs = value.expiresAtMs;
-    if (atMs === undefined) return -1;
-    const baseMs = isAbsolute ? 0 : db.nowMs;
-    if (typeof atMs === "number" && atMs < SMALL_MS) return Math.round((atMs - baseMs) / unitMs);
-    const unit = BigInt(unitMs);
-    return narrowed((BigInt(atMs) - BigInt(baseMs) + unit / 2n) / unit);
+    return value === undefined ? -2 : timeIn(unit, value.expiresAtMs, db.nowMs);
   };
 }
 

@@ -1,6 +1,7 @@
 // OBJECT and MEMORY USAGE, which describe how a value is kept.
 
 import { ITEM_BYTES } from "../../../store/core/model/store-record.js";
+import { hasLifetimes } from "../data/hash.js";
 import { lengthOf, textOf } from "../data/text.js";
 import type { Value } from "../data/value.js";
 import { indexOf, integerIn } from "../numbers.js";
@@ -28,6 +29,7 @@ function encodingOf(value: Value, db: Session): string {
     const bytes = length + value.address.key.length + (value.expiresAtMs === undefined ? 0 : 8);
     return bytes > MAX_EMBEDDED_BYTES ? "raw" : "embstr";
   }
+  if (hasLifetimes(value)) return "hashtable";
   return compactEncodingOf(db, value, type) ?? (type === "zset" ? "skiplist" : "hashtable");
 }
 

@@ -29,6 +29,9 @@ export interface SessionHost {
   beforeGrowth(): void;
   /** Returns the number of subscriptions. They get the message once the batch is safe. */
   publish(channel: string, message: string, isSharded: boolean): number;
+  onFieldsExpired(count: number): void;
+  /** Throws a refusal of `what` while an agent of release 0.12.0 holds the keys. */
+  checkRelease(what: string): void;
   flush(databases: readonly number[]): void;
   readonly scripts: ScriptEngine;
   /** Whether the running command should pause now. */

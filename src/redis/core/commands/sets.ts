@@ -8,7 +8,6 @@ import { each, mapped, type Steps } from "../steps.js";
 import { DEFAULT_THRESHOLDS } from "../thresholds.js";
 import { positiveOf, sample, scanCollection, signedCountOf } from "./collections.js";
 import { type Args, type Commands, inSteps, type Run } from "./command.js";
-import { collectAt, mapAt, removeNames } from "./hashes.js";
 import type { Session } from "./session.js";
 
 /** Computes the members of a result from sets, of which an absent one is undefined. */
@@ -30,8 +29,24 @@ function namesOf(entries: readonly Entry[]): string[] {
   return entries.map(([name]) => name);
 }
 
+function setAt(db: Session, key: string): NameMap | undefined {
+  const value = db.get(key, "set");
+  return value && new NameMap(value);
+}
+
+function* remove(db: Session, [key, ...members]: Args): Steps<number> {
+  const value = db.get(key, "set");
+  if (value === undefined) return 0;
+  const set = new NameMap(value);
+  const before = set.size;
+  yield* each(members, (member) => set.delete(member));
+  const count = before - set.size;
+  if (count > 0) db.changed(value, "srem");
+  return count;
+}
+
 function setsAt(db: Session, keys: readonly string[]): (NameMap | undefined)[] {
-  return keys.map((key) => mapAt(db, key, "set"));
+  return keys.map((key) => setAt(db, key));
 }
 
 /** Returns how many of the members are new. */
@@ -145,13 +160,14 @@ function* intersectionSize(db: Session, [given, ...words]: Args): Steps<Reply> {
 
 export const SET_COMMANDS: Commands = {
   scard: (db, [key]) => db.get(key, "set")?.size ?? 0,
-  sismember: (db, [key, member]) => (mapAt(db, key, "set")?.has(member) ? 1 : 0),
+  sismember: (db, [key, member]) => (setAt(db, key)?.has(member) ? 1 : 0),
   smismember: (db, args) => {
-    const set = mapAt(db, args[0], "set");
+    const set = setAt(db, args[0]);
     return args.slice(1).map((member) => (set?.has(member) ? 1 : 0));
   },
   smembers: inSteps(function* (db, [key]) {
-    const members = yield* collectAt(db, key, "set", (all, [member]) => all.push(member));
+    const set = setAt(db, key);
+    const members = set ? yield* set.collect<string>((all, [member]) => all.push(member)) : [];
     return { type: "set", items: ordered(members) };
   }),
   sscan: (db, args) => scanCollection(db, "set", args, (some) => ordered(namesOf(some))),
@@ -161,7 +177,7 @@ export const SET_COMMANDS: Commands = {
   sdiff: replying(difference),
   sintercard: inSteps(intersectionSize),
   sadd: inSteps((db, args) => add(db, db.open(args[0], "set"), args.slice(1), "sadd")),
-  srem: inSteps((db, args) => removeNames(db, "set", args)),
+  srem: inSteps(remove),
   smove: inSteps(move),
   spop: inSteps(pop),
   sinterstore: storing(intersection, "sinterstore"),

@@ -1,5 +1,6 @@
 // SORT and SORT_RO. ALPHA compares bytes, as Redis does in the C locale.
 
+import { Hash } from "../data/hash.js";
 import { NameMap } from "../data/name-map.js";
 import { SortedSet } from "../data/sorted-set.js";
 import { textOf } from "../data/text.js";
@@ -79,7 +80,7 @@ function lookupOf(db: Session, pattern: string): Lookup {
   return (item) => {
     const value = db.find(prefix + item + suffix);
     if (!hasField) return value?.type === "string" ? textOf(value) : null;
-    return value?.type === "hash" ? (new NameMap(value).get(field) ?? null) : null;
+    return value?.type === "hash" ? (new Hash(value, db.nowMs).get(field) ?? null) : null;
   };
 }
 

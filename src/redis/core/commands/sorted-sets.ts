@@ -103,9 +103,9 @@ function rank(isReverse: boolean): Run {
 }
 
 function scan(db: Session, args: Args): Reply {
-  return scanCollection(db, "zset", args, (found, hasScores) => {
+  return scanCollection(db, "zset", args, (found, hasScores, { size }) => {
     const entries = found.map(([member, text]): Scored => [member, decodeScore(text)]);
-    if ((db.find(args[0]) as Value).size <= MAX_LISTED_MEMBERS) entries.sort(compareScored);
+    if (size <= MAX_LISTED_MEMBERS) entries.sort(compareScored);
     if (!hasScores) return entries.map(([member]) => member);
     return flatten(entries.map(([member, score]) => [member, doubleText(score)] as const));
   });

@@ -44,6 +44,9 @@ export interface KeyspaceHost {
   onAdded(address: Address): void;
   /** Called at a value's first change since it was saved, and when it is deleted. */
   onChanged(address: Address): void;
+  /** Called before a value is saved, and before it leaves its key. */
+  onSaving(value: Value): void;
+  onLeaving(value: Value): void;
   onSaved(value: Value): void;
   onDeleted(address: Address): void;
   onExpired(address: Address): void;
@@ -108,10 +111,14 @@ export class Keyspace implements ValueHost {
   live(address: Address): Value | undefined {
     const value = this.stored(address);
     if (value === undefined || !this.#isPast(value.expiresAtMs)) return value;
-    if (!this.#view.isWrite) return undefined;
-    this.delete(value);
-    this.#host.onExpired(address);
+    if (this.#view.isWrite) this.expire(value);
     return undefined;
+  }
+
+  /** Deletes a value because its lifetime has ended. */
+  expire(value: Value): void {
+    this.delete(value);
+    this.#host.onExpired(value.address);
   }
 
   /** Returns the value even if it has expired. */
@@ -139,12 +146,14 @@ export class Keyspace implements ValueHost {
   /** Moves a value to another key, in place of any value that it has. */
   move(value: Value, database: number, key: string): void {
     const address = this.#addressOf(database, key);
+    this.#host.onLeaving(value);
     this.#vacate(value);
     value.address = address;
     this.#place(value);
   }
 
   delete(value: Value): void {
+    this.#host.onLeaving(value);
     value.discardSequences();
     this.#vacate(value);
   }
@@ -157,7 +166,7 @@ export class Keyspace implements ValueHost {
   /** Returns the address of a head record, or undefined for any other record. */
   addressIn(recordKey: string): Address | undefined {
     const database = databaseIn(recordKey);
-    if (database === undefined) return undefined;
+    if (database === undefined || database > HIDDEN_DATABASE) return undefined;
     if (!isHashed(recordKey)) return { database, key: recordKey.slice(1), headKey: recordKey };
     const head = this.read(recordKey);
     const key = head && unpack(head, 1)[Number(expiryIn(head) !== undefined)];
@@ -217,6 +226,7 @@ export class Keyspace implements ValueHost {
     for (const value of this.#dirty) {
       const { headKey } = value.address;
       if (!value.isDirty) continue;
+      this.#host.onSaving(value);
       value.save();
       this.#host.onSaved(value);
       if (value.sequences.length === 0) this.#values.delete(headKey);
@@ -301,6 +311,7 @@ export class Keyspace implements ValueHost {
     const old = this.live(value.address);
     if (old === undefined) this.#host.onAdded(value.address);
     else {
+      this.#host.onLeaving(old);
       old.discardSequences();
       old.isDirty = false;
     }

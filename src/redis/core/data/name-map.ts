@@ -162,6 +162,6 @@ function prefixOf(name: string): string {
   return uint32Text(hashText(name, HASH_SEED)) + packOne(name);
 }
 
-function entryOf(item: string): Entry {
+export function entryOf(item: string): Entry {
   return [unpackOne(item, HASH_BYTES), item.slice(endOfPacked(item, HASH_BYTES))];
 }

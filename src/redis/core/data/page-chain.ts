@@ -119,6 +119,18 @@ export class PageChain {
   }
 }
 
+/** Yields the items of each page of a stored sequence. It needs no index, because it follows the chain. */
+export function* pagesIn(records: Records, reference: string): Generator<string[]> {
+  const id = idIn(reference);
+  if (id === "") return yield unpack(reference, 1);
+  const chain = new PageChain(records, id);
+  for (let number = firstNumberIn(reference); number !== 0;) {
+    const { page, nextNumber } = chain.find(number) ?? failMissing();
+    yield chain.readItems(page);
+    number = nextNumber;
+  }
+}
+
 export function referenceOf(id: string, firstNumber: number, hasGroups: boolean): string {
   return `p${id}${firstNumber}${hasGroups ? GROUPS_MARK : ""}`;
 }

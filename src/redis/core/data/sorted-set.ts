@@ -131,6 +131,6 @@ function memberIn(item: string): string {
   return item.slice(SCORE_BYTES);
 }
 
-function scoredIn(item: string): Scored {
+export function scoredIn(item: string): Scored {
   return [memberIn(item), decodeScore(item)];
 }

@@ -18,11 +18,15 @@
 // numbers with spaces between them: the next group's first page or 0, the counts of its pages, items and bytes, and a
 // number that none of its pages exceeds.
 //
-// Format 2 has no groups, and no hidden key `trash`. Its readers take the dot as part of the number, and omit it when
-// they change the sequence. So each format reads the other.
+// A hash whose fields have lifetimes has a timer, which is a record like the head of an empty string. Its key is a
+// character of `TIMER_MARKS` for the database, and the key of the hash's head. It expires no later than the first field.
+//
+// Format 2 has no groups, no lifetimes of fields, and no hidden keys `trash` and `limits`. Its readers take the dot as part
+// of the number, and omit it when they change the sequence. So each format reads the other. But those readers ignore
+// the lifetimes of fields, so `new-commands.ts` allows none while one of them holds the keys.
 
 import type { Integer } from "../numbers.js";
-import { unpackOne } from "../packing.js";
+import { unpack, unpackOne } from "../packing.js";
 
 export const TYPES = ["string", "list", "set", "zset", "hash", "stream"] as const;
 export type Type = (typeof TYPES)[number];
@@ -41,6 +45,13 @@ export const HEAD_START_BYTES = 24;
 
 const PLAIN_KEYS = "ABCDEFGHIJKLMNOPQ";
 const HASHED_KEYS = PLAIN_KEYS.toLowerCase();
+
+/** `databaseIn` maps each of these to a number above `HIDDEN_DATABASE`. */
+export const TIMER_MARKS = "23456789RSTUVWXY";
+
+export function isTimer(recordKey: string): boolean {
+  return (databaseIn(recordKey) ?? 0) > HIDDEN_DATABASE;
+}
 
 /** The first characters of the head keys of a database. */
 export function marksOf(database: number): readonly [plain: string, hashed: string] {
@@ -74,6 +85,19 @@ export function expiryIn(head: string): Integer | undefined {
   const digits = unpackOne(head, 1);
   const atMs = Number(digits);
   return Number.isSafeInteger(atMs) ? atMs : BigInt(digits);
+}
+
+/** Returns what a head's value has after its expiry time: the Redis key, the text, and the references. */
+export function fieldsIn(headKey: string, head: string): [key: string, text: string, ...string[]] {
+  const fields = unpack(head, 1);
+  if ((head.charCodeAt(0) & 1) === 1) fields.shift();
+  if (!isHashed(headKey)) fields.unshift(headKey.slice(1));
+  return fields as [string, string];
+}
+
+/** Returns the id of the sequence to which a record belongs that is no head. */
+export function idInKey(recordKey: string): string {
+  return recordKey.slice(PAGE_MARK.length, PAGE_MARK.length + ID_LENGTH);
 }
 
 export function pageKeyOf(id: string, page: number, part: number): string {

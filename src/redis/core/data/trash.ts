@@ -29,6 +29,10 @@ export class Trash {
     return this.#key.find() === undefined;
   }
 
+  get size(): number {
+    return this.#key.find()?.size ?? 0;
+  }
+
   /** Call it at the start of each batch that may write. */
   step(): void {
     this.#workLeft = BATCH_WORK;

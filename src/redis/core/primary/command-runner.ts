@@ -14,8 +14,10 @@ import { Keyspace } from "../data/keyspace.js";
 import { HEAP_BYTES } from "../data/memory-meter.js";
 import { HIDDEN_DATABASE } from "../data/stored-format.js";
 import { LIMITS, mebibytesOf } from "../limits.js";
+import { isNewCommand, olderAgentRefusal } from "../new-commands.js";
 import { FLAG_OF_CLASS } from "../notification-flags.js";
 import { pack, packOne, unpack } from "../packing.js";
+import { shownName } from "../refused-commands.js";
 import {
   caught,
   ErrorReply,
@@ -29,8 +31,10 @@ import type { ScriptEngine } from "../script-engine.js";
 import { Paused, Postponed, type Steps } from "../steps.js";
 import { DEFAULT_THRESHOLDS, type Thresholds } from "../thresholds.js";
 import type { Capacity, Room } from "./capacity.js";
+import { ChosenLimits } from "./chosen-limits.js";
 import { EventLog } from "./event-log.js";
 import { Expiries } from "./expiries.js";
+import { FieldTimers } from "./field-timers.js";
 import { Flushing } from "./flushing.js";
 import { deleteOrphans } from "./orphans.js";
 import type { PrimaryHost } from "./primary-host.js";
@@ -48,9 +52,9 @@ const THRESHOLDS_KEY = "thresholds";
 /** A long command, transaction or script pauses after this time, so that the agent keeps answering its members. */
 const TURN_MICROS = 50_000;
 
-const FULL = new Refusal(
+export const FULL = new Refusal(
   "a write to a full store",
-  "raise maxBytes of the store redis, or its agents' memory, or set whenFull",
+  "raise --redis-max-bytes (at once with CONFIG SET maxmemory) or the agents' memory, or set --redis-when-full",
 );
 
 const AFTER_FAILURE = new Refusal(
@@ -73,6 +77,7 @@ export class CommandRunner implements SessionHost {
   readonly session: Session;
   readonly log: EventLog;
   readonly flushing: Flushing;
+  readonly limits: ChosenLimits;
   nowMicros = 0;
   /** The packed events of the running batch. */
   events = "";
@@ -83,6 +88,7 @@ export class CommandRunner implements SessionHost {
   readonly #waiters: Waiters;
   readonly #capacity: Capacity;
   readonly #expiries: Expiries;
+  readonly #timers: FieldTimers;
   readonly #tooLarge: Refusal;
   /** The running client's ticket, which begins with its id. */
   #ticket = "";
@@ -109,6 +115,7 @@ export class CommandRunner implements SessionHost {
     );
     this.random = host.random;
     this.scripts = host.scripts;
+    this.#timers = new FieldTimers(view, (key, atMs) => this.#expiries.note(key, atMs));
     const keyspace = new Keyspace(view, {
       walks,
       indexBytes: host.limits.indexBytes,
@@ -121,6 +128,8 @@ export class CommandRunner implements SessionHost {
         waiters.onChanged(address);
         capacity.onChanged(address);
       },
+      onSaving: (value) => this.#timers.onSaving(value),
+      onLeaving: (value) => this.#timers.onLeaving(value),
       onSaved: ({ address, expiresAtMs }) => {
         if (expiresAtMs !== undefined) this.#expiries.note(address.headKey, expiresAtMs);
       },
@@ -133,6 +142,7 @@ export class CommandRunner implements SessionHost {
     this.keyspace = keyspace;
     this.endUnit();
     this.session = new Session(this);
+    this.limits = new ChosenLimits(view, keyspace, host);
     this.log = new EventLog(keyspace, view.maxBytes);
     this.flushing = new Flushing(view, keyspace);
     this.#expiries = new Expiries(view, keyspace, sweepCursor);
@@ -166,7 +176,7 @@ export class CommandRunner implements SessionHost {
     if (this.#view.hasForeignRecords) deleteOrphans(this.#view);
     this.keyspace.trash.step();
     if (this.flushing.isRunning) return this.flushing.step();
-    this.#expiries.run();
+    this.#expiries.run((key, most) => this.#timers.ring(this.session, key, most));
     if (this.log.dueAtMs <= this.keyspace.nowMs) this.log.trim();
   }
 
@@ -231,6 +241,7 @@ export class CommandRunner implements SessionHost {
 
   call(db: Session, command: CommandRecord, words: readonly string[]): Reply | Paused<Reply> {
     if (db.isInScript) this.keyspace.meter.onReplyPassed();
+    if (isNewCommand(command, words.length)) this.checkRelease(shownName(command.name));
     const result = this.#execute(db, command as PrimaryCommand, words);
     if (!(result instanceof Blocked)) return result;
     return result.wait.atOnce === undefined ? NULL_ARRAY : result.wait.atOnce;
@@ -262,6 +273,14 @@ export class CommandRunner implements SessionHost {
     if (this.#room !== "full" || this.#capacity.isOnTrial) return;
     this.#capacity.beginTrial(this.keyspace);
     this.#eventsBeforeTrial = this.events;
+  }
+
+  onFieldsExpired(count: number): void {
+    this.#host.counts.expiredFields += count;
+  }
+
+  checkRelease(what: string): void {
+    if (this.#host.hasOlderHolder()) throw olderAgentRefusal(what);
   }
 
   flush(databases: readonly number[]): void {

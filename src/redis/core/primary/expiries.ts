@@ -5,14 +5,21 @@
 
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import type { Keyspace } from "../data/keyspace.js";
-import { databaseIn, expiryIn, HEAD_START_BYTES } from "../data/stored-format.js";
+import {
+  databaseIn,
+  expiryIn,
+  HEAD_START_BYTES,
+  HIDDEN_DATABASE,
+  isTimer,
+} from "../data/stored-format.js";
 import type { Integer } from "../numbers.js";
 import { detached } from "../packing.js";
+import { timerCountsIn } from "./field-timers.js";
 
 /** Only the keys that expire within this time are in a slot. A sweep over all records finds the others in time. */
 const HORIZON_MS = 60_000;
 const SLOT_MS = 20;
-/** One batch deletes at most this many keys, or sweeps this many records. */
+/** One batch deletes at most this many keys and fields, or sweeps this many records. */
 const STEP = 2_000;
 const SWEEP_PAUSE_MS = 4;
 
@@ -36,7 +43,8 @@ export class Expiries {
     this.#view = view;
     this.#keyspace = keyspace;
     this.cursor = cursor;
-    if (keyspace.totals().expiring === 0) this.#laterAtMs = Infinity;
+    const expiring = keyspace.totals().expiring + keyspace.countsOf(HIDDEN_DATABASE).expiring;
+    if (expiring + Math.max(...timerCountsIn(view.counts())) === 0) this.#laterAtMs = Infinity;
   }
 
   get dueAtMs(): number {
@@ -68,13 +76,15 @@ export class Expiries {
     this.#slots.get(slot)?.delete(headKey);
   }
 
-  /** Does a step of the work that is due. Only a batch that may write can call it. */
-  run(): void {
+  /** Does a step of the work that is due. Only a batch that may write can call it. `ring` is `FieldTimers.ring`. */
+  run(ring: (timerKey: string, most: number) => number): void {
     const { nowMs } = this.#keyspace;
     for (let left = STEP; left > 0 && this.#firstSlot * SLOT_MS <= nowMs; left -= 1) {
       const keys = this.#slots.get(this.#firstSlot) ?? new Set<string>();
       for (const headKey of keys) {
-        this.#check(headKey);
+        this.forget(headKey);
+        if (isTimer(headKey)) left -= ring(headKey, left);
+        else this.#check(headKey);
         if (--left <= 0) break;
       }
       if (keys.size === 0) this.#endSlot();
@@ -96,7 +106,6 @@ export class Expiries {
   }
 
   #check(headKey: string): void {
-    this.forget(headKey);
     const address = this.#keyspace.addressIn(headKey);
     const atMs = address && this.#keyspace.live(address)?.expiresAtMs;
     if (atMs !== undefined) this.note(headKey, atMs);

@@ -5,6 +5,7 @@ import type { KeyspaceFigures } from "../batch-format.js";
 import { storedScripts } from "../commands/script-cache.js";
 import { DATABASE_COUNT, databaseIn, expiryIn, HEAD_START_BYTES } from "../data/stored-format.js";
 import type { CommandRunner } from "./command-runner.js";
+import { timerCountsIn } from "./field-timers.js";
 
 const SAMPLED_RECORDS = 200;
 
@@ -12,16 +13,19 @@ export function keyspaceFiguresOf(view: AtomicView, runner: CommandRunner): Keys
   const { keyspace, log } = runner;
   const { usedBytes, maxBytes, whenFull, backupCount } = view;
   const ttls = sampledTtls(view, runner);
+  const timerCounts = timerCountsIn(view.counts());
   const scripts = storedScripts(keyspace).map((value) => value.sequence(0));
   return {
     databases: ttls.map((sample, database) => ({
       ...keyspace.countsOf(database),
+      withFieldLifetimes: timerCounts[database] ?? 0,
       averageTtlMs: Math.round(sample.reduce((sum, ms) => sum + ms, 0) / (sample.length || 1)),
     })),
     usedBytes: usedBytes - log.bytes,
     maxBytes,
     whenFull,
     backupCount,
+    trashCount: keyspace.trash.size,
     scriptCount: scripts.reduce((sum, { size }) => sum + size, 0),
     scriptBytes: scripts.reduce((sum, { bytes }) => sum + bytes, 0),
   };

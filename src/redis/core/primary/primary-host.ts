@@ -4,16 +4,18 @@ import type { Random } from "../../../base/core/random.js";
 import type { MemoryLimits } from "../limits.js";
 import type { Refusal } from "../replies.js";
 import type { ScriptEngine } from "../script-engine.js";
+import type { LimitsHost } from "./chosen-limits.js";
 
 /** What the primary counts while it runs at this agent. */
 export interface PrimaryCounts {
   hits: number;
   misses: number;
   expiredKeys: number;
+  expiredFields: number;
   evictedKeys: number;
 }
 
-export interface PrimaryHost {
+export interface PrimaryHost extends LimitsHost {
   readonly random: Random;
   readonly scripts: ScriptEngine;
   readonly counts: PrimaryCounts;
@@ -39,6 +41,8 @@ export interface PrimaryHost {
     hasFailed: boolean,
     lane: string,
   ): void;
+  /** Whether an agent of release 0.12.0 holds the keys. */
+  hasOlderHolder(): boolean;
   onRefusal(refusal: Refusal): void;
   /** Reports a bug. The command that met it has changed nothing. */
   onFault(error: unknown): void;

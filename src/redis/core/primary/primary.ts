@@ -30,10 +30,11 @@ import { Capacity } from "./capacity.js";
 import { CommandRunner, type LastingState } from "./command-runner.js";
 import { keyspaceFiguresOf } from "./keyspace-figures.js";
 import type { PrimaryHost } from "./primary-host.js";
+import { Snapshots } from "./snapshots.js";
 import type { Waiter } from "./waiter.js";
 import { Waiters } from "./waiters.js";
 import { Watches } from "./watches.js";
-import { WHOLE_KEY_OPERATIONS, type WholeKeyOperation } from "./whole-keys.js";
+import { operateOnKeys } from "./whole-keys.js";
 import { mayBeHeld } from "./woken-waiters.js";
 
 /** A batch begins no further unit after this time, or with this many bytes of replies or events. */
@@ -52,6 +53,7 @@ export class Primary {
   readonly #watches: Watches;
   readonly #agents: Agents;
   readonly #state: LastingState;
+  readonly #snapshots: Snapshots;
   /** The tickets whose blocking pop was late. Their next attempt runs in any case, so a busy primary serves them too. */
   readonly #lateTickets = new Map<string, true>();
   #runner: CommandRunner;
@@ -62,6 +64,7 @@ export class Primary {
     this.#host = host;
     this.#watches = new Watches(id);
     this.#agents = new Agents(id, view, this.#waiters);
+    this.#snapshots = new Snapshots(id, view, host);
     const [waiters, watches] = [this.#waiters, this.#watches];
     this.#state = { waiters, watches, walks: new ChainWalks(), capacity: new Capacity(view) };
     this.#runner = this.#newRunner();
@@ -85,7 +88,8 @@ export class Primary {
       }
     }
     this.#watches.endBatch(false);
-    this.#host.wakeAt(Math.min(this.#runner.dueAtMs, this.#waiters.dueAtMs));
+    const { dueAtMs, limits } = this.#runner;
+    this.#host.wakeAt(limits.isSaved ? Math.min(dueAtMs, this.#waiters.dueAtMs) : 0);
     if (this.#host.nowMicros() - startMicros > BATCH.micros) this.#view.yieldTurn();
     return packOne(this.#agents.tokenOf(from)) + batch.answer(this.#runner.log);
   }
@@ -102,6 +106,7 @@ export class Primary {
     runner.readClock();
     this.#agents.onHeard(batch.from, keyspace.nowMs);
     batch.restart(runner.nowMicros + BATCH.micros);
+    runner.limits.update();
     if (this.#view.isWrite && batch.mayMaintain) runner.maintain();
     const woken: Waiter[] = [];
     yield* this.#runUnits(batch, woken);
@@ -221,9 +226,12 @@ export class Primary {
       case UNIT.thresholds:
         if (first !== undefined) runner.setThresholds(JSON.parse(first));
         return asText(JSON.stringify(runner.thresholds));
+      case UNIT.limits:
+        runner.limits.choose(JSON.parse(first ?? "{}"));
+        return asText("");
       case UNIT.wholeKey: {
-        const operate = WHOLE_KEY_OPERATIONS[first as WholeKeyOperation];
-        const fields = caught(() => operate(runner.session, words.slice(1)));
+        const parts = { view: this.#view, snapshots: this.#snapshots };
+        const fields = caught(() => operateOnKeys(runner.session, words, parts));
         if (fields instanceof Refusal) throw fields;
         return fields instanceof ErrorReply ? fields : asText(pack(fields));
       }

@@ -1,34 +1,33 @@
 // Reads and writes keys of any type in pieces, for `gossip store`, the dashboard, exports and the upgrade from release 0.11.0.
-//
-// A key's items are a string's text, a list's or a set's items, a hash's fields and values, a sorted set's members and
-// scores, or a stream's stored entries. A stream's state is all its other stored content, packed.
+// `key-parts.ts` defines their items and states.
 
+import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { patternTest } from "../commands/collections.js";
 import { storedBytesOf } from "../commands/objects.js";
 import type { Session } from "../commands/session.js";
-import { NameMap } from "../data/name-map.js";
-import { SortedSet } from "../data/sorted-set.js";
 import { HIDDEN_DATABASE, type Type } from "../data/stored-format.js";
-import { ID_BYTES, idText } from "../data/stream-id.js";
-import { lengthOf, readRange, textOf, writeRange } from "../data/text.js";
-import type { Value } from "../data/value.js";
 import { narrowed } from "../numbers.js";
-import { pack, unpack } from "../packing.js";
-import { fail, outOfMemory, pairsOf } from "../replies.js";
+import { unpack } from "../packing.js";
+import { fail, outOfMemory } from "../replies.js";
+import { DRAFT_MS, importParts, isEmpty, LIFETIMES } from "./importing.js";
+import { addItems, addState, contentOf, isCarried } from "./key-parts.js";
+import type { Snapshots } from "./snapshots.js";
+import { VIEWING_OPERATIONS } from "./value-pages.js";
 
 /** A key of up to this size is read in one step, which gives a consistent snapshot of it. */
 const PIECE_BYTES = 32 * 1_048_576;
 const SCANNED_RECORDS = 1_000;
-/** The limits of a page. Longer texts are truncated, and a stream entry shows at most `itemTexts` texts. */
-const PAGE = { items: 20, stringBytes: 16_384, textBytes: 4_096, itemTexts: 101 };
-/** The draft of a key expires after this time, if its remaining pieces have not arrived. */
-const DRAFT_MS = 600_000;
 const UPGRADED_KEY = "upgraded";
 /**
  * The write condition for a key from release 0.11.0: the key must be absent, and the upgrade unfinished. Such a write
  * is accepted even by a full store.
  */
 export const FOR_UPGRADE = "upgrade";
+
+interface Parts {
+  readonly view: AtomicView;
+  readonly snapshots: Snapshots;
+}
 
 /** Returns the next cursor, and some keys of the session's database. */
 function listKeys({ keyspace, database }: Session, [cursor]: readonly string[]): string[] {
@@ -45,74 +44,28 @@ function matchKeys(db: Session, [cursor, pattern = "*"]: readonly string[]): str
 }
 
 /**
- * Returns a key's type, length and expiry time, the length of a full page, and the page's items. A page of a string is
- * one item. An item is packed: the number of its texts, and each text's length and start. An absent key gives nothing.
- */
-function readPage(db: Session, [key = "", from]: readonly string[]): string[] {
-  const value = db.keyspace.peek(db.database, key);
-  if (value === undefined) return [];
-  const { type, expiresAtMs = "" } = value;
-  const length = type === "string" ? lengthOf(value) : value.size;
-  const step = type === "string" ? PAGE.stringBytes : PAGE.items;
-  const [start, end] = [Number(from), Math.min(Number(from) + step, length)];
-  const page = [type, String(length), String(expiresAtMs), String(step)];
-  if (type === "string") {
-    const text = readRange(value, start, end);
-    return [...page, pack(["1", String(text.length), text])];
-  }
-  for (let index = start; index < end; index += 1) {
-    const texts = textsAt(value, index);
-    const starts = texts
-      .slice(0, PAGE.itemTexts)
-      .flatMap((text) => [String(text.length), text.slice(0, PAGE.textBytes)]);
-    page.push(pack([String(texts.length), ...starts]));
-  }
-  return page;
-}
-
-/**
  * Returns a key's type, version, expiry time and state, the position of the next piece or 0, and the items from the
  * position `from` on. Returns nothing for an absent key.
  */
 function readKey({ keyspace, database }: Session, [key = "", from]: readonly string[]): string[] {
   const value = keyspace.peek(database, key);
   if (value === undefined) return [];
-  const { type, sequences, expiresAtMs = "" } = value;
-  const others =
-    type === "stream" ? sequences.slice(1).map((each) => pack(each.slice())) : undefined;
-  const state = others === undefined ? "" : pack([value.text, ...others]);
-  const head = [type, String(keyspace.versionOf(database, key)), String(expiresAtMs), state];
-  if (type === "string") return [...head, "0", textOf(value)];
-  const found = [...head, "0"];
-  let bytes = 0;
-  for (let index = Number(from); index < value.size; index += 1) {
-    if (bytes >= PIECE_BYTES) return found.with(head.length, String(index));
-    for (const item of itemsAt(value, index)) {
-      found.push(item);
-      bytes += item.length + 1;
-    }
+  const { type, text, sequences, expiresAtMs = "" } = value;
+  const main = type === "zset" ? 1 : 0;
+  const stored = sequences.map((each, index) =>
+    index > main && isCarried(type, index) ? each.slice() : [],
+  );
+  let [next, bytes] = [Number(from), 0];
+  for (const item of sequences[main]?.from(next) ?? []) {
+    if (bytes >= PIECE_BYTES) break;
+    stored[main]?.push(item);
+    bytes += item.length;
+    next += 1;
   }
-  return found;
-}
-
-/** Returns an item as Redis's commands show it. */
-function textsAt(value: Value, index: number): readonly string[] {
-  const item = itemsAt(value, index);
-  const [first = "", score = ""] = item;
-  if (value.type === "stream") return [idText(first), ...unpack(first, ID_BYTES)];
-  return value.type === "zset" ? [first, score.replace("Infinity", "inf")] : item;
-}
-
-function itemsAt(value: Value, index: number): readonly string[] {
-  if (value.type === "list" || value.type === "stream")
-    return [value.sequence(0).at(index) as string];
-  if (value.type === "zset")
-    return new SortedSet(value)
-      .entries(index, index + 1)
-      .flat()
-      .map(String);
-  const entry = new NameMap(value).at(index);
-  return value.type === "hash" ? entry : [entry[0]];
+  const { items, state } = contentOf(type, text, stored);
+  const position = next < (sequences[main]?.size ?? 0) ? next : 0;
+  const version = keyspace.versionOf(database, key);
+  return [type, String(version), String(expiresAtMs), state, String(position)].concat(items);
 }
 
 /** Adds items to the draft of a key, which no client can see. */
@@ -124,18 +77,6 @@ function addToDraft(db: Session, words: readonly string[]): void {
     keyspace.peek(HIDDEN_DATABASE, draft) ?? keyspace.create(HIDDEN_DATABASE, draft, type as Type);
   value.expiresAtMs = db.nowMs + DRAFT_MS;
   addItems(value, words.slice(3));
-}
-
-function addItems(value: Value, items: readonly string[]): void {
-  const { type } = value;
-  if (type === "string") return writeRange(value, lengthOf(value), items.join(""));
-  if (type === "list" || type === "stream") return value.sequence(0).splice(value.size, 0, items);
-  if (type === "set") for (const member of items) new NameMap(value).set(member, "");
-  if (type === "hash")
-    for (const [field, text] of pairsOf(items)) new NameMap(value).set(field, text);
-  const members = type === "zset" ? new SortedSet(value) : undefined;
-  for (const [member, score] of members ? pairsOf(items) : [])
-    members?.set(member, Number(score), members.get(member));
 }
 
 /**
@@ -153,14 +94,12 @@ function placeDraft(
   const isAllowed = isUpgrade
     ? version === 0 && !isUpgraded(db)
     : !condition || Number(condition) === version;
-  if (!isAllowed || (value.type !== "string" && value.type !== "stream" && value.size === 0)) {
+  if (!isAllowed || isEmpty(value)) {
     keyspace.delete(value);
     return false;
   }
-  const [text, ...others] = unpack(state ?? "");
-  if (text !== undefined) value.text = text;
-  for (const [index, items] of others.entries())
-    value.sequence(index + 1).splice(0, 0, unpack(items));
+  if (value.type === "hash" && state) db.host.checkRelease(LIFETIMES);
+  addState(value, state ?? "");
   value.expiresAtMs = expiry ? narrowed(BigInt(expiry)) : undefined;
   keyspace.move(value, database, key);
   return true;
@@ -176,11 +115,27 @@ function markUpgraded({ keyspace }: Session): void {
 }
 
 /** The operations by name. Each returns the fields of its reply. */
-export const WHOLE_KEY_OPERATIONS = {
+const OPERATIONS = {
   list: listKeys,
   match: matchKeys,
   read: readKey,
-  page: readPage,
+  ...VIEWING_OPERATIONS,
+  beginExport: (
+    { nowMs }: Session,
+    [prefix = ""]: readonly string[],
+    { snapshots }: Parts,
+  ): string[] => [snapshots.begin(nowMs, prefix)],
+  export: (
+    { nowMs }: Session,
+    [id = "", number]: readonly string[],
+    { snapshots }: Parts,
+  ): string[] => snapshots.piece(id, Number(number), nowMs),
+  endExport: (_: Session, [id = ""]: readonly string[], { snapshots }: Parts): string[] => {
+    snapshots.end(id);
+    return [];
+  },
+  import: (db: Session, words: readonly string[], { view }: Parts): string[] =>
+    importParts(db, view, words),
   /** What MEMORY USAGE says, or nothing for an absent key. */
   size: ({ keyspace, database }: Session, [key = ""]: readonly string[]): string[] => {
     const value = keyspace.peek(database, key);
@@ -203,4 +158,12 @@ export const WHOLE_KEY_OPERATIONS = {
   },
 } as const;
 
-export type WholeKeyOperation = keyof typeof WHOLE_KEY_OPERATIONS;
+export type WholeKeyOperation = keyof typeof OPERATIONS;
+
+/** The first word names the operation. */
+export function operateOnKeys(db: Session, words: readonly string[], parts: Parts): string[] {
+  const operate =
+    OPERATIONS[words[0] as WholeKeyOperation] ??
+    fail("the primary runs another release: ask one of its agents");
+  return operate(db, words.slice(1), parts);
+}

@@ -25,7 +25,7 @@ export interface AtomicParts {
     readonly backups: readonly unknown[];
     pendingKeys(): Iterable<string>;
   };
-  readonly rules: { readonly maxBytes: number; readonly whenFull: string };
+  readonly rules: { readonly maxBytes: number };
   /** The `whenFull` that the holders agree on, which is the one that evicts least. */
   whenFull(): string;
   /** Whether the holder or a backup is too short of memory to take more. */
@@ -45,8 +45,11 @@ export interface BatchEffect {
 export class AtomicView {
   /** Whether the running batch may write. */
   isWrite = false;
+  /** The program's own choice, in place of the holders' `whenFull`. */
+  chosenWhenFull: string | undefined;
+  /** Gets the earlier values that a batch has replaced or deleted, when it ends. */
+  onReplaced: ((records: readonly StoreRecord[]) => void) | undefined;
   readonly #parts: AtomicParts;
-  readonly #tracksUse: boolean;
   #now = 0;
   /** The records of the running batch, in the order of their stamps. */
   #buffer = new Map<string, StoreRecord>();
@@ -61,7 +64,6 @@ export class AtomicView {
 
   constructor(parts: AtomicParts) {
     this.#parts = parts;
-    this.#tracksUse = parts.rules.whenFull !== "refuse";
   }
 
   get usedBytes(): number {
@@ -73,7 +75,7 @@ export class AtomicView {
   }
 
   get whenFull(): string {
-    return this.#parts.whenFull();
+    return this.chosenWhenFull ?? this.#parts.whenFull();
   }
 
   get maxBytes(): number {
@@ -107,12 +109,12 @@ export class AtomicView {
   }
 
   read(key: string): string | undefined {
-    return this.#recordOf(key)?.value;
+    return this.recordOf(key)?.value;
   }
 
   /** Returns the stamp of a record's latest write, which is the same in every copy. */
   stampOf(key: string): number {
-    return this.#recordOf(key)?.stamp ?? 0;
+    return this.recordOf(key)?.stamp ?? 0;
   }
 
   /** Returns a number that is greater than all earlier stamps. */
@@ -147,7 +149,7 @@ export class AtomicView {
 
   /** Moves a record to the end of {@link leastUsed}, once the batch is over. A write does so too. */
   use(key: string): void {
-    if (this.#tracksUse) this.#used.push(key);
+    if (this.whenFull !== "refuse") this.#used.push(key);
   }
 
   /** Yields the keys of committed records, least recently used first. */
@@ -194,6 +196,11 @@ export class AtomicView {
       if (uncommitted.has(key)) visitLatest(key);
       else visit(key, start);
     });
+  }
+
+  /** Whether a scan that has returned this cursor is past the key's place. */
+  hasPassed(cursor: number, key: string): boolean {
+    return this.#parts.copy.records.hasPassed(cursor, key);
   }
 
   /** Returns a cursor that starts a scan at the fraction `share` of the table, from 0 to below 1. */
@@ -248,7 +255,8 @@ export class AtomicView {
 
   end(): BatchEffect {
     const [records, calls, growth] = [[...this.#buffer.values()], this.#afterCommit, this.#growth];
-    const { copy } = this.#parts;
+    const { copy, shard } = this.#parts;
+    this.onReplaced?.(records.flatMap(({ key }) => shard.read(key, 0) ?? []));
     for (const key of this.#used) copy.records.use(key, copy.highestStamp);
     this.#pendingGrowth += growth;
     this.discard();
@@ -259,7 +267,7 @@ export class AtomicView {
     return { records, onCommit };
   }
 
-  #recordOf(key: string): StoreRecord | undefined {
+  recordOf(key: string): StoreRecord | undefined {
     return this.#buffer.get(key) ?? this.#parts.shard.read(key, 0);
   }
 

@@ -53,6 +53,12 @@ export class KeyIndex {
     return bit === 0 ? 0 : next | bit;
   }
 
+  /** Whether a key comes before a cursor. The lowest bit in which they differ decides, at any size of the table. */
+  isBefore(key: string, cursor: number): boolean {
+    const difference = this.#hashOf(key) ^ cursor;
+    return (cursor & difference & -difference) !== 0;
+  }
+
   /** Adds a key, which must not be in the index already. */
   add(key: string, cell: Address): void {
     this.#add(this.#hashOf(key), cell);

@@ -109,6 +109,11 @@ export class RecordTable {
     return cursor - (cursor % CURSOR_TAG) !== this.#cursorBase;
   }
 
+  /** Whether a scan that has returned this cursor is past the key's place. */
+  hasPassed(cursor: number, key: string): boolean {
+    return !this.isStart(cursor) && this.#index.isBefore(key, cursor % CURSOR_TAG);
+  }
+
   cursorAt(share: number): number {
     return this.#cursorBase + Math.floor(share * CURSOR_TAG);
   }

@@ -24,12 +24,27 @@ const BITMAPS = `SETBIT key bitoffset bit; GETBIT key bitoffset; BITCOUNT key [i
   BITFIELD key OVERFLOW WRAP|SAT|FAIL|x INCRBY fieldtype fieldoffset integer
   BITFIELD|BITFIELD_RO key SET|INCRBY fieldtype fieldoffset [fieldvalue]`;
 
+const FIELDS = "FIELDS 1 text|FIELDS 2 text text|FIELDS 3 a b c|FIELDS small {text}".split("|");
+const FIELD_LIFETIMES = FIELDS.map(
+  (
+    fields,
+  ) => `HEXPIRE|HPEXPIRE key duration {NX|XX|GT|LT} ${fields}; HEXPIRE key duration [x] ${fields}
+    HEXPIREAT key seconds [NX|XX|GT|LT] ${fields}; HPEXPIREAT key milliseconds [NX|XX|GT|LT] ${fields}
+    HTTL|HPTTL|HEXPIRETIME|HPEXPIRETIME|HPERSIST|HGETDEL key ${fields}; HGETEX key {PERSIST|KEEPTTL|NX} ${fields}
+    HGETEX key [PERSIST] EX|PX duration ${fields}; HGETEX key EXAT seconds ${fields}
+    HSETEX key {NX|XX|FNX|FXX|KEEPTTL} [EX|PX duration] ${fields.replace(/text|\b[abc]\b/g, "$& value")}
+    HSETEX key [FNX|FXX] PXAT milliseconds [PERSIST|GET] ${fields.replace(/text|\b[abc]\b/g, "$& value")}`,
+).join(";");
+
 export const TEMPLATES = {
   string: `${STRINGS}; ${BITMAPS}`,
-  hash: `HSET|HMSET key text value {text value}; HSET|HMSET key text value text; HSETNX key text value
+  hash: [
+    `HSET|HMSET key text value {text value}; HSET|HMSET key text value text; HSETNX key text value
     HGET|HEXISTS|HSTRLEN key text; HMGET|HDEL key text {text}; HLEN|HGETALL|HKEYS|HVALS key
     HINCRBY key text integer; HINCRBYFLOAT key text float
     HSCAN key cursor [MATCH pattern] COUNT count [NOVALUES|NOVALUES|NOSCORES]; HRANDFIELD key [small [WITHVALUES]]`,
+    FIELD_LIFETIMES,
+  ],
   set: `SADD key text {text}; SADD key value {value}; SADD key|other integer {integer}
     SREM|SMISMEMBER key text|integer {text|integer}; SISMEMBER key text|integer; SCARD|SMEMBERS key
     SSCAN key cursor [MATCH pattern] COUNT count; SRANDMEMBER|SPOP key [small]

@@ -1,4 +1,4 @@
-// SCAN may repeat keys, and it starts again after a failover. A repeated key would look like one that the target had.
+// A scan may repeat keys, and it starts again after a failover.
 
 import { hash } from "node:crypto";
 
@@ -14,7 +14,7 @@ export class SeenKeys {
   }
 
   /** Returns false if the key has been added before. */
-  add(key: Buffer): boolean {
+  add(key: Buffer | string): boolean {
     const digests = this.#digests;
     const digest = BigInt(`0x${hash("sha1", key).slice(0, 16)}`);
     let at = Number(digest % BigInt(digests.length));
