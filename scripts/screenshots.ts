@@ -1,4 +1,4 @@
-// `npx tsx scripts/screenshots.ts`, after a build: redraws docs/images. The overview shows real peers with a sick
+// `node --import ./scripts/loader.ts scripts/screenshots.ts`, after a build: redraws docs/images. The overview shows real peers with a sick
 // application, the stores real peers under load, and the other pictures a made-up cluster. Needs pngquant.
 
 import { execFileSync } from "node:child_process";

@@ -12,7 +12,7 @@ if (browser === undefined) {
   );
 } else {
   console.log(`The dashboard is tested in ${browser}.`);
-  const config = ["run", "--project", "browser", ...process.argv.slice(2)];
+  const config = ["run", "test/browser/", ...process.argv.slice(2)];
   const { status } = spawnSync("npx", ["vitest", ...config], { stdio: "inherit" });
   process.exitCode = status ?? 1;
 }

@@ -16,7 +16,7 @@ else console.log(`SKIPPED: the tests of faults on real processes: ${reason}.`);
 async function testFaults(): Promise<number> {
   const prefix = `${NETWORK_PREFIX}-${process.pid}`;
   const reporters = ["--reporter=default", "--reporter=./test/faults/support/table-reporter.ts"];
-  const argv = ["run", "--project", "faults", ...reporters, ...process.argv.slice(2)];
+  const argv = ["run", "test/faults/", ...reporters, ...process.argv.slice(2)];
   const child = spawn("npx", ["vitest", ...argv], {
     stdio: "inherit",
     env: { ...process.env, GOSSIP_FAULTS_PREFIX: prefix },

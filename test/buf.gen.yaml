@@ -7,6 +7,7 @@ plugins:
     opt:
       - target=ts
       - import_extension=js
+      - erasable_syntax=true
 inputs:
   - directory: proto
     exclude_paths: [proto/gossip/admin, proto/grpc]

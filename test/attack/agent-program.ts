@@ -1,6 +1,5 @@
 // Bundles the program that runs the honest (non-attacking) peers into plain JavaScript. The bundle imports the packages
-// of a given checkout. The program is not run under tsx, because tsx loads a compiler and resolves each stack trace
-// through source maps, and no real agent has that overhead.
+// of a given checkout. A real agent does not load the code that strips types, so this program must not either.
 
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -3,7 +3,7 @@
 
 import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
-import { type Child, startNode } from "../support/child.js";
+import { type Child, LOADER, startNode } from "../support/child.js";
 import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 import type { Host } from "./support/network.js";
@@ -49,7 +49,7 @@ faultTest(
 );
 
 async function takeAllPorts(host: Host): Promise<Child> {
-  const argv = ["--import", "tsx", HOLDER, ...RANGE.map(String)];
+  const argv = [...LOADER, HOLDER, ...RANGE.map(String)];
   const child = startNode(argv, { namespace: host.namespace });
   await child.lines.next();
   await setPortRange(host, RANGE);

@@ -3,7 +3,7 @@
 
 import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
-import { startNode } from "../support/child.js";
+import { LOADER, startNode } from "../support/child.js";
 import { faultTest } from "./support/fault-test.js";
 
 const RESTARTER = fileURLToPath(new URL("support/restarter.ts", import.meta.url));
@@ -19,7 +19,7 @@ faultTest(
     const seed = `${cluster.host(1).ip}:7946`;
     const argv = [`${restarted.ip}:7946`, seed, BOOTS, HOSTS, restarted.name].map(String);
     const { namespace } = restarted;
-    const child = startNode(["--import", "tsx", RESTARTER, ...argv], { namespace });
+    const child = startNode([...LOADER, RESTARTER, ...argv], { namespace });
     try {
       expect(await child.lines.next()).toBe("all boots done");
       cluster.notes(restarted, String(BOOTS));

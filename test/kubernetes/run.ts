@@ -14,6 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../files/packages.js";
 import { atExit } from "../support/at-exit.js";
+import { LOADER } from "../support/child.js";
 import { parsePlan, RELEASE_PLANS } from "./plans.js";
 import { installShop } from "./shop-image.js";
 
@@ -23,7 +24,7 @@ const PROGRAMS = join(ROOT, ".cache/kubernetes/bin");
 async function runCluster(plan: string, app: string, logs: string): Promise<boolean> {
   mkdirSync(logs);
   const namespaces = ["--net", "--pid", "--mount-proc", "--kill-child"];
-  const node = [process.execPath, "--import", import.meta.resolve("tsx")];
+  const node = [process.execPath, ...LOADER];
   const main = join(ROOT, "test/kubernetes/run-plan.ts");
   const child = spawn("unshare", [...namespaces, ...node, main, plan], {
     cwd: logs,

@@ -31,7 +31,8 @@ test.concurrent.for([
     const paths = Object.fromEntries([...HOSTS, "socket.io"].map((name) => [name, resolve(name)]));
     writeFileSync(
       config,
-      `import base from ${JSON.stringify(`${ROOT}vitest.config.ts`)};
+      `import baseOf from ${JSON.stringify(`${ROOT}vitest.config.ts`)};
+    const base = await baseOf({ mode: "test" });
     const hosts = Object.entries(${JSON.stringify(paths)}).map(([name, replacement]) => ({ find: new RegExp("^" + name + "$"), replacement }));
     export default {
       resolve: { alias: [...base.resolve.alias, ...hosts] },

@@ -1,5 +1,5 @@
-// Smoke tests of a new user's first steps with the built package. They are plain JavaScript, because they must run
-// where Vitest cannot: under Wine, and on Node.js versions below `engines`.
+// Smoke tests of a new user's first steps with the built package. They use only Node.js, so that they are
+// easy to run on another platform.
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";

@@ -3,12 +3,12 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { expect, onTestFinished, test } from "vitest";
 import { Peer } from "../../src/index.js";
-import { startNode } from "../support/child.js";
+import { LOADER, startNode } from "../support/child.js";
 
 test("examples/traces.ts: one OpenTelemetry trace spans three processes", {
   tags: "slow",
 }, async () => {
-  await using shop = startNode(["--import", "tsx", "examples/traces.ts"], {
+  await using shop = startNode([...LOADER, "examples/traces.ts"], {
     env: { TSX_TSCONFIG_PATH: "tsconfig.base.json" },
   });
   expect(await shop.ended).toMatchObject({ code: 0 });

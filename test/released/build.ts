@@ -69,7 +69,7 @@ export async function simulatorOf(build: BuiltRevision) {
 }
 
 /**
- * Bundles the program that a test's member processes run, because loading tsx in each process would cost more than
+ * Bundles the program that a test's member processes run, because stripping types in each process would cost more than
  * running the peer. Returns the bundle's path.
  */
 export function bundled(file: string, folder: string): string {

@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
-import { startNode } from "../support/child.js";
+import { LOADER, startNode } from "../support/child.js";
 import type { Leftovers } from "../support/hundred-peers.js";
 import { testEach } from "../support/test-sets.js";
 
@@ -14,7 +14,7 @@ const END_BOUND_MS = 120_000;
 testEach({ quick: [20], slow: [100] })(
   "%i peers that are started and stopped in one process leave no resources or pending promises behind",
   async (count) => {
-    await using child = startNode(["--import", "tsx", SCRIPT, String(count)], {
+    await using child = startNode([...LOADER, SCRIPT, String(count)], {
       cwd: ROOT,
       env: { TSX_TSCONFIG_PATH: "tsconfig.base.json" },
       // A leaked handle could keep the process from exiting.

@@ -16,7 +16,7 @@ test("the Child test helper's call() waits for a child process that is still sta
       exit: () => process.exit(3),
     });`,
   );
-  await using child = fork(file, [], { execArgv: ["--import", "tsx"] });
+  await using child = fork(file);
   expect(await Promise.all([child.call("add", 1, 2), child.call("add", 3, 4)])).toEqual([3, 7]);
   await expect(child.call("fail")).rejects.toMatchObject({ message: "refused", code: "NO" });
   await expect(child.call("exit")).rejects.toThrow("ended with 3");

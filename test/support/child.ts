@@ -33,6 +33,9 @@ export function start(program: string, args: readonly string[] = [], options: Ch
   return new Child([program, ...args], options);
 }
 
+/** The flags with which Node.js runs the repository's TypeScript files. */
+export const LOADER = ["--import", new URL("../../scripts/loader.ts", import.meta.url).href];
+
 /** Starts Node.js with these arguments. */
 export function startNode(args: readonly string[], options: ChildOptions = {}) {
   return start(process.execPath, args, options);
@@ -48,7 +51,7 @@ export function fork<Message = unknown>(
   { execArgv = [], ...options }: ChildOptions & { readonly execArgv?: readonly string[] } = {},
 ) {
   const path = file instanceof URL ? fileURLToPath(file) : file;
-  const loader = path.endsWith(".ts") ? ["--import", "tsx"] : [];
+  const loader = /\.m?ts$/.test(path) ? LOADER : [];
   return new Child<Message>([process.execPath, ...execArgv, ...loader, path, ...args], {
     stdio: ["pipe", "pipe", "inherit", "ipc"],
     ...options,

@@ -5,7 +5,7 @@ import { enableAssertions } from "../../src/base/core/assert.js";
 
 enableAssertions();
 
-// A file with quick and slow tests belongs to two projects, and each runs its own part.
+// A file with quick and slow tests belongs to two sets, and each runs its own part.
 beforeEach(({ task, skip }) => {
   const isSlow = task.tags.includes("slow") || task.file.name.endsWith(".slow.test.ts");
   task.meta.isInOtherSet = inject("set") === (isSlow ? "quick" : "slow");

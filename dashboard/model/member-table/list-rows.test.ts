@@ -4,7 +4,7 @@ import { MemberSchema, MemberStatus } from "../../../src/agent/gen/gossip/admin/
 import { memberView } from "../members/member-view.js";
 import { rowsOf } from "./list-rows.js";
 
-function member(name: string, zone?: string, status = MemberStatus.LIVE) {
+function member(name: string, zone?: string, status: MemberStatus = MemberStatus.LIVE) {
   const metadata: Record<string, { kind: { case: "text"; value: string } }> =
     zone === undefined ? {} : { zone: { kind: { case: "text", value: zone } } };
   return memberView(create(MemberSchema, { address: name, info: { name, metadata }, status }));

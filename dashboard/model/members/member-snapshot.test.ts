@@ -9,7 +9,7 @@ import { countStatuses, MemberSnapshotBuilder, total } from "./member-snapshot.j
 
 type Init = MessageInitShape<typeof MemberSchema>;
 
-function member(address: string, status = MemberStatus.LIVE): Init {
+function member(address: string, status: MemberStatus = MemberStatus.LIVE): Init {
   return { address, status };
 }
 

@@ -1,4 +1,4 @@
-// Checks that wrapping listeners does not change how an emitter behaves. test/sockets/async-context.test.ts checks the
+// Checks that wrapping listeners does not change how an emitter behaves. test/sockets/async-context.isolated.test.ts checks the
 // async contexts.
 
 import { EventEmitter } from "node:events";

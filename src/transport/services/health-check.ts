@@ -14,7 +14,7 @@ export const HEALTH_WATCH_METHOD: string = `/${HEALTH_SERVICE}/Watch`;
 export type ServingStatus = "serving" | "not-serving" | "unknown-service";
 
 /** The number of each status in `HealthCheckResponse.ServingStatus`. */
-export const SERVING_STATUSES: Readonly<Record<ServingStatus, number>> = {
+export const SERVING_STATUSES: Readonly<Record<ServingStatus, 1 | 2 | 3>> = {
   serving: 1,
   "not-serving": 2,
   "unknown-service": 3,

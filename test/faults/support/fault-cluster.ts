@@ -325,14 +325,7 @@ function roundOf({ info }: Member): string | undefined {
 function countersOf(members: readonly Member[]): string[] {
   return members
     .map(({ address, startedAt, incarnation, version, status }) =>
-      [
-        address,
-        startedAt?.seconds,
-        startedAt?.nanos,
-        incarnation,
-        version,
-        MemberStatus[status],
-      ].join(" "),
+      [address, startedAt?.seconds, startedAt?.nanos, incarnation, version, status].join(" "),
     )
     .sort();
 }

@@ -3,7 +3,7 @@
 
 import { fileURLToPath } from "node:url";
 import { vi } from "vitest";
-import { type Child, start } from "../../support/child.js";
+import { type Child, LOADER, start } from "../../support/child.js";
 import type { Host, Network } from "./network.js";
 import { runCommand } from "./run-command.js";
 
@@ -36,7 +36,7 @@ export class DelayedNetwork implements AsyncDisposable {
   }
 
   async #build(hosts: readonly Host[], hub: Host, delayMs: number): Promise<void> {
-    const relay = ["--import", "tsx", RELAY, String(ROAD_PORT), String(delayMs)];
+    const relay = [...LOADER, RELAY, String(ROAD_PORT), String(delayMs)];
     this.#run(hub, process.execPath, relay);
     for (const host of hosts) {
       const tun = `TUN:${slowIp(host)}/24,iff-up,iff-no-pi,tun-name=slow0`;

@@ -9,7 +9,7 @@ import { describe, expect, test } from "vitest";
 import { DataDir } from "../../../src/peer/storage/data-dir.js";
 import { readSnapshot } from "../../../src/peer/storage/snapshot-format.js";
 import { startAgent } from "../../support/agent.js";
-import { startNode } from "../../support/child.js";
+import { LOADER, startNode } from "../../support/child.js";
 import { gossip } from "../../support/command.js";
 import { leaveSocket, testFolder } from "../../support/folder.js";
 import { seededRandom } from "../../support/seeded-random.js";
@@ -89,7 +89,7 @@ test("a process that is killed while it writes its state snapshot leaves a compl
   const random = seededRandom(7);
   let lastGeneration = 0;
   for (let kill = 0; kill < KILLS; kill += 1) {
-    const writer = startNode(["--import", "tsx", WRITER, folder, String(lastGeneration)]);
+    const writer = startNode([...LOADER, WRITER, folder, String(lastGeneration)]);
     // After its first line of output, the writer writes snapshots continuously.
     await writer.lines.next();
     await waitEventLoopIterations(Math.floor(random() * 2_000));

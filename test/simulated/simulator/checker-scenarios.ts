@@ -1,5 +1,5 @@
 // Simulated cluster scenarios that run under the invariant checkers. The unmodified library passes each of them, and
-// checkers.slow.test.ts runs them against deliberately broken variants.
+// checkers.isolated.slow.test.ts runs them against deliberately broken variants.
 
 import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
 import { forkRandom } from "../../../src/simulator/world/random.js";

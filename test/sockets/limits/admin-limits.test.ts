@@ -132,8 +132,8 @@ const LIMITS = {
     const addresses = Array<string>(count).fill(address);
     return isDone(clientOf(admin).join({ addresses }), Code.InvalidArgument);
   }),
-  maxReachMembers: elsewhere("src/agent/admin/cluster/reach-feed.test.ts"),
-  maxReachAsksPerSecond: elsewhere("src/agent/admin/cluster/reach-feed.test.ts"),
+  maxReachMembers: elsewhere("src/agent/admin/cluster/reach-feed.isolated.test.ts"),
+  maxReachAsksPerSecond: elsewhere("src/agent/admin/cluster/reach-feed.isolated.test.ts"),
   maxHandlers: few(async (amount, maxHandlers) => {
     const client = clientOf((await startLimited({ maxHandlers })).admin);
     const register = (index: number) => client.pollRequests({ name: `job-${index}`, wait: {} });

@@ -167,7 +167,7 @@ const LIMITS = {
     return lone.exchanges.length === count;
   }),
   maxConnections: elsewhere("test/sockets/transport/grpc-pool.test.ts"),
-  maxInboundConnections: elsewhere("test/sockets/transport/grpc-server.test.ts"),
+  maxInboundConnections: elsewhere("test/sockets/transport/grpc-server.isolated.test.ts"),
   maxHandshakes: elsewhere("test/sockets/security/refusals.test.ts"),
   maxLinks: few((count, maxLinks) => {
     const lone = new LoneNode({ limits: { maxLinks } });
@@ -261,9 +261,9 @@ const LIMITS = {
       forged(addressOf(1), { metadata: metadata("k".repeat(bytes)) }),
     ),
   ),
-  maxMessageBytes: elsewhere("test/sockets/transport/grpc-server.test.ts"),
-  maxCallsPerConnection: elsewhere("test/sockets/transport/grpc-server.test.ts"),
-  maxCallsPerSecond: elsewhere("test/sockets/transport/grpc-server.test.ts"),
+  maxMessageBytes: elsewhere("test/sockets/transport/grpc-server.isolated.test.ts"),
+  maxCallsPerConnection: elsewhere("test/sockets/transport/grpc-server.isolated.test.ts"),
+  maxCallsPerSecond: elsewhere("test/sockets/transport/grpc-server.isolated.test.ts"),
   maxFramesPerSecond: elsewhere("src/membership/driver/native-driver.test.ts"),
   maxQueuedEvents: few((count, maxQueuedEvents) => {
     const queue = new EventQueue(maxQueuedEvents, () => {});

@@ -1,5 +1,5 @@
 // Tests this package's gRPC client against a grpc-js server, to check that it interoperates with another gRPC
-// implementation. grpc-server.test.ts tests this package's server.
+// implementation. grpc-server.isolated.test.ts tests this package's server.
 
 import {
   Metadata,

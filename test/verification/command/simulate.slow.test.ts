@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { startNode } from "../../support/child.js";
+import { LOADER, startNode } from "../../support/child.js";
 
 const MAIN = fileURLToPath(new URL("simulate.ts", import.meta.url));
 /** A string literal, for use in an import statement. */
@@ -62,7 +62,7 @@ function simulateWith(source: string, ...flags: string[]): Promise<Ended> {
 }
 
 async function runNode(argv: readonly string[]): Promise<Ended> {
-  const { code, stdout, stderr } = await startNode(["--import", "tsx", ...argv]).ended;
+  const { code, stdout, stderr } = await startNode([...LOADER, ...argv]).ended;
   return { code, stdout, stderr };
 }
 

@@ -31,7 +31,8 @@ export async function checkByGrpc(target: string, signal: AbortSignal): Promise<
       { signal },
     );
     if (status === Status.SERVING) return { type: "passing" };
-    return { type: "failing", reason: Status[status] ?? `status ${status}` };
+    const name = Object.entries(Status).find(([, value]) => value === status)?.[0];
+    return { type: "failing", reason: name ?? `status ${status}` };
   } catch (error) {
     return { type: "failing", reason: thrownText(error) };
   } finally {

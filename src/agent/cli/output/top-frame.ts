@@ -28,13 +28,13 @@ export interface Size {
 }
 
 /** The sort rank of each member status in `gossip top`. Members that need attention come first. */
-const STATUS_ORDER: Readonly<Record<MemberStatus, number>> = {
-  [MemberStatus.SUSPECTED]: 0,
-  [MemberStatus.FAILED]: 1,
-  [MemberStatus.LIVE]: 2,
-  [MemberStatus.LEFT]: 3,
-  [MemberStatus.UNSPECIFIED]: 4,
-};
+const STATUS_ORDER: readonly MemberStatus[] = [
+  MemberStatus.SUSPECTED,
+  MemberStatus.FAILED,
+  MemberStatus.LIVE,
+  MemberStatus.LEFT,
+  MemberStatus.UNSPECIFIED,
+];
 /**
  * The number of screen rows that show neither a member nor an event: the summary, headers, blank lines and the footer.
  */
@@ -79,7 +79,7 @@ function summary({ health, list, links }: TopView, nowMs: number): string[] {
 }
 
 function byNeed(a: Member, b: Member): number {
-  const byStatus = STATUS_ORDER[a.status] - STATUS_ORDER[b.status];
+  const byStatus = STATUS_ORDER.indexOf(a.status) - STATUS_ORDER.indexOf(b.status);
   if (byStatus !== 0) return byStatus;
   if (a.isSelf !== b.isSelf) return a.isSelf ? -1 : 1;
   return a.address < b.address ? -1 : 1;
