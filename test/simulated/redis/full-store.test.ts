@@ -135,3 +135,12 @@ test("INFO says err while the journals' disks are full", async () => {
   };
   expect([await statusWith(true), await statusWith(false)]).toEqual(["err", "ok"]);
 });
+
+test("a full store stays at its agents, because its one shard would fill any other too", async () => {
+  const { sim, run, connect } = await startAgents(3, { store: { maxBytes: 100_000 } });
+  await run(connect().call(["SET", "a", PAGE.repeat(11)]));
+  const movedBytes = () => sim.peers.map(({ peer }) => peer.storeStats()[0].own.movedBytes);
+  const before = movedBytes();
+  await sim.runForAsync(15_000);
+  expect(movedBytes()).toEqual(before);
+});

@@ -64,9 +64,10 @@ export class OwnRoom {
     // estimated size, because they may be much smaller. The estimate is optimistic on purpose: during a deploy in which
     // all other holders are new, this member must keep a copy of every shard, even if the store is full.
     const fitsMaxBytes = ownBytes + (this.storeBytes - ownBytes) / 2 <= rules.maxBytes;
+    // A sole shard would be as large at any other member, so it would move back and forth while the store is full.
     const measured = {
       inMemory: fitsMemory ? Infinity : inMemory,
-      inMaxBytes: fitsMaxBytes ? Infinity : countIn(rules.maxBytes),
+      inMaxBytes: fitsMaxBytes || shardCount === 1 ? Infinity : countIn(rules.maxBytes),
     };
     const room = now < this.#mayRiseAtMs ? lesserOf(measured, this.#room) : measured;
     // The capacity estimate may rise only after it has stayed unchanged and below the measured capacity for a minute.
