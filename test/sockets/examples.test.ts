@@ -25,6 +25,14 @@ test("examples/cache-invalidation.ts: a price change at one member invalidates t
   expect(lines).toEqual(["tea costs 3", "tea costs 4"]);
 });
 
+test("examples/service-discovery.ts: a client follows a deploy and a crash", async () => {
+  const lines = await linesOf(() => import("../../examples/service-discovery.js"));
+  const answers = [1, 2, 3].map((replica) => `orders-${replica}: tea costs 3, and 12 are left`);
+  expect(lines.filter((line) => line.includes("tea"))).toEqual(answers);
+  const changes = lines.filter((line) => /^[+-]/.test(line));
+  expect(changes.join()).toBe("+ orders-1,+ orders-2,- orders-1,+ orders-3,- orders-2");
+});
+
 test.each([
   ["grpc", '{"status":"SERVING"}'],
   ["http", '{"status":"ready"}'],

@@ -199,6 +199,7 @@ function areSame(a: Member | undefined, b: Member | undefined): boolean {
   if (a === undefined || b === undefined) return false;
   return (
     a.version === b.version &&
+    a.startedAtMs === b.startedAtMs &&
     a.status === b.status &&
     a.phase === b.phase &&
     a.health === b.health &&

@@ -28,6 +28,7 @@ import { AgentReload, type ConfigSource } from "./agent-reload.js";
 import { type FullSettings, topicOf } from "./agent-settings.js";
 import { keepInfo } from "./kept-info.js";
 import { lazyServers } from "./lazy-admin.js";
+import { runForMembers } from "./member-programs.js";
 import { PROGRAM_CONCURRENCY, programHandler, runForEach } from "./program-handler.js";
 
 /** How long shutdown waits for the last change of the peer's name and metadata to be written to the data directory. */
@@ -48,10 +49,7 @@ export interface AgentParts extends Started {
   readonly check: AgentCheck;
   /** Resolves once the last change of the peer's name and metadata has been written to the data directory. */
   readonly keeping: Promise<void> | undefined;
-  /**
-   * One promise for each program given with `--on`. The agent runs such a program for each message of a topic. The
-   * promise resolves when the program has handled the last message.
-   */
+  /** These resolve when the programs given with `--on` have handled the last message or member event. */
   readonly listening: readonly Promise<void>[];
   /** Aborted when the shutdown runs out of time, which kills the `--on` programs. */
   readonly outOfTime: AbortController;
@@ -92,12 +90,14 @@ export async function startParts(
     peer.handle(name, { concurrency: PROGRAM_CONCURRENCY }, handler);
   }
   const outOfTime = new AbortController();
-  const listening = Object.entries(settings.listeners).map(([key, command]) => {
-    const topic = topicOf(key) ?? key;
-    const timeoutMs = settings.handleTimeout;
-    const parts = { topic, command, timeoutMs, logger: repeating, signal: outOfTime.signal };
-    return runForEach(peer.topic(topic).subscribe(), parts);
+  const { listeners, handleTimeout: timeoutMs } = settings;
+  const running = { timeoutMs, logger: repeating, signal: outOfTime.signal };
+  const listening = Object.entries(listeners).flatMap(([key, command]) => {
+    const topic = topicOf(key);
+    if (topic === undefined) return [];
+    return runForEach(peer.topic(topic).subscribe(), { ...running, topic, command });
   });
+  listening.push(runForMembers(peer, { ...running, listeners }));
   const admin = await adminOf({ peer, settings, logger });
   const check = new AgentCheck(peer, settings, repeating);
   const reload = new AgentReload({ peer, admin, check, logger, settings, config });

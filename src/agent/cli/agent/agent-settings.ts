@@ -168,8 +168,9 @@ const SETTINGS = {
   ),
   listeners: pairs(
     {
-      flag: "--on <topic:name=program>",
-      description: "a program that runs for each message on that topic",
+      flag: "--on <event=program>",
+      description:
+        "a program that runs for member-joined, -left, -failed or -updated, or for topic:NAME",
     },
     PROGRAM,
   ),
@@ -223,6 +224,23 @@ export function topicOf(key: string): string | undefined {
   return /^topic:(.+)$/s.exec(key)?.[1];
 }
 
+/** The events that a key of `listeners` may name, in the order in which their programs run. */
+export const MEMBER_EVENTS = [
+  "member-left",
+  "member-failed",
+  "member-joined",
+  "member-updated",
+] as const;
+
+export type MemberEventName = (typeof MEMBER_EVENTS)[number];
+
+/** The member events in a key of `listeners`, which commas separate; undefined if the key names anything else. */
+export function memberEventsOf(key: string): MemberEventName[] | undefined {
+  const names = new Set(key.split(",").map((name) => name.trim()));
+  const events = MEMBER_EVENTS.filter((event) => names.has(event));
+  return events.length === names.size ? events : undefined;
+}
+
 /** Returns the definition of a setting, with its value type erased. */
 export function settingOf(key: SettingKey): Setting<unknown> {
   return SETTINGS[key] as Setting<unknown>;
@@ -241,7 +259,7 @@ export function peerOptionsOf(settings: FullSettings): PeerOptions {
 function standsForService(settings: FullSettings): boolean {
   const { checkCommand, checkHttp, checkGrpc, ownerId, metadata, ready, handlers, listeners } =
     settings;
-  const hasProgram = Object.keys({ ...handlers, ...listeners }).length > 0;
+  const hasProgram = Object.keys(handlers).length > 0 || Object.keys(listeners).some(topicOf);
   const sign = checkCommand ?? checkHttp ?? checkGrpc ?? ownerId ?? metadata["weight"];
   return hasProgram || ready === "manual" || sign !== undefined;
 }

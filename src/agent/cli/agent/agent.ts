@@ -46,6 +46,10 @@ export function agentCommand(): Command {
       ],
       ["gossip agent --store carts --data-dir /var/lib/gossip", "holds a store, with a journal"],
       ["gossip agent --redis 127.0.0.1:6379", "serves Redis clients"],
+      [
+        "gossip agent --on member-joined,member-failed=./reload.sh",
+        "runs a program for member events",
+      ],
       ["gossip agent --config /etc/gossip.yaml --check", "is the file right?"],
       ["gossip agent --check-http http://127.0.0.1:8080/health", "for the service beside it"],
     ],

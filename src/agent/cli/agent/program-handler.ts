@@ -103,7 +103,7 @@ interface ProgramTask {
 }
 
 /** Runs a program and returns its output; rejects if it fails. */
-async function runProgram(command: string, task: ProgramTask): Promise<Buffer> {
+export async function runProgram(command: string, task: ProgramTask): Promise<Buffer> {
   const { input, variables, timeoutMs, signal } = task;
   const [program = "", ...words] = command.split(/\s+/).filter((word) => word !== "");
   const timeOut = AbortSignal.timeout(timeoutMs);

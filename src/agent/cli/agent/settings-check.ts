@@ -15,8 +15,9 @@ export async function checkAgent(settings: FullSettings): Promise<void> {
   await redisOptionsOf(settings);
   const options = peerOptionsOf(settings);
   await checkStart(options);
-  const [handlers, listeners] = [Object.keys(settings.handlers), Object.keys(settings.listeners)];
-  if (handlers.length + listeners.length === 0) return;
+  const handlers = Object.keys(settings.handlers);
+  const topics = Object.keys(settings.listeners).flatMap((key) => topicOf(key) ?? []);
+  if (handlers.length + topics.length === 0) return;
   // Start a temporary peer to validate the configured handlers and topics, because only a running peer enforces all the
   // rules on their names and their number.
   const { limits, failureDetection } = options;
@@ -25,7 +26,7 @@ export async function checkAgent(settings: FullSettings): Promise<void> {
   const peer = await Peer.start({ address, limits, failureDetection });
   try {
     for (const name of handlers) peer.handle(name, {}, () => {});
-    for (const key of listeners) peer.topic(topicOf(key) ?? key).subscribe();
+    for (const topic of topics) peer.topic(topic).subscribe();
   } finally {
     await peer.stop();
   }

@@ -19,6 +19,8 @@ import {
   type AgentSettings,
   DEFAULT_SETTINGS,
   type FullSettings,
+  MEMBER_EVENTS,
+  memberEventsOf,
   peerOptionsOf,
   SETTING_KEYS,
   SETTING_OF_OPTION,
@@ -190,9 +192,11 @@ function checkTogether(settings: FullSettings, origins: ReadonlyMap<SettingKey, 
       `${origins.get("metadata")} sets ${taken}, which the service's health check writes: remove that key`,
     );
   }
-  const other = Object.keys(settings.listeners).find((key) => topicOf(key) === undefined);
+  const other = Object.keys(settings.listeners).find(
+    (key) => !topicOf(key) && !memberEventsOf(key),
+  );
   if (other !== undefined) {
-    const advice = `it is for the messages of topics, like topic:${other}=./run.sh`;
+    const advice = `name one of ${MEMBER_EVENTS.join(", ")}, or a topic, like topic:${other}=./run.sh`;
     throw usage(`${origins.get("listeners")} names ${JSON.stringify(other)}: ${advice}`);
   }
   try {

@@ -120,7 +120,8 @@ function statusOf({ record, isUnreachable }: TableEntry): Member["status"] | und
 /** Builds the immutable `Member` that applications see from a record. */
 export function memberOf(record: MemberRecord, status: Member["status"]): Member {
   const { address, version } = record;
-  return { address, info: infoOf(record), status, ...availabilityOf(record), version };
+  const startedAtMs = GENERATION_EPOCH_MS + record.generation;
+  return { address, info: infoOf(record), status, ...availabilityOf(record), version, startedAtMs };
 }
 
 /**

@@ -22,6 +22,11 @@ export interface Member extends Availability {
   readonly status: MemberStatus;
   /** The version of the member's record. A higher version is newer. */
   readonly version: number;
+  /**
+   * When the member's process started, in milliseconds since 1970 by its own clock. It changes with each restart.
+   * Undefined for a member that speaks the legacy protocol.
+   */
+  readonly startedAtMs?: number | undefined;
 }
 
 /**
@@ -38,11 +43,6 @@ export interface MemberDetail extends Member {
   readonly dialect: "native" | "seed";
   /** Whether the member is still listed as live, but is suspected of having failed. */
   readonly isSuspected: boolean;
-  /**
-   * When the member's process started, by the member's own clock. Undefined for a member that speaks the legacy
-   * protocol.
-   */
-  readonly startedAtMs: number | undefined;
   /**
    * A counter that only the member itself raises, to refute a report that it has failed or left. Always 0 in the legacy
    * protocol.
