@@ -48,6 +48,15 @@ export class CellList {
     return cells;
   }
 
+  /** Yields the cells. The caller may free each one. */
+  *walk(): Generator<Address> {
+    for (let cell = this.first; cell !== NOWHERE;) {
+      const current = cell;
+      cell = this.after(cell);
+      yield current;
+    }
+  }
+
   /** Updates the pointers of the adjacent list nodes after a record has been copied to the address `cell`. */
   onMoved(from: Address, cell: Address): void {
     if (from === this.lastMarked) this.lastMarked = cell;

@@ -1,5 +1,7 @@
 // A hash table that finds a record's block of off-heap memory (its cell) by key. The chain pointers are stored in the
 // cells. A `Map` would keep every key on the heap, where each full garbage collection would visit it.
+//
+// A large table is resized in steps, because moving millions of keys at once would stall the member for seconds.
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import { BUCKET_HASH, hashKeyIn, hasKey, NEXT_IN_BUCKET } from "./record-cell.js";
@@ -7,6 +9,8 @@ import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
 
 const MIN_BUCKETS = 16;
+/** A table up to `atOnce` is resized at once. A larger one moves `step` buckets for each added or removed key. */
+const MOVED_BUCKETS = { atOnce: 4_096, step: 32 };
 
 /** A hash table that finds the records of one shard copy by key. */
 export class KeyIndex {
@@ -18,6 +22,9 @@ export class KeyIndex {
    */
   readonly #seed: number;
   #buckets = new Int32Array(MIN_BUCKETS);
+  /** The table before a resize that is still running. Its first `#movedCount` buckets have been emptied. */
+  #old: Int32Array | undefined;
+  #movedCount = 0;
   /**
    * The most recently hashed key, whose hash is cached in `#lastHash`. A write looks up the same key several times in a
    * row.
@@ -42,12 +49,10 @@ export class KeyIndex {
    * bits reversed, so a scan misses no key if the table is resized between its steps.
    */
   visitBucket(cursor: number, visit: (cell: Address) => void): number {
-    const { length } = this.#buckets;
+    const length = Math.min(this.#buckets.length, this.#old?.length ?? Infinity);
     let next = cursor & (length - 1);
-    for (let cell = this.#buckets[next] as Address; cell !== NOWHERE;) {
-      visit(cell);
-      cell = this.#slabs.integer(cell, NEXT_IN_BUCKET);
-    }
+    if (this.#old !== undefined) this.#visitEach(this.#old, next, length, visit);
+    this.#visitEach(this.#buckets, next, length, visit);
     let bit = length >> 1;
     for (; (next & bit) !== 0; bit >>= 1) next ^= bit;
     return bit === 0 ? 0 : next | bit;
@@ -79,16 +84,19 @@ export class KeyIndex {
     this.relink(cell, this.#slabs.integer(cell, NEXT_IN_BUCKET));
     this.size -= 1;
     const { length } = this.#buckets;
-    if (length > MIN_BUCKETS && this.size < length / 8) this.#resize(length / 2);
+    if (this.#old !== undefined) this.#move(MOVED_BUCKETS.step);
+    else if (length > MIN_BUCKETS && this.size < length / 8) this.#resize(length / 2);
   }
 
   /** Redirects the bucket or chain pointer that points to `from`, so that it points to `to`. */
   relink(from: Address, to: Address): void {
     const slabs = this.#slabs;
-    const bucket = this.#bucketOf(from);
-    let cell = this.#buckets[bucket] as Address;
+    const hash = slabs.integer(from, BUCKET_HASH);
+    const table = this.#tableOf(hash);
+    const bucket = hash & (table.length - 1);
+    let cell = table[bucket] as Address;
     if (cell === from) {
-      this.#buckets[bucket] = to;
+      table[bucket] = to;
       return;
     }
     while (slabs.integer(cell, NEXT_IN_BUCKET) !== from) cell = slabs.integer(cell, NEXT_IN_BUCKET);
@@ -97,6 +105,7 @@ export class KeyIndex {
 
   clear(): void {
     this.#buckets = new Int32Array(MIN_BUCKETS);
+    this.#old = undefined;
     this.size = 0;
   }
 
@@ -112,11 +121,13 @@ export class KeyIndex {
     this.size += 1;
     // Quadruple the number of buckets, to keep the chains short. Each step along a chain is a CPU cache miss, and extra
     // buckets are cheap in comparison.
-    if (this.size > this.#buckets.length) this.#resize(4 * this.#buckets.length);
+    if (this.#old !== undefined) this.#move(MOVED_BUCKETS.step);
+    else if (this.size > this.#buckets.length) this.#resize(4 * this.#buckets.length);
   }
 
   #firstWith(hash: number): Address {
-    return this.#seek(hash, this.#buckets[hash & (this.#buckets.length - 1)] as Address);
+    const table = this.#tableOf(hash);
+    return this.#seek(hash, table[hash & (table.length - 1)] as Address);
   }
 
   #nextWith(hash: number, after: Address): Address {
@@ -131,25 +142,47 @@ export class KeyIndex {
     return cell;
   }
 
-  #bucketOf(cell: Address): number {
-    return this.#slabs.integer(cell, BUCKET_HASH) & (this.#buckets.length - 1);
+  #tableOf(hash: number): Int32Array {
+    const old = this.#old;
+    return old !== undefined && (hash & (old.length - 1)) >= this.#movedCount ? old : this.#buckets;
+  }
+
+  #visitEach(table: Int32Array, first: number, step: number, visit: (cell: Address) => void): void {
+    for (let bucket = first; bucket < table.length; bucket += step) {
+      for (let cell = table[bucket] as Address; cell !== NOWHERE;) {
+        visit(cell);
+        cell = this.#slabs.integer(cell, NEXT_IN_BUCKET);
+      }
+    }
   }
 
   #link(cell: Address): void {
-    const bucket = this.#bucketOf(cell);
-    this.#slabs.setInteger(cell, NEXT_IN_BUCKET, this.#buckets[bucket] as Address);
-    this.#buckets[bucket] = cell;
+    const hash = this.#slabs.integer(cell, BUCKET_HASH);
+    const table = this.#tableOf(hash);
+    const bucket = hash & (table.length - 1);
+    this.#slabs.setInteger(cell, NEXT_IN_BUCKET, table[bucket] as Address);
+    table[bucket] = cell;
   }
 
   #resize(length: number): void {
-    const before = this.#buckets;
+    const old = this.#buckets;
+    this.#old = old;
+    this.#movedCount = 0;
     this.#buckets = new Int32Array(length);
-    for (let cell of before) {
+    if (old.length <= MOVED_BUCKETS.atOnce) this.#move(old.length);
+  }
+
+  #move(count: number): void {
+    const old = this.#old as Int32Array;
+    for (const end = Math.min(old.length, this.#movedCount + count); this.#movedCount < end;) {
+      let cell = old[this.#movedCount] as Address;
+      old[this.#movedCount++] = NOWHERE;
       while (cell !== NOWHERE) {
         const next = this.#slabs.integer(cell, NEXT_IN_BUCKET);
         this.#link(cell);
         cell = next;
       }
     }
+    if (this.#movedCount === old.length) this.#old = undefined;
   }
 }

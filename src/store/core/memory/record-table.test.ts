@@ -42,3 +42,28 @@ test("record tables that share a slab allocator keep their records in order, and
   });
   await fc.assert(holds, { seed: 1, numRuns: 40 });
 });
+
+test("a large table is resized and freed in steps, and a scan misses no key meanwhile", () => {
+  const slabs = new Slabs(PROCESS_MEMORY, () => {});
+  const table = new RecordTable(0, { slabs, hashSeed: 1 }, () => {});
+  const put = (key) => table.put({ ...FIELDS, kind: "value", key, value: "v", stamp: 1 });
+  const lasting = Array.from({ length: 2_000 }, (_, index) => `lasting ${index}`);
+  const passing = Array.from({ length: 22_000 }, (_, index) => `passing ${index}`);
+  for (const key of lasting) put(key);
+  for (const change of [put, (key) => table.remove(key)]) {
+    const [seen, keys] = [new Set(), passing.values()];
+    let cursor = 0;
+    do {
+      cursor = table.scan(cursor, 10, 0, (key) => seen.add(key));
+      for (const key of keys.take(50).toArray()) change(key);
+      expect(table.get(lasting[seen.size % lasting.length])).toBeDefined();
+    } while (cursor !== 0);
+    for (const key of keys) change(key);
+    expect(lasting.filter((key) => !seen.has(key))).toEqual([]);
+  }
+  for (const key of passing) put(key);
+  table.discard();
+  expect(slabs.freeBytes).toBeLessThan(slabs.bytes);
+  for (let step = 0; step < 100; step += 1) slabs.compact();
+  expect(slabs.bytes).toBe(0);
+});

@@ -333,7 +333,7 @@ export class RecordTable {
   /** Frees all records. Nothing may be put afterwards. */
   discard(): void {
     for (const list of this.#lists) {
-      for (const cell of list.cells()) this.#slabs.free(cell);
+      this.#slabs.freeAll(list.walk());
       this.#onGrown(-list.bytes);
     }
     this.#lists = this.#lists.map(() => new CellList(this.#slabs));

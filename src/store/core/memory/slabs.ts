@@ -23,6 +23,8 @@ const OWNER = 0;
 const KEPT_FREE = { bytes: 1_024 * 1_024, share: 1 / 64 };
 /** The maximum number of blocks (cells) and bytes that one call of `compact` moves. */
 const MOVED = { cells: 2_048, bytes: 4 * 1_024 * 1_024 };
+/** One step frees this many cells of a discarded table. Millions at once would stall the member for seconds. */
+const FREED_CELLS = 20_000;
 
 export type OnMoved = (from: Address, to: Address) => void;
 
@@ -60,6 +62,8 @@ export class Slabs {
   readonly #classes = new Map<number, SizeClass>();
   readonly #owners = new Map<number, OnMoved>();
   #lastOwner = 0;
+  /** The cells that are yet to be freed. No cell moves meanwhile. */
+  readonly #unwanted: Iterator<Address>[] = [];
 
   constructor(memory: Memory, onGrown: (bytes: number) => void) {
     this.#memory = memory;
@@ -67,7 +71,9 @@ export class Slabs {
   }
 
   get needsCompaction(): boolean {
-    return this.freeBytes > KEPT_FREE.bytes + KEPT_FREE.share * this.bytes;
+    return (
+      this.#unwanted.length > 0 || this.freeBytes > KEPT_FREE.bytes + KEPT_FREE.share * this.bytes
+    );
   }
 
   addOwner(onMoved: OnMoved): number {
@@ -105,11 +111,18 @@ export class Slabs {
     this.freeBytes += cellBytes;
   }
 
+  /** Frees some of the cells now, and the others in later steps of the compaction. */
+  freeAll(cells: Iterator<Address>): void {
+    this.#unwanted.push(cells);
+    this.#freeUnwanted();
+  }
+
   /**
    * Defragments a limited amount of memory. It moves the last used cells of each size class into free cells, and
    * releases the slabs that become empty.
    */
   compact(): void {
+    if (this.#unwanted.length > 0) return this.#freeUnwanted();
     const leastBytes = this.bytes - MOVED.bytes;
     let cells = 0;
     for (const sizeClass of this.#classes.values())
@@ -147,6 +160,15 @@ export class Slabs {
 
   slabOf(address: Address): Slab {
     return this.#slabs[address >>> CELL_BITS] as Slab;
+  }
+
+  #freeUnwanted(): void {
+    const cells = this.#unwanted.at(-1) as Iterator<Address>;
+    for (let left = FREED_CELLS; left > 0; left -= 1) {
+      const { done, value } = cells.next();
+      if (done) return void this.#unwanted.pop();
+      this.free(value);
+    }
   }
 
   #classOf(cellBytes: number): SizeClass {
