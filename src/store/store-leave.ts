@@ -14,6 +14,9 @@ import type { StoresContext } from "./stores-context.js";
 /** A leaving member offers its last copies to at most this many other members. */
 const MAX_HEIR_CANDIDATES = 6;
 
+/** A leaving member waits for another member's transfer for as long as it would take at this many bytes a millisecond. */
+const SLOWEST_TRANSFER = 2_000;
+
 type Context = Pick<StoresContext, "mesh" | "members" | "leaveTimeoutMs"> & {
   /** All stores of this peer. */
   readonly stores: readonly StoreState[];
@@ -149,17 +152,26 @@ async function drain(
     Math.max(calls.size, store.caller.updates.size) + (store.directory.hasTaker ? listed() : 0);
   const allCopies = (): string[] => stores.flatMap((each) => [...currentCopies(each)]);
   const seen = new Set(allCopies());
+  let transferMs = store.core.usage.recordBytes / SLOWEST_TRANSFER;
   for (let before = left(); before > 0; before = left()) {
     try {
       await store.waits.until(() => left() < before, { timeoutMs }, String);
     } catch {
       // The wait has timed out. Keep waiting if some copy of any store has newly become in sync, because this member's
-      // transfers may be queued behind other transfers. Otherwise give up; the stop then reports the remaining copies.
+      // transfers may be queued behind other transfers, or if a large copy is on its way. Otherwise give up; the stop then reports the remaining copies.
       const { size } = seen;
       for (const copy of allCopies()) seen.add(copy);
-      if (seen.size === size) return;
+      transferMs -= Math.max(1, timeoutMs);
+      if (seen.size === size && !(transferMs > 0 && isBeingCopied(store))) return;
     }
   }
+}
+
+function isBeingCopied({ directory, core }: StoreState): boolean {
+  const listings = [...core.copies.all.keys()].flatMap((shard) => [
+    ...directory.copiesOf(shard).values(),
+  ]);
+  return listings.some(({ state, isFed }) => isFed && state !== "current");
 }
 
 /**

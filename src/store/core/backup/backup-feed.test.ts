@@ -190,3 +190,13 @@ test("a resync's name keeps only its own record, and not that of a key with the 
   page({ names: namesOf(kept) });
   expect(stamps()).toEqual({ "user:82292": 5 });
 });
+
+test("a repeated delete in an atomic store outlasts the old value in a page of the resync", () => {
+  const copy = new Copy(0, { ...emptyUsage(), isAtomic: true }, undefined);
+  const deletion = record(12, { kind: "deleted", value: undefined });
+  copy.commit(deletion);
+  const feed = new BackupFeed(copy);
+  feed.onWrite(deletion, 0);
+  feed.onPage({ ...WHOLE, records: [record(5)] }, 0);
+  expect(copy.records.size).toBe(0);
+});

@@ -72,8 +72,10 @@ export class BackupFeed {
     // The write may be a duplicate, because the holder resends unacknowledged writes when the link changes.
     const own = stamp > copy.highestStamp ? undefined : copy.records.get(record.key);
     if (own !== undefined && lastChangeOf(own) >= stamp) return;
-    // An atomic store has no tombstone that would show a later delete.
-    if (copy.usage.isAtomic && copy.versions.hasSeen(record)) return;
+    // An atomic store has no tombstone that would show a later delete. A repeated delete must leave one until the resync
+    // has ended, because the holder may not have committed that delete, and then sends the old value.
+    const needsTombstone = record.kind === "deleted" && this.#state !== "in-sync";
+    if (copy.usage.isAtomic && copy.versions.hasSeen(record) && !needsTombstone) return;
     if (record.term === this.#term && record.term !== NO_TERM) copy.commit(record);
     else copy.put(record);
   }

@@ -94,6 +94,8 @@ export class Channel {
   readonly calls = new TransferWindow<number>(CALL_WINDOW_BYTES);
   readonly callerCheck: CallerCheck;
   isOver = false;
+  /** What the member's latest answer to an adoption has named as the adoption before it. */
+  previousRound: number | undefined;
   /** Whether this channel is queued for {@link flushDue}. */
   #isDue = false;
   readonly #context: ChannelContext;
@@ -146,6 +148,7 @@ export class Channel {
     shiftFrame(frame, offsetMs);
     if (clock.isLate && frame.kind === "calls")
       for (const call of frame.calls) call.ageMs += atMs - frame.clockMs - offsetMs;
+    if (frame.kind === "summary") this.previousRound = frame.previousRound;
     // After this process has stalled, every frame looks late. Checking each with its caller would slow the recovery.
     const mayBeLate = (hasUnknownDelay || clock.isLate) && !hasJustStalled;
     this.callerCheck.onFrame(mayBeLate, now);

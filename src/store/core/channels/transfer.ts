@@ -41,16 +41,18 @@ export interface Transfer {
    * only for the first attempt to resynchronise that copy.
    */
   readonly theirs?: Summary | undefined;
+  /** If it is set, it chooses the records. */
+  readonly resumable?: { contents(clock: Clock): Iterable<Content>; onAck(): void } | undefined;
   summary(): Summary;
   isWanted(): boolean;
   onArrived?(): void;
 }
 
 type Source = Pick<Transfer, "kind" | "copy" | "summary" | "theirs">;
-type Content = Partial<Pick<Page, "names" | "packed" | "records">>;
+export type Content = Partial<Pick<Page, "names" | "packed" | "records">>;
 
 /** The current time on the store's clock. The sender updates it before it generates each batch of records. */
-interface Clock {
+export interface Clock {
   readonly ms: number;
 }
 
@@ -121,9 +123,10 @@ function* recordsOf(copy: Copy, keys: readonly string[], clock: Clock): Iterable
 }
 
 export function sendCopy(channel: Channel, transfer: Transfer, now: number): void {
-  const { kind, round, isWanted, onArrived } = transfer;
+  const { kind, round, resumable, isWanted, onArrived } = transfer;
   const clock = { ms: 0 };
-  const pages = pagesOf(transfer, clock, kind === "resync" ? compactContents : plainContents);
+  const contentsOf = kind === "resync" ? compactContents : plainContents;
+  const pages = pagesOf(transfer, clock, resumable ? () => resumable.contents(clock) : contentsOf);
   const onLastAck = (now: number, ack: AckFrame | undefined): void => {
     if (ack?.needsAll !== true || transfer.theirs === undefined) onArrived?.();
     else sendCopy(channel, { ...transfer, theirs: undefined }, now);
@@ -138,12 +141,15 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     const windowBytes = channel.windowBytesOf(bytes, workOf(page));
     const onAck = (now: number, ack?: AckFrame): void => {
       channel.pace.onAck(bytes, sentAtMs, now);
+      if (isWanted()) resumable?.onAck();
       if (page.isLast && isWanted()) onLastAck(now, ack);
       channel.pages.release(windowBytes);
       channel.pages.startWaiting(now);
     };
     const receipts = transfer.copy.receipts.withAges(page.receipts, sentAtMs);
-    channel.send(Object.assign(page, { kind, round, receipts }), bytes, { onAck });
+    // Only a frame of the kind `resync` can carry packed values. The first frame's kind is that of the transfer.
+    const frameKind: Transfer["kind"] = page.packed === undefined ? kind : "resync";
+    channel.send(Object.assign(page, { kind: frameKind, round, receipts }), bytes, { onAck });
     if (!page.isLast) channel.pages.proceed(sendPage);
     return windowBytes;
   };

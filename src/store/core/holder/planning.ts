@@ -31,6 +31,7 @@ type Context = Pick<StoreContext, "mesh" | "directory" | "shardCount" | "silence
 /** A shard that this member has claimed, as seen by the code that plans shard moves. */
 export interface MovableShard {
   readonly copy: Copy;
+  readonly jobs: { readonly suspendedResyncs: { readonly hasNearlyWhole: boolean } };
   /** The state of the shard's replication to its backups. Undefined while the shard is closed. */
   readonly replicas: ShardReplicas | undefined;
 }

@@ -9,9 +9,11 @@
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../channels/channel.js";
+import { ResumableResync } from "../channels/resumable-resync.js";
 import type { Transfer } from "../channels/transfer.js";
 import { sendCopy } from "../channels/transfer.js";
 import type { Copy } from "../copy/copy.js";
+import type { Summary } from "../model/store-frames.js";
 import type { Replica } from "./replica.js";
 import type { ShardJobs } from "./shard-jobs.js";
 
@@ -25,6 +27,8 @@ interface Backup {
    * backup's copy.
    */
   resync: "first" | "again" | Transfer | "done";
+  /** Only for an atomic store, and only while it is known what the backup lacks. */
+  resumable?: ResumableResync | undefined;
 }
 
 /** The backups of one shard, for as long as the shard stays open at this holder. */
@@ -39,6 +43,7 @@ export class ShardBackups {
     this.#copy = copy;
     this.#jobs = jobs;
     this.#onInSync = onInSync;
+    jobs.suspendedResyncs.clear();
   }
 
   /** True if the shard needs a backup and has none, so that writes must wait. */
@@ -81,7 +86,8 @@ export class ShardBackups {
       if (this.has(replica) || stage.name !== "merged" || channel === undefined) continue;
       assert(round > this.#latestRound, "a backup is adopted after all earlier ones");
       this.#latestRound = round;
-      this.#all.set(replica, { channel, round, resync: "first" });
+      const resumable = this.#resumableFor(channel, stage.summary, round);
+      this.#all.set(replica, { channel, round, resync: "first", resumable });
     }
     const isAlone = mayBeAlone && this.#all.size === 0;
     if (size !== this.#all.size || isAlone !== this.#jobs.isAlone) this.#redirectWrites(isAlone);
@@ -95,14 +101,14 @@ export class ShardBackups {
   drop(replica: Replica): void {
     const dropped = this.#all.get(replica);
     if (dropped === undefined) return;
-    for (const [each, { round }] of this.#all) if (round <= dropped.round) this.#all.delete(each);
+    this.#remove(dropped.round);
     this.#redirectWrites();
   }
 
   /** Removes all backups, so that writes wait. */
   dropAll(): void {
     if (this.isMissing) return;
-    this.#all.clear();
+    this.#remove(Infinity);
     this.#redirectWrites(false);
   }
 
@@ -117,7 +123,7 @@ export class ShardBackups {
    * them at its next resync.
    */
   rollBack(): void {
-    this.#all.clear();
+    this.#remove(Infinity);
     this.#redirectWrites(false);
     this.#jobs.rollBack();
   }
@@ -130,6 +136,7 @@ export class ShardBackups {
     const backup = this.#all.get(replica);
     if (backup === undefined) return;
     backup.resync = "again";
+    backup.resumable = undefined;
     this.#noteSync();
   }
 
@@ -139,8 +146,12 @@ export class ShardBackups {
     if (stage.name !== "merged" || (backup?.resync !== "first" && backup?.resync !== "again"))
       return;
     const theirs = backup.resync === "first" ? stage.summary : undefined;
+    if (backup.resumable?.isUsable === false) backup.resumable = undefined;
+    // In the kind `same`, the backup keeps the records that no page mentions.
+    const isSame = backup.resumable !== undefined || this.#copy.hasDigest(theirs?.digest);
     const transfer: Transfer = {
-      kind: theirs !== undefined && this.#copy.hasDigest(theirs.digest) ? "same" : "resync",
+      kind: isSame ? "same" : "resync",
+      resumable: backup.resumable,
       round: backup.round,
       copy: this.#copy,
       ...(theirs && { theirs }),
@@ -148,6 +159,9 @@ export class ShardBackups {
       isWanted: () => this.#all.get(replica)?.resync === transfer,
       onArrived: () => {
         backup.resync = "done";
+        if (this.#copy.usage.isAtomic)
+          backup.resumable = new ResumableResync(this.#copy, this.#jobs, "in-sync");
+        this.#jobs.suspendedResyncs.clear();
         this.#copy.recentWrites.clear();
         this.#noteSync();
         this.#onInSync();
@@ -155,6 +169,25 @@ export class ShardBackups {
     };
     backup.resync = transfer;
     sendCopy(backup.channel, transfer, now);
+  }
+
+  #resumableFor(channel: Channel, theirs: Summary, round: number): ResumableResync | undefined {
+    if (!this.#copy.usage.isAtomic) return undefined;
+    const { suspendedResyncs } = this.#jobs;
+    const suspended = suspendedResyncs.get(channel.address);
+    suspendedResyncs.delete(channel.address);
+    if (suspended?.fits(theirs, channel.previousRound, round)) return suspended;
+    const isEmpty = !theirs.isComplete && theirs.highestStamp === 0;
+    return isEmpty ? new ResumableResync(this.#copy, this.#jobs, "empty") : undefined;
+  }
+
+  #remove(lastRound: number): void {
+    for (const [replica, { round, resumable }] of this.#all) {
+      if (round > lastRound) continue;
+      this.#all.delete(replica);
+      resumable?.onDropped(round);
+      if (resumable?.isUsable) this.#jobs.suspendedResyncs.set(replica.address, resumable);
+    }
   }
 
   #redirectWrites(isAlone = this.#jobs.isAlone): void {

@@ -33,6 +33,10 @@ export class RecordSnapshot {
     this.#index = index;
   }
 
+  get cursor(): number | undefined {
+    return this.#cursor;
+  }
+
   get isPacked(): boolean {
     return this.#cursor === undefined;
   }
@@ -48,7 +52,11 @@ export class RecordSnapshot {
   }
 
   beginScan(): void {
-    this.#cursor = 0;
+    this.scanFrom(0);
+  }
+
+  scanFrom(cursor: number): void {
+    this.#cursor = cursor;
   }
 
   /** Packs the current content of the next values into bytes. Stops as soon as the total reaches `maxBytes`. */
