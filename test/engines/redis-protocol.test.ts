@@ -151,6 +151,7 @@ const LUA = String.raw`
   return string.format('%x %016X %14x %o %u %08x', 1799072692123, 2^53 - 1, 2^40, 2^40 + 9, 2^33, 2^31)
   return {redis.acl_check_cmd('set', 'a', 1), redis.breakpoint(), {big_number = '1\r\n2'}, redis.debug('a')}
   redis.sha1hex()
+  return {server.call('ping'), server == redis, server.SERVER_NAME, server.REDIS_VERSION_NUM, server.VALKEY_VERSION_NUM > 2^19}
   math.randomseed(1799072692123) return {math.random(100), math.random(-5, 5.5), tostring(math.random())}
   math.randomseed('-7') return {math.random(1e9), (pcall(math.random, 0))}
   return true

@@ -7,11 +7,8 @@ import { unavailable } from "../cluster/primary-link.js";
 import { databaseOf, indexOf } from "../core/numbers.js";
 import { detached } from "../core/packing.js";
 import { ErrorReply, fail, failSyntax, OK, pongOf, type Reply } from "../core/replies.js";
+import { VALKEY_VERSION } from "../core/versions.js";
 import { type AgentCommands, atOnce, inTurn } from "./agent-command.js";
-
-/** Clients choose their commands by these versions. Valkey states both, and the first no longer changes. */
-export const REDIS_VERSION = "7.2.4";
-export const VALKEY_VERSION = "9.1.0";
 
 /** The user's name is ignored, because there is only one password. */
 function authenticate(client: Client, given: string): void {

@@ -10,8 +10,8 @@ import { bytesOf } from "../cluster/text-bytes.js";
 import type { Counts } from "../cluster/traffic.js";
 import { LIMITS } from "../core/limits.js";
 import type { Reply } from "../core/replies.js";
+import { REDIS_VERSION, VALKEY_VERSION } from "../core/versions.js";
 import type { Services } from "./agent-command.js";
-import { REDIS_VERSION, VALKEY_VERSION } from "./connection.js";
 import { UNUSED_FIELDS } from "./info-unused-fields.js";
 
 export const POLICIES: Readonly<Record<string, string>> = {

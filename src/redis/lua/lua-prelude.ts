@@ -1,6 +1,7 @@
 // The Lua code that runs once in each engine. It corrects where the engine differs from Redis, and keeps compiled scripts.
 
 import { Refusal } from "../core/replies.js";
+import { REDIS_VERSION, VALKEY_VERSION } from "../core/versions.js";
 
 /** Runs the prelude, which is the first of ARGV, under a name of its own. A seed and the host's secret follow. */
 export const LOAD_PRELUDE = "return loadstring(ARGV[1], '=prelude')()";
@@ -146,7 +147,13 @@ function redis.sha1hex(...)
   return (sha1hex((kind == 'string' or kind == 'number') and (...) or ''))
 end
 redis.REPL_NONE, redis.REPL_AOF, redis.REPL_SLAVE, redis.REPL_REPLICA, redis.REPL_ALL = 0, 1, 2, 2, 3
-redis.REDIS_VERSION, redis.REDIS_VERSION_NUM = '7.2.4', 0x070204
+local function withNumber(version)
+  local major, minor, patch = version:match('(%d+)%.(%d+)%.(%d+)')
+  return version, major * 65536 + minor * 256 + patch
+end
+redis.REDIS_VERSION, redis.REDIS_VERSION_NUM = withNumber('${REDIS_VERSION}')
+redis.VALKEY_VERSION, redis.VALKEY_VERSION_NUM = withNumber('${VALKEY_VERSION}')
+redis.SERVER_NAME, server = 'valkey', redis
 
 -- Gives an error of the engine or of this prelude the words and the place that it has in Redis.
 local function reworded(text, place)

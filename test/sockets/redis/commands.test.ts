@@ -83,6 +83,7 @@ test("CONFIG SET accepts a fixed setting's present value, and otherwise changes 
 
 test.each([
   ["return redis.status_reply(1)", /^-ERR wrong number or type of arguments$/],
+  ["return server.call('ping').ok .. server.REDIS_VERSION_NUM", /^\$PONG459268$/],
   ["redis.log(4, 'a')", /^-ERR Invalid debug level/],
   ["return redis.log(redis.LOG_WARNING, {}, nil)", /^_/],
   ["return redis.sha1hex(redis.call('GET', 'absent'))", /^\$da39a3ee/],
