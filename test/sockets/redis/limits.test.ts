@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { LIMITS } from "../../../src/redis/core/limits.js";
 import { eventually } from "../../support/eventually.js";
 import { startRedisServers } from "../../support/redis/servers.js";
+import { findWholeCommands } from "../../support/redis/whole-commands.js";
 
 const MIB = 2 ** 20;
 const LARGE = "x".repeat(200_000);
@@ -94,4 +95,38 @@ test("a subscriber is closed when its unread messages pass the limit, and one th
     expect((await reader.next())[3].length).toBe(1 + LARGE.length);
   }
   expect(receivers).toBe(":1");
+});
+
+test("each command with keys has a form that the test of a small heap tries", {
+  tags: "slow",
+}, async () => {
+  const { client } = await startRedisServers(1);
+  const { forgotten } = await findWholeCommands((commands) => client.pipeline(commands));
+  expect(forgotten).toEqual([]);
+});
+
+test("a command, transaction or script beyond its memory is refused whole, and a script's replies do not add up", async () => {
+  lowerLimits({ unitBytes: 500_000 });
+  const { client } = await startRedisServers(1);
+  for (const key of ["short", ...Array(5).fill("long")])
+    await client.call("RPUSH", key, ...Array(2_000).fill("item"));
+  const repeat = (call) => ["EVAL", `for i = 1, 1000 do redis.call(${call}) end`, 0];
+  const replies = await client.pipeline([
+    "LRANGE long 0 -1",
+    repeat("'SET', i, 1"),
+    repeat("'LRANGE', 'short', 0, 20"),
+    "MULTI",
+    "DEL long",
+    ...Array(5).fill("LRANGE short 0 -1"),
+    "EXEC",
+    "DBSIZE",
+  ]);
+  const tooLarge = refusal("of memory");
+  expect([...replies.slice(0, 3), ...replies.slice(-2)]).toEqual([
+    tooLarge,
+    tooLarge,
+    "_$",
+    tooLarge,
+    ":2",
+  ]);
 });
