@@ -3,13 +3,12 @@
 // Invariant: a program runs on one view only while nothing but its own batches has changed the records. So it may keep
 // whatever it has derived from them.
 
+import { NO_TERM } from "../copy/floor.js";
 import { answerOf, type Effect, unchanged } from "../copy/operations.js";
+import { MAX_PENDING_BYTES } from "../copy/recent-writes.js";
 import type { Call } from "../model/store-frames.js";
 import { sizeOf } from "../model/store-record.js";
 import { type AtomicParts, AtomicView, type Program, type RunBatch } from "./atomic-view.js";
-
-/** No batch begins while the records and answers that await the backup are larger, because they are on the heap. */
-const MAX_PENDING_BYTES = 16 * 1_048_576;
 
 /** A call at its holder. */
 interface Received {
@@ -23,7 +22,6 @@ interface Running {
   readonly run: RunBatch;
   readonly term: number;
   readonly revision: number;
-  pendingBytes: number;
   paused: { readonly call: Call; readonly steps: ReturnType<RunBatch> } | undefined;
 }
 
@@ -31,6 +29,8 @@ export class Batches {
   readonly #parts: AtomicParts;
   readonly #program: Program | undefined;
   #running: Running | undefined;
+  /** The records and answers of this term that await the backup. */
+  #pending = { term: NO_TERM, bytes: 0 };
 
   constructor(parts: AtomicParts, program: Program | undefined) {
     this.#parts = parts;
@@ -51,8 +51,10 @@ export class Batches {
     if (this.#running?.paused !== undefined && this.#running.paused.call !== call)
       this.#running = undefined;
     const running = this.#current(this.#program);
-    const { view, run, paused } = running;
-    if (paused === undefined && running.pendingBytes > MAX_PENDING_BYTES) return undefined;
+    const { view, run, paused, term } = running;
+    if (this.#pending.term !== term) this.#pending = { term, bytes: 0 };
+    const pending = this.#pending;
+    if (paused === undefined && pending.bytes > MAX_PENDING_BYTES) return undefined;
     view.begin(operation.name === "run", now);
     const ageMs = call.ageMs + now - (endsAtMs - call.timeoutMs);
     const steps = paused?.steps ?? run(operation.value ?? "", channel.address, ageMs);
@@ -62,11 +64,11 @@ export class Batches {
     if (paused !== undefined) view.renewStamps();
     const { records, onCommit: afterCommit } = view.end();
     const bytes = records.reduce((sum, record) => sum + sizeOf(record), value.length);
-    running.pendingBytes += bytes;
+    pending.bytes += bytes;
     const onCommit = (): void => {
       // The holder retries the calls that wait once its turn has ended.
-      if (running.pendingBytes > MAX_PENDING_BYTES) view.yieldTurn();
-      running.pendingBytes -= bytes;
+      if (pending.bytes > MAX_PENDING_BYTES) view.yieldTurn();
+      pending.bytes -= bytes;
       afterCommit();
     };
     return { answer: { ...answerOf(id, "done"), value }, records, onCommit };
@@ -88,7 +90,6 @@ export class Batches {
       run: program(view),
       term,
       revision,
-      pendingBytes: 0,
       paused: undefined,
     };
     return this.#running;

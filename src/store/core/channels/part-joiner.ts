@@ -77,7 +77,7 @@ export class PartJoiner {
     if (frame.continues === true) {
       for (const record of frame.records) this.#writesBytes += sizeOf(record);
       for (const { answer } of frame.receipts) this.#writesBytes += answer.value?.length ?? 0;
-      return { kind: "writes", records: [], receipts: [] };
+      return { kind: "writes", records: [], receipts: [], continues: true };
     }
     this.#writes = [];
     this.#writesBytes = 0;
