@@ -76,19 +76,21 @@ function* matchingKeys({ keyspace, database }: Session, [pattern]: Args): Steps<
   }
 }
 
-function scan(db: Session, [given, ...words]: Args): Reply {
+function* scan(db: Session, [given, ...words]: Args): Steps<Reply> {
   let cursor = cursorOf(given);
   const { match, count, type } = scanOptionsOf(words);
   const matches = patternTest(match);
   const keys: string[] = [];
   let foundCount = 0;
-  for (let visited = 0; visited < Math.max(SCANNED_RECORDS, 2 * count); visited += count) {
-    const step = db.keyspace.scan(db.database, cursor, count);
+  const stepCount = Math.min(count, SCANNED_RECORDS);
+  for (let visited = 0; visited < Math.max(SCANNED_RECORDS, 2 * count); visited += stepCount) {
+    const step = db.keyspace.scan(db.database, cursor, stepCount);
     for (const each of step.found)
       if ((type ?? each.type) === each.type && matches(each.key)) keys.push(each.key);
     foundCount += step.found.length;
     cursor = step.cursor;
     if (cursor === 0 || foundCount >= count) break;
+    yield;
   }
   return [String(cursor), keys];
 }
@@ -169,7 +171,7 @@ export const KEY_COMMANDS: Commands = {
   move: move,
   copy: inSteps(copy),
   keys: inSteps(matchingKeys),
-  scan: scan,
+  scan: inSteps(scan),
   randomkey: randomKey,
   dbsize: ({ keyspace, database }) => keyspace.countsOf(database).keys,
   swapdb: swapDatabases,

@@ -43,6 +43,11 @@ export class MemoryMeter {
     this.#check();
   }
 
+  /** Refuses early if this much more is going to be counted. */
+  expect(bytes: number): void {
+    if (this.bytes + bytes > this.#limitBytes) throw this.#refusal;
+  }
+
   /** Call it when a script has got a command's reply. */
   onReplyPassed(): void {
     this.#lentBytes = 0;

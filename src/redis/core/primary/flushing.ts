@@ -4,6 +4,7 @@
 
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import type { Keyspace } from "../data/keyspace.js";
+import { HEAP_BYTES } from "../data/memory-meter.js";
 import { databaseIn, HIDDEN_DATABASE } from "../data/stored-format.js";
 
 const FLUSH_KEY = "flush";
@@ -94,7 +95,9 @@ export class Flushing {
     const headKeys: string[] = [];
     keyspace.save();
     const next = this.#view.scan(cursor, recordCount, 0, (key) => {
-      if (isSelected(databaseIn(key) ?? HIDDEN_DATABASE, key)) headKeys.push(key);
+      if (!isSelected(databaseIn(key) ?? HIDDEN_DATABASE, key)) return;
+      headKeys.push(key);
+      keyspace.meter.expect(headKeys.length * HEAP_BYTES.record);
     });
     for (const headKey of headKeys) {
       const address = keyspace.addressIn(headKey);
