@@ -1,9 +1,13 @@
 // Converts between text and the strings of `src/redis`, which hold one byte in each character.
 
 export function bytesOf(text: string): string {
-  return Buffer.from(text).toString("latin1");
+  return isAscii(text) ? text : Buffer.from(text).toString("latin1");
 }
 
 export function textOf(bytes: string): string {
-  return Buffer.from(bytes, "latin1").toString();
+  return isAscii(bytes) ? bytes : Buffer.from(bytes, "latin1").toString();
+}
+
+export function isAscii(text: string): boolean {
+  return Buffer.byteLength(text) === text.length;
 }

@@ -14,7 +14,7 @@
 import { isUtf8 } from "node:buffer";
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../base/core/errors.js";
-import { bytesOf, textOf } from "../cluster/text-bytes.js";
+import { bytesOf, isAscii, textOf } from "../cluster/text-bytes.js";
 import { DATABASE_COUNT, TYPES, type Type } from "../core/data/stored-format.js";
 import { ID_BYTES, idText, parseId } from "../core/data/stream-id.js";
 import { pack, unpack } from "../core/packing.js";
@@ -69,6 +69,7 @@ export function shownKey({ database, key }: Place): string {
 
 /** The inverse of {@link shownKey}. */
 export function placeOf(shown: string): Place {
+  if (isAscii(shown)) return { database: 0, key: shown };
   const [prefix = "", number = "0"] = /^␛#(\d+):/.exec(shown) ?? [];
   const [database, text] = [Number(number), shown.slice(prefix.length)];
   checkDatabase(database);
@@ -166,7 +167,7 @@ function streamEntryOf([id = "", ...fields]: readonly string[]): string {
 }
 
 function isText(bytes: string): boolean {
-  return Buffer.byteLength(bytes) === bytes.length || isUtf8(Buffer.from(bytes, "latin1"));
+  return isAscii(bytes) || isUtf8(Buffer.from(bytes, "latin1"));
 }
 
 /** Converts a key's content and its expiry time in decimal, or an empty text, to the fields of an entry. */

@@ -27,7 +27,7 @@ import { SeenKeys } from "./seen-keys.js";
 const PIECE = { bytes: 1_048_576, items: 4_000 };
 const READ_ATTEMPTS = 3;
 /** A primary of release 0.12.0 lacks these. */
-const NEW_OPERATIONS: readonly WholeKeyOperation[] = ["view", "beginExport", "import"];
+const NEW_OPERATIONS: readonly WholeKeyOperation[] = ["view", "beginExport"];
 const WRITES: readonly WholeKeyOperation[] = ["add", "put", "import", "delete", "markUpgraded"];
 
 interface PutOptions {
@@ -125,7 +125,7 @@ export class RedisKeys {
     words: readonly string[],
     database = 0,
   ): Promise<string[]> {
-    if (NEW_OPERATIONS.includes(operation)) await this.#checkRelease();
+    if (NEW_OPERATIONS.includes(operation)) await this.checkRelease();
     const all = [operation as string].concat(words);
     return unpack(
       await this.#link
@@ -134,7 +134,8 @@ export class RedisKeys {
     );
   }
 
-  async #checkRelease(): Promise<void> {
+  /** Rejects if the primary lacks the operations of this release. */
+  async checkRelease(): Promise<void> {
     if ((await this.#figures()).trashCount !== undefined) return;
     const message =
       "the primary runs release 0.12.0: finish the upgrade, or ask an agent of that release";

@@ -73,6 +73,8 @@ export async function importRedisKeys(
   entries: readonly TransferredEntry[],
   overwrites: boolean,
 ): Promise<ImportResult> {
+  // An import opens with an empty call.
+  if (entries.length === 0) await redis.checkRelease();
   const result: ImportResult = { imported: 0, existing: 0, expired: 0 };
   let waiting: { index: number; id: string; part: KeyPart }[] = [];
   let itemCount = 0;

@@ -36,17 +36,18 @@ export async function* readExport(
   const batch: NumberedLine[] = [];
   let [number, bytes] = [0, 0];
   try {
-    for await (const line of linesOf(asUtf8(input))) {
-      number += 1;
-      const text = decoded(line).trim();
-      const key = file.keyOf(text);
-      if (key === undefined) continue;
-      batch.push({ number, key, text });
-      bytes += line.length;
-      if (batch.length < MAX_IMPORT_LINES && bytes < BATCH_BYTES) continue;
-      bytes = 0;
-      yield batch.splice(0);
-    }
+    for await (const lines of linesOf(asUtf8(input)))
+      for (const line of lines) {
+        number += 1;
+        const text = decoded(line).trim();
+        const key = file.keyOf(text);
+        if (key === undefined) continue;
+        batch.push({ number, key, text });
+        bytes += line.length;
+        if (batch.length < MAX_IMPORT_LINES && bytes < BATCH_BYTES) continue;
+        bytes = 0;
+        yield batch.splice(0);
+      }
     file.checkEnd();
   } catch (cause) {
     yield batch;
@@ -109,10 +110,10 @@ function decoded(line: string): string {
 }
 
 /**
- * Splits the input into latin1 lines, with one character per byte. Unlike `node:readline`, it stops at an oversized
+ * Splits each chunk into latin1 lines, with one character per byte. Unlike `node:readline`, it stops at an oversized
  * line.
  */
-async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string[]> {
   let rest = "";
   let isAfterReturn = false;
   for await (const chunk of chunks) {
@@ -122,10 +123,10 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<strin
     isAfterReturn = piece.endsWith("\r");
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";
-    yield* lines;
+    yield lines;
     if (rest.length > MAX_LINE_BYTES) break;
   }
-  if (rest !== "") yield rest;
+  if (rest !== "") yield [rest];
 }
 
 /** Converts UTF-16 input to UTF-8, and passes any other input through unchanged. */
