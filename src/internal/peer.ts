@@ -47,6 +47,13 @@ export {
 export { printable } from "../base/printable-text.js";
 export { collapsed, REPEATS_WRITTEN } from "../base/repeated-log-lines.js";
 export { readKernelFile } from "../base/system/kernel-file.js";
+export {
+  type Ending,
+  firstAndLater,
+  isCtrlC,
+  processSignals,
+  STOP_SIGNALS,
+} from "../base/system/process-signals.js";
 export { readRegularFile, replaceRegularFile } from "../base/system/regular-file.js";
 export type { StandardSchema } from "../base/values/standard-schema.js";
 export { checkKey } from "../base/values/state-values.js";
@@ -83,7 +90,6 @@ export {
   resolveOptions,
 } from "../peer/options/options.js";
 export { Peer } from "../peer/peer.js";
-export { exitWithSignal, isCtrlC, SignalEcho } from "../peer/process-end.js";
 export { observedProject } from "../peer/project-ports.js";
 export {
   readSecretFile,

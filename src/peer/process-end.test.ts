@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from "node:module";
 import tty from "node:tty";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { renewTimers } from "../base/platform-timers.js";
+import { processSignals } from "../base/system/process-signals.js";
 import { holders } from "./process-end.js";
 
 const EVENTS = ["SIGTERM", "SIGINT", "exit", "uncaughtException"];
@@ -45,7 +46,7 @@ function lastHolder({ isProduction = true, isTerminal = false, leave = async () 
   const exit = vi.spyOn(process, "exit").mockImplementation((code) => void steps.push(code));
   const isatty = vi.spyOn(tty, "isatty").mockReturnValue(isTerminal);
   onTestFinished(() => {
-    own.release();
+    processSignals.setFallback(undefined);
     for (const [event, listeners] of before) {
       for (const added of process.rawListeners(event))
         if (!listeners.includes(added)) process.off(event, added);
@@ -61,13 +62,10 @@ function lastHolder({ isProduction = true, isTerminal = false, leave = async () 
   vi.stubEnv("pm_id", undefined);
   vi.useFakeTimers();
   renewTimers();
-  // A signal with other listeners, such as those of the test runner, would be left to them.
-  const listenerCount = vi.spyOn(process, "listenerCount").mockReturnValue(1);
-  onTestFinished(() => listenerCount.mockRestore());
   own.add(peer);
   return {
     steps,
-    signal: (name) => own.listener(name),
+    signal: (name) => own.onUnhandled(name),
     async reach(step) {
       const endMs = Date.now() + 30_000;
       while (!steps.includes(step) && Date.now() < endMs) await vi.advanceTimersByTimeAsync(250);

@@ -2,7 +2,7 @@ import { syncBuiltinESMExports } from "node:module";
 import tty from "node:tty";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startPeer } from "../../../test/support/peers.js";
-import { holders } from "../../peer/process-end.js";
+import { processSignals } from "../../base/system/process-signals.js";
 import { shutDown } from "./shut-down.js";
 
 test.each([
@@ -13,15 +13,15 @@ test.each([
   "in a terminal, after the signal %s, shutDown lets a last holder wait for a successor: %s",
   async (signal, waits) => {
     const peer = await startPeer();
-    const earlierSignal = holders.signal;
+    const earlierSignal = processSignals.latest;
     const isatty = vi.spyOn(tty, "isatty").mockReturnValue(true);
     onTestFinished(() => {
-      holders.signal = earlierSignal;
+      processSignals.latest = earlierSignal;
       isatty.mockRestore();
       syncBuiltinESMExports();
     });
     syncBuiltinESMExports();
-    holders.signal = signal;
+    processSignals.latest = signal;
     const mayWait = [];
     vi.spyOn(peer.runtime, "awaitSuccessor").mockImplementation(async ({ aborted }) => {
       mayWait.push(!aborted);

@@ -1,6 +1,6 @@
 // Runs the shutdown at once, for a framework that handles the signals itself.
 
-import { holders, isCtrlC } from "../../peer/process-end.js";
+import { isCtrlC, processSignals } from "../../base/system/process-signals.js";
 import { isDeployed, Shutdown } from "../../peer/shutdown.js";
 import type { PeerOrPromise } from "../common/starting-peer.js";
 import { ShutdownCall } from "./call.js";
@@ -19,8 +19,8 @@ export async function shutDown(
 ): Promise<void> {
   const call = new ShutdownCall("shutDown", peer, options);
   // Without a signal, wait for a successor only in a deployment. Otherwise the caller may be a test that is ending.
-  const awaitsSuccessor = holders.signal
-    ? !isCtrlC(holders.signal)
+  const awaitsSuccessor = processSignals.latest
+    ? !isCtrlC(processSignals.latest)
     : !!call.peer && isDeployed(call.peer);
   const shutdown = new Shutdown(call, { awaitsSuccessor });
   exitWatch.add(call, shutdown.ended);

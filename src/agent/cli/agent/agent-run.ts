@@ -2,11 +2,15 @@
 
 import {
   DEFAULT_GRACE_PERIOD_MS,
+  type Ending,
+  firstAndLater,
   isCtrlC,
   observedProject,
   Peer,
   type PeerOptions,
+  processSignals,
   Shutdown,
+  STOP_SIGNALS,
   thrownText,
 } from "gossip/internal/peer.js";
 import type { RedisOptions } from "gossip/internal/redis.js";
@@ -19,7 +23,6 @@ import { peerOptionsOf } from "./agent-settings.js";
 import { readKeptInfo } from "./kept-info.js";
 import { openLog } from "./log.js";
 import type { GivenSettings } from "./settings-precedence.js";
-import { type Ending, endAs, firstStopSignal } from "./stop-signals.js";
 
 /** The `noticeMs` of an agent that has no Redis port, or is the only member. */
 const SHORT_NOTICE_MS = 100;
@@ -55,13 +58,17 @@ export async function runAgent(setup: AgentSetup): Promise<never> {
   const { settings, program } = setup;
   // Standard output belongs to the program.
   const log = openLog(settings.logFormat, settings.logLevel, program === undefined ? 1 : 2);
-  return endAs(await new Agent(setup, log.logger).run().finally(log.close));
+  return processSignals.end(await new Agent(setup, log.logger).run().finally(log.close));
 }
 
 class Agent {
   readonly #setup: AgentSetup;
   readonly #logger: PinoLogger;
-  readonly #stopSignal = firstStopSignal((signal) => this.#onLaterSignal(signal));
+  readonly #stopSignal = new Promise<NodeJS.Signals>((resolve) => {
+    const onSignal = firstAndLater(resolve, (signal) => this.#onLaterSignal(signal));
+    // Container images name each of these as their `STOPSIGNAL`.
+    processSignals.listen([...STOP_SIGNALS, "SIGQUIT"], onSignal);
+  });
   /** Reloads the settings on SIGHUP. Undefined under `gossip run`, which passes SIGHUP to the program. */
   readonly #hangups: Hangups | undefined;
   #shutdown: Shutdown | undefined;
@@ -165,7 +172,7 @@ class Agent {
   #onLaterSignal(signal: NodeJS.Signals): void {
     const { program } = this.#setup;
     if (this.#shutdown?.skipSuccessorWait()) return;
-    if (!program?.isRunning) endAs(this.#endingAfter(signal));
+    if (!program?.isRunning) processSignals.end(this.#endingAfter(signal));
     if (this.#isDraining) void program.stop(signal, this.#shutdown?.leftMs("leave") ?? 0);
   }
 
@@ -183,7 +190,7 @@ class Hangups {
 
   constructor(logger: PinoLogger) {
     this.#logger = logger;
-    process.on("SIGHUP", () => this.#onHangup());
+    processSignals.listen(["SIGHUP"], () => this.#onHangup());
   }
 
   handle(handler: () => void): void {

@@ -1,18 +1,15 @@
 // Ends commands that are interrupted, and lets a command clean up however it ends.
 
+import { processSignals, STOP_SIGNALS } from "gossip/internal/peer.js";
 import { EXIT_OK, type ExitCode } from "./exit-codes.js";
-
-const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
 let cleanUpStep: (() => Promise<void>) | undefined;
 
 /** Sets the step that runs before the process ends, also on a signal. It must be safe to call more than once. */
 export function setCleanUp(step: () => Promise<void>): void {
   cleanUpStep = step;
-  for (const signal of SIGNALS) {
-    if (process.listenerCount(signal) > 0) continue;
-    process.once(signal, () => void step().finally(() => process.kill(process.pid, signal)));
-  }
+  if (process.listenerCount("SIGINT") > 0) return;
+  onFirstSignal((signal) => void step().finally(() => processSignals.end(signal)));
 }
 
 export async function cleanUp(): Promise<void> {
@@ -26,5 +23,13 @@ export function exitAfterCleanUp(code: ExitCode): void {
 
 /** Makes Ctrl-C and SIGTERM exit with code 0. */
 export function endOnSignal(): void {
-  for (const signal of SIGNALS) process.once(signal, () => exitAfterCleanUp(EXIT_OK));
+  onFirstSignal(() => exitAfterCleanUp(EXIT_OK));
+}
+
+/** A second signal has its default action. */
+function onFirstSignal(onSignal: (signal: NodeJS.Signals) => void): void {
+  const stopListening = processSignals.listen(STOP_SIGNALS, (signal) => {
+    stopListening();
+    onSignal(signal);
+  });
 }

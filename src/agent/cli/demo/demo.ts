@@ -2,6 +2,7 @@
 // processes report, and fails on an unexpected outcome.
 
 import { Command } from "commander";
+import { processSignals } from "gossip/internal/peer.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { addHelp } from "../common/help.js";
 import { DemoCast, NAMES } from "./demo-cluster.js";
@@ -47,7 +48,7 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
     quitter.abort();
     void cast.end("kill");
   };
-  for (const signal of END_SIGNALS) process.on(signal, quit);
+  const stopListening = processSignals.listen(END_SIGNALS, quit);
   const tell = json === true ? printAsJson : printAsText;
   const stage = { cast, tell, pauseMs: isRepeated ? PAUSE_MS : 0, quit: quitter.signal };
   try {
@@ -57,7 +58,7 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
     if (!quitter.signal.aborted) throw error;
   } finally {
     await cast.end("kill");
-    for (const signal of END_SIGNALS) process.off(signal, quit);
+    stopListening();
   }
   if (!quitter.signal.aborted) return;
   if (!isRepeated) throw new CommandFailed("the demo was interrupted: run it again");

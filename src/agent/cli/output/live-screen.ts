@@ -1,6 +1,7 @@
 // A terminal area that is redrawn in place, and the keys that quit it. The terminal is restored when the screen is
 // closed.
 
+import { processSignals, STOP_SIGNALS } from "gossip/internal/peer.js";
 import { createLogUpdate } from "log-update";
 import type { Size } from "./top-frame.js";
 
@@ -28,7 +29,7 @@ export function openScreen(): LiveScreen {
   };
   const readsKeys = stdin.isTTY;
   if (readsKeys) stdin.setRawMode(true).on("data", onKey);
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, quit);
+  const stopListening = processSignals.listen(STOP_SIGNALS, quit);
   return {
     get size() {
       return { columns: stdout.columns, rows: stdout.rows };
@@ -37,7 +38,7 @@ export function openScreen(): LiveScreen {
     quit: quitter.signal,
     close() {
       draw.done();
-      for (const signal of ["SIGINT", "SIGTERM"] as const) process.off(signal, quit);
+      stopListening();
       if (!readsKeys) return;
       stdin.off("data", onKey).setRawMode(false);
       stdin.pause();

@@ -6,6 +6,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import {
+  type Ending,
   isCtrlC,
   monotonicMs,
   pause,
@@ -14,7 +15,6 @@ import {
   thrownText,
   type Variables,
 } from "gossip/internal/peer.js";
-import type { Ending } from "../agent/stop-signals.js";
 import { ignores, ProcessGroup, send, statOf } from "./process-group.js";
 
 /** The exit codes with which shells and `env` report that a program cannot be started. */

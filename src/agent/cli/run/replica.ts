@@ -2,18 +2,19 @@
 
 import { isatty } from "node:tty";
 import {
+  type Ending,
   monotonicMs,
   Peer,
   type PeerOptions,
   pause,
   printable,
+  processSignals,
   thrownCode,
   type Variables,
 } from "gossip/internal/peer.js";
 import type { RedisOptions } from "gossip/internal/redis.js";
 import type { AgentParts } from "../agent/agent-parts.js";
 import type { Program } from "../agent/agent-run.js";
-import type { Ending } from "../agent/stop-signals.js";
 import { formatDuration } from "../output/output.js";
 import { ChildProgram } from "./child-program.js";
 import { peerVariables, redisVariables } from "./program-variables.js";
@@ -56,7 +57,7 @@ export class Replica implements Program {
 
   constructor(setup: ReplicaSetup) {
     this.#setup = setup;
-    for (const signal of PASSED_SIGNALS) process.on(signal, () => this.#onSignal(signal));
+    processSignals.listen(PASSED_SIGNALS, (signal) => this.#onSignal(signal));
     if (process.platform !== "win32") this.#passJobControl();
   }
 
@@ -129,13 +130,13 @@ export class Replica implements Program {
   /** Servers such as Sidekiq, Puma and Gunicorn take commands by these signals, which by default suspend a process. */
   #passJobControl(): void {
     const hasTerminal = this.#terminals.length > 0;
-    process.on("SIGCONT", () => this.#child?.group?.signal("SIGCONT"));
+    processSignals.listen(["SIGCONT"], () => this.#child?.group?.signal("SIGCONT"));
     // A terminal sends SIGTTIN only to a process that reads from it, which this command never does.
-    for (const signal of hasTerminal ? (["SIGTTIN"] as const) : SUSPENDING_SIGNALS)
-      process.on(signal, () => this.#child?.passToServer(signal));
+    const passed = hasTerminal ? (["SIGTTIN"] as const) : SUSPENDING_SIGNALS;
+    processSignals.listen(passed, (signal) => this.#child?.passToServer(signal));
     if (!hasTerminal) return;
     // The kernel ignores Ctrl-Z's SIGTSTP for a process group whose parent is in another session, so send SIGSTOP.
-    process.on("SIGTSTP", () => {
+    processSignals.listen(["SIGTSTP"], () => {
       this.#child?.group?.signal("SIGSTOP");
       process.kill(process.pid, "SIGSTOP");
     });
