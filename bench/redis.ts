@@ -9,7 +9,7 @@ import { startRedisAgents } from "./support/agent.js";
 import { residentMbOf } from "./support/process-figures.js";
 import { printTable } from "./support/report.js";
 import { median } from "./support/statistics.js";
-import { inTurns, pairedRatio } from "./support/turns.js";
+import { inTurns, pairedRatio, rateOf } from "./support/turns.js";
 
 const { values: flags } = parseArgs({ options: { rounds: { type: "string", default: "5" } } });
 const TURN_MS = 1_000;
@@ -42,24 +42,16 @@ async function connect(addresses) {
   return clients;
 }
 
-async function rateOf(clients, [inFlight, command]) {
-  const startMs = performance.now();
-  let count = 0;
-  const lane = async (index) => {
-    for (; performance.now() < startMs + TURN_MS; count += 1)
-      await command(clients[index % clients.length]);
-  };
-  await Promise.all(range(inFlight).map(lane));
-  return (1_000 * count) / (performance.now() - startMs);
-}
-
 const [broker, agents] = [await startBroker("redis"), await startRedisAgents(3)];
 await sleep(IDLE_MS);
 const idleMb = median(agents.map(({ process }) => residentMbOf([process.pid])));
 const teams = [await connect(agents.map(({ redis }) => redis)), await connect([broker.address])];
 const rows = [];
-for (const [name, workload] of Object.entries(WORKLOADS)) {
-  const turns = (rounds) => inTurns(teams, rounds, (team) => rateOf(team, workload));
+for (const [name, [inFlight, command]] of Object.entries(WORKLOADS)) {
+  const turns = (rounds) =>
+    inTurns(teams, rounds, (team) =>
+      rateOf(TURN_MS, inFlight, (lane) => command(team[lane % team.length])),
+    );
   await turns(2);
   const [ours, theirs] = await turns(Number(flags.rounds));
   const text = (rates) => median(rates).toLocaleString("en", { maximumSignificantDigits: 3 });

@@ -21,3 +21,18 @@ export async function inTurns<Contender, Result>(
 export function pairedRatio(ours: readonly number[], theirs: readonly number[]): number {
   return median(ours.map((figure, round) => figure / theirs[round])) ?? Number.NaN;
 }
+
+/** Keeps a call in flight in each lane for some time, and returns the calls a second. */
+export async function rateOf(
+  ms: number,
+  lanes: number,
+  call: (lane: number) => Promise<unknown>,
+): Promise<number> {
+  const startMs = performance.now();
+  let count = 0;
+  const run = async (lane: number) => {
+    for (; performance.now() < startMs + ms; count += 1) await call(lane);
+  };
+  await Promise.all(Array.from({ length: lanes }, (_, lane) => run(lane)));
+  return (1_000 * count) / (performance.now() - startMs);
+}

@@ -31,40 +31,32 @@ function* add(db: Session, [key, ...items]: Args): Steps<Reply> {
   return Number(hasChanged);
 }
 
-function* unionOf(db: Session, keys: Args): Steps<{ registers: Registers; isDense: boolean }> {
-  const union = { registers: new Registers(), isDense: false };
+function* unionOf(db: Session, keys: Args): Steps<Registers> {
+  const union = new Registers();
   for (const key of keys) {
     const sketch = sketchAt(db, key);
-    if (sketch === undefined) continue;
-    union.registers.merge(sketch);
-    union.isDense ||= sketch.isDense;
-    if (sketch.isDense) yield;
+    sketch?.addTo(union);
+    if (sketch?.isDense) yield;
   }
   return union;
 }
 
 function* count(db: Session, keys: Args): Steps<Reply> {
-  if (keys.length > 1) return (yield* unionOf(db, keys)).registers.count();
+  if (keys.length > 1) return (yield* unionOf(db, keys)).count();
   const value = db.get(keys[0], "string");
   if (value === undefined) return 0;
   const sketch = new HyperLogLog(textOf(value));
   const { cachedCount } = sketch;
   if (cachedCount !== undefined) return narrowed(cachedCount);
-  const registers = new Registers();
-  registers.merge(sketch);
-  const estimate = registers.count();
+  const estimate = sketch.addTo(new Registers()).count();
   setText(value, sketch.encode(estimate));
   return estimate;
 }
 
 function* merge(db: Session, keys: Args): Steps<Reply> {
-  const { registers, isDense } = yield* unionOf(db, keys);
+  const union = yield* unionOf(db, keys);
   const sketch = sketchAt(db, keys[0]) ?? new HyperLogLog(EMPTY_HYPERLOGLOG);
-  const maxSparseBytes = db.host.thresholds["hll-sparse-max-bytes"];
-  if (isDense && !sketch.isDense) sketch.makeDense();
-  // The sparse encoding's bytes depend on the order of the changes.
-  for (const index of isDense ? registers.used : registers.used.sort((a, b) => a - b))
-    sketch.raise(index, registers.ranks[index] as number, maxSparseBytes);
+  sketch.raiseTo(union, db.host.thresholds["hll-sparse-max-bytes"]);
   store(db, keys[0], sketch);
   return OK;
 }

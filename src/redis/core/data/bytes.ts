@@ -1,10 +1,12 @@
-/** The most arguments that one call gets here. */
-const STEP_BYTES = 8 * 1_024;
+// Converts between bytes and texts that have one character for each byte. Base64 is the fastest way without `Buffer`.
 
-/** Returns a text with one character for each byte. */
+declare function atob(base64: string): string;
+declare function btoa(text: string): string;
+
 export function textOfBytes(bytes: Uint8Array): string {
-  let text = "";
-  for (let at = 0; at < bytes.length; at += STEP_BYTES)
-    text += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + STEP_BYTES));
-  return text;
+  return atob(bytes.toBase64());
+}
+
+export function bytesOfText(text: string): Uint8Array {
+  return Uint8Array.fromBase64(btoa(text));
 }

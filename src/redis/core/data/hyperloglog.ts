@@ -7,7 +7,7 @@
 //   `01llllll llllllll` are runs of zeros, and `1vvvvvll` is a run of another value.
 
 import { ErrorReply } from "../replies.js";
-import { textOfBytes } from "./bytes.js";
+import { bytesOfText, textOfBytes } from "./bytes.js";
 
 const REGISTER_COUNT = 2 ** 14;
 /** The highest value of a register. A hash has 50 bits beyond the register's index. */
@@ -75,27 +75,32 @@ export class HyperLogLog {
       this.#text = raised ?? this.#text;
       if (raised !== undefined) return true;
     }
-    if (!this.isDense) this.makeDense();
+    if (!this.isDense) this.#makeDense(this.addTo(new Registers()));
     if (this.#denseRankAt(index) >= rank) return false;
-    this.#dense ??= bytesOfDense(this.#text);
+    this.#dense ??= bytesOfText(this.#text);
     setRank(this.#dense, index, rank);
     return true;
   }
 
-  makeDense(): void {
-    const bytes = bytesOfDense(this.#text.slice(0, HEADER_BYTES));
-    this.visit((index, rank) => setRank(bytes, index, rank));
-    bytes[4] = 0;
-    this.#dense = bytes;
+  /** Raises all registers to those of a union that includes this HyperLogLog. */
+  raiseTo(union: Registers, maxSparseBytes: number): void {
+    if (union.isDense) return this.#makeDense(union);
+    // The sparse encoding's bytes depend on the order of the changes.
+    for (const index of union.used.sort((a, b) => a - b))
+      this.raise(index, union.rankAt(index), maxSparseBytes);
   }
 
-  /** Visits the registers that are not 0, in their order. */
-  visit(onRegister: (index: number, rank: number) => void): void {
-    if (!this.isDense) return visitSparse(this.#text, onRegister);
-    for (let index = 0; index < REGISTER_COUNT; index += 1) {
-      const rank = this.#denseRankAt(index);
-      if (rank > 0) onRegister(index, rank);
-    }
+  addTo(union: Registers): Registers {
+    if (!this.isDense) visitSparse(this.#text, (index, rank) => union.raise(index, rank));
+    else union.raiseAll(this.#dense ?? bytesOfText(this.#text));
+    return union;
+  }
+
+  #makeDense(registers: Registers): void {
+    this.#dense = new Uint8Array(DENSE_BYTES);
+    this.#dense.set(bytesOfText(this.#text.slice(0, HEADER_BYTES)));
+    this.#dense[4] = 0;
+    registers.writeTo(this.#dense);
   }
 
   #denseRankAt(index: number): number {
@@ -113,27 +118,73 @@ export class HyperLogLog {
 
 /** The union of some HyperLogLogs. */
 export class Registers {
-  readonly ranks = new Uint8Array(REGISTER_COUNT);
-  /** The indexes of the registers that are not 0. */
+  isDense = false;
+  /** The indexes of the registers that are not 0, until it is dense. */
   readonly used: number[] = [];
+  /** Each word has four registers, the first in its lowest byte. */
+  readonly #words = new Int32Array(REGISTER_COUNT / 4);
 
-  merge(other: HyperLogLog): void {
-    const { ranks, used } = this;
-    other.visit((index, rank) => {
-      const old = ranks[index] as number;
-      if (old === 0) used.push(index);
-      if (rank > old) ranks[index] = rank;
-    });
+  rankAt(index: number): number {
+    return ((this.#words[index >> 2] as number) >> (8 * (index & 3))) & 63;
+  }
+
+  raise(index: number, rank: number): void {
+    const old = this.rankAt(index);
+    if (old === 0) this.used.push(index);
+    if (rank > old) (this.#words[index >> 2] as number) += (rank - old) << (8 * (index & 3));
+  }
+
+  /** Takes the maxima of four registers at once, without a branch, because the processor cannot predict those. */
+  raiseAll(dense: Uint8Array): void {
+    const words = this.#words;
+    this.isDense = true;
+    for (let index = 0, at = HEADER_BYTES; index < words.length; index += 1, at += 3) {
+      const bits =
+        (dense[at] as number) |
+        ((dense[at + 1] as number) << 8) |
+        ((dense[at + 2] as number) << 16);
+      const word =
+        (bits & 0x3f) |
+        ((bits << 2) & 0x3f00) |
+        ((bits << 4) & 0x3f_0000) |
+        ((bits << 6) & 0x3f00_0000);
+      const old = words[index] as number;
+      // A byte's bit 6 survives the subtraction if the old register is at least the new one.
+      const stays = ((((old | 0x4040_4040) - word) >> 6) & 0x0101_0101) * 63;
+      words[index] = (old & stays) | (word & ~stays);
+    }
+  }
+
+  writeTo(dense: Uint8Array): void {
+    const words = this.#words;
+    for (let index = 0, at = HEADER_BYTES; index < words.length; index += 1, at += 3) {
+      const word = words[index] as number;
+      const bits =
+        (word & 0x3f) |
+        ((word & 0x3f00) >> 2) |
+        ((word & 0x3f_0000) >> 4) |
+        ((word & 0x3f00_0000) >> 6);
+      dense[at] = bits;
+      dense[at + 1] = bits >> 8;
+      dense[at + 2] = bits >> 16;
+    }
   }
 
   /** The estimate of Otmar Ertl's "New cardinality estimation algorithms for HyperLogLog sketches". */
   count(): number {
-    const histogram = new Array<number>(64).fill(0);
-    for (const index of this.used) (histogram[this.ranks[index] as number] as number) += 1;
+    const histogram = new Int32Array(64);
+    if (this.isDense) {
+      const ranks = new Uint8Array(this.#words.buffer);
+      for (let at = 0; at < REGISTER_COUNT; at += 1)
+        (histogram[ranks[at] as number] as number) += 1;
+    } else {
+      for (const index of this.used) (histogram[this.rankAt(index)] as number) += 1;
+      histogram[0] = REGISTER_COUNT - this.used.length;
+    }
     let sum = REGISTER_COUNT * tau(1 - (histogram[MAX_RANK] as number) / REGISTER_COUNT);
     for (let rank = MAX_RANK - 1; rank >= 1; rank -= 1)
       sum = (sum + (histogram[rank] as number)) / 2;
-    sum += REGISTER_COUNT * sigma(1 - this.used.length / REGISTER_COUNT);
+    sum += REGISTER_COUNT * sigma((histogram[0] as number) / REGISTER_COUNT);
     return Math.min(
       Number.MAX_SAFE_INTEGER,
       Math.round(((Math.LOG2E / 2) * REGISTER_COUNT ** 2) / sum),
@@ -161,12 +212,6 @@ function tau(share: number): number {
     sum -= (1 - root) ** 2 * weight;
   }
   return sum / 3;
-}
-
-function bytesOfDense(text: string): Uint8Array {
-  const bytes = new Uint8Array(DENSE_BYTES);
-  for (let at = 0; at < text.length; at += 1) bytes[at] = text.charCodeAt(at);
-  return bytes;
 }
 
 function setRank(bytes: Uint8Array, index: number, rank: number): void {
