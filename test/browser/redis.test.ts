@@ -156,7 +156,7 @@ test("on a phone's screen, the dashboard shows each type of Redis value, pages t
   });
   expect(await itemsOf("hash")).toEqual([
     ["name", "<b>Åsa</b>"],
-    ["long", `${"x".repeat(4_096)} … 50.0 kB in all`],
+    ["long", `Read all 50.0 kB${"x".repeat(4_096)} …`],
   ]);
   expect(await itemsOf("list")).toEqual([
     ["0", "b"],
@@ -182,4 +182,45 @@ test("on a phone's screen, the dashboard shows each type of Redis value, pages t
 
   expect(await figures()).toEqual(before);
   expect(await page.locator('[data-label="Keys"]').first().textContent()).toBe("6");
+});
+
+test("the dashboard finds a field of a large hash, shows all of a long value, and lists a stream's groups", async () => {
+  const fields = Array.from({ length: 5_000 }, (_, at) => [`field${at}`, at]);
+  const { page } = await openKeys((redis) =>
+    redis
+      .pipeline()
+      .hset("hash", ...fields.flat(), "long", `${"x".repeat(6_000)}end`)
+      .xadd("stream", "5-1", "job", "mail")
+      .xgroup("CREATE", "stream", "mailers", 0)
+      .xreadgroup("GROUP", "mailers", "ada", "STREAMS", "stream", ">")
+      .exec(),
+  );
+  const dialog = await openValue(page, "hash");
+  await dialog.getByLabel("Find fields").fill("field4321");
+  await expect.poll(() => cellsIn(page, "Items")).toEqual([["field4321", "4321"]]);
+  await dialog.getByLabel("Find fields").fill("long");
+  await dialog.getByRole("button", { name: "Read all" }).click();
+  await dialog.getByText(/xend$/).waitFor();
+  await expectUsable(page);
+
+  await openValue(page, "stream");
+  expect(await cellsIn(page, "Consumer groups")).toEqual([
+    ["mailers", "5-1", "0", "1", expect.stringMatching(/^ada: 1 pending/)],
+  ]);
+});
+
+test("the dashboard names the primary and the busiest commands, and a view starts at its top", async () => {
+  const { page } = await openKeys((redis) => redis.pipeline().get("a").get("b").exec(), PHONE);
+  await goToView(page, "Overview");
+  await goToView(page, "Stores");
+  await expect
+    .poll(() => cellsIn(page, "Who serves the Redis keys"))
+    .toMatchObject([{ 0: "anna" }]);
+  const callsOfGet = async () =>
+    (await cellsIn(page, "Busiest commands")).find(([name]) => name === "GET")?.[3];
+  await expect.poll(callsOfGet).toBe("2");
+  await page.evaluate(() => window.scrollTo(0, 600));
+  await page.evaluate(() => location.assign("#/charts"));
+  await page.getByRole("heading", { level: 1, name: "Charts" }).waitFor();
+  await expect.poll(() => page.evaluate(() => window.scrollY)).toBe(0);
 });
