@@ -7,7 +7,7 @@ import { readdirSync } from "node:fs";
  * the folder's own files, and "*" for every subfolder that is not named: a new feature starts there.
  */
 const ORDER = {
-  src: `gen base transport membership legacy mesh registry requests topics maps presence routing shards store *
+  src: `gen base transport membership legacy mesh registry requests topics maps presence routing leases voters shards store *
     pubsub peer adapters redis simulator metrics internal . agent`,
   "src/base": "core protobuf . input time system values",
   "src/base/core": "timing . collections members throttling",
@@ -23,7 +23,7 @@ const ORDER = {
     placement cache client backup capacity holder .`,
   "src/peer": "security storage discovery options checks settings engine members network worker .",
   "src/adapters":
-    "common stores sessions limiters shutdown next balancing sockets pubsub leases cron streams .",
+    "common stores sessions limiters shutdown next balancing sockets pubsub cron streams .",
   "src/simulator": "world checkers .",
   "src/agent": "gen admin cli",
   "src/agent/admin": "common http cluster messaging stores doctor protocols .",
@@ -44,7 +44,7 @@ const FOR_ADAPTERS = [
   "peer/(peer|shared-peer|options/options|members/list-watchers|discovery/kubernetes-pods)",
   "membership/(member-filter|member-map|core/table/member|core/table/availability)",
   "maps/shared-map",
-  "shards/lease",
+  "leases/(kubernetes|postgres|postgres-sessions)",
   "store/(store|store-options|store-types)",
   "topics/(subscription|topic)",
   // Helpers and constants that do not access a peer's internals.
@@ -191,7 +191,8 @@ export default {
       severity: "error",
       from: { path: "^src/(?!agent/)", pathNot: tests },
       to: {
-        pathNot: "(^|/)node_modules/(valibot|leven)/",
+        // The arbiter loads pg only when it is named.
+        pathNot: "(^|/)node_modules/(valibot|leven|pg)/",
         dependencyTypes: ["npm-dev", "npm-no-pkg", "npm-unknown"],
         // An optional peer dependency is a development dependency too, to be there for the tests.
         dependencyTypesNot: ["npm-peer"],

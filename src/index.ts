@@ -30,6 +30,7 @@ export type { StateStats } from "./base/values/state-stats.js";
 export type { KeyFilter } from "./base/values/state-values.js";
 export type { StateWatchOptions } from "./base/values/state-watcher.js";
 export type { PublishedValue, ReceivedValue, ValueOptions } from "./base/values/value-options.js";
+export type { Lease, LeaseRecord, StoredLease } from "./leases/lease.js";
 export type { MapEvent, MapOptions, MapWriteOptions, SharedMap } from "./maps/shared-map.js";
 export type {
   ExchangeOutcome,
@@ -129,7 +130,6 @@ export type {
   OwnersOptions,
 } from "./routing/ownership.js";
 export type { CloseReason } from "./shards/core/shard-slot.js";
-export type { Lease, LeaseRecord, StoredLease } from "./shards/lease.js";
 export type { CloseContext, OpenContext } from "./shards/open-shards.js";
 export type { HoldingOptions } from "./shards/shard-groups.js";
 export type { ShardHolder, ShardMove, ShardStats } from "./shards/shard-stats.js";

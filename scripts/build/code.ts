@@ -24,6 +24,15 @@ const AGENT_ENTRIES = [
 /** The thread of `detector: "worker"`. */
 const WORKER = "peer/worker/worker-main";
 
+/** PostgreSQL's client, which is loaded only if the settings name an arbiter there. */
+const PG = "leases/pg.cjs";
+
+const separatePg: Plugin = {
+  name: "separate-pg",
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^pg$/ }, () => ({ path: `../${PG}`, external: true })),
+};
+
 const FOR_NODE: BuildOptions = {
   platform: "node",
   target: "node26",
@@ -68,7 +77,7 @@ export async function bundleCode(): Promise<Bundle> {
       outbase: "src",
       // For profiles in a checkout. The maps are not packed, so the code does not name them.
       sourcemap: "external",
-      plugins: [prepareLibrary],
+      plugins: [prepareLibrary, separatePg],
     }),
     bundle({
       ...IN_CHUNKS,
@@ -77,6 +86,16 @@ export async function bundleCode(): Promise<Bundle> {
       banner: { js: REQUIRE },
       minifyWhitespace: true,
       lineLimit: 200,
+    }),
+    bundle({
+      ...FOR_NODE,
+      entryPoints: [resolve("node_modules/pg/lib/index.js")],
+      outfile: `dist/${PG}`,
+      format: "cjs",
+      minify: true,
+      lineLimit: 200,
+      // An application's bundler would otherwise look for this optional addon.
+      alias: { "pg-native": "pg-cloudflare" },
     }),
     // A thread shares no code, so it gets a file with only what it runs. CommonJS spares it Node's loader of modules.
     bundle({

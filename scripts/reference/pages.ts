@@ -30,8 +30,8 @@ export const PAGES: readonly Page[] = [
     "guides/requests",
     /^requests|^routing\/owner/,
   ),
-  feature("Shards", "Shards, singletons and leases.", "guides/shards", /^shards/),
-  feature("Values", "Schemas, codecs and headers.", "reference/messages", /^base\/values/),
+  feature("Shards", "Shards, singletons and leases.", "guides/shards", /^shards|^leases\/lease/),
+  feature("Values", "Schemas, codecs and headers.", "reference/api", /^base\/values/),
   feature(
     "Maps",
     "Replicated maps and presence sets.",

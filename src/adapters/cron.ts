@@ -38,8 +38,8 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
   const witness = Witness.of(peer);
   const lineOf = (job: string): string[] =>
     peer.owners(job, { count: peer.limits.maxMembers, where }).map(({ address }) => address);
-  const side = new AdapterHost(peer).voteOnJobs();
-  const claimRun = (key: string): boolean | Promise<boolean> => {
+  const goesOn = new AdapterHost(peer).voteOnJobs();
+  const claimRun = (key: string): Answer => {
     const job = jobOf(key);
     const line = lineOf(job);
     const [owner] = line;
@@ -51,11 +51,13 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
     const mayStandIn = line.includes(peer.address) && witness.needsStandIn(run.key, owner);
     return mayStandIn && claimAsStandIn(run, owner);
   };
-  return {
-    shouldRun: (key) => {
-      const mayRun = side.goesOn && claimRun(key);
-      // Check the side again, because a split may have been detected while the claim waited for unreachable witnesses.
-      return typeof mayRun === "boolean" ? mayRun : mayRun.then((isWon) => isWon && side.goesOn);
-    },
-  };
+  // Ask again after the claim, because a split may have been detected while it waited for unreachable witnesses.
+  return { shouldRun: (key) => andThen(goesOn(), () => andThen(claimRun(key), goesOn)) };
+}
+
+type Answer = boolean | Promise<boolean>;
+
+/** Like `&&`, but stays synchronous where it can. */
+function andThen(first: Answer, second: () => Answer): Answer {
+  return typeof first === "boolean" ? first && second() : first.then((is) => is && second());
 }

@@ -11,9 +11,10 @@ import type { Mesh } from "./mesh.js";
  * The stages of a leave. Each stage begins when all features have completed the previous stage.
  * - `handOver`: the peer runs as usual, and hands its work over to other members;
  * - `finish`: it accepts no new work, and completes the work in progress;
- * - `flush`: it accepts no more writes, and sends the writes that other members still lack.
+ * - `flush`: it accepts no more writes, and sends the writes that other members still lack;
+ * - `depart`: it serves nothing any more, and is about to announce its leave.
  */
-export type LeaveStage = "handOver" | "finish" | "flush";
+export type LeaveStage = "handOver" | "finish" | "flush" | "depart";
 
 /**
  * A feature's callback for each stage of the peer's leave. A callback calls `onDone` when it has completed, or

@@ -5,6 +5,8 @@ import type { PubSubContext } from "../pubsub/pubsub-context.js";
 import type { Peer } from "./peer.js";
 import type { AdapterDrain, PeerRuntime } from "./peer-runtime.js";
 
+const JOBS_GROUP = "cron/jobs";
+
 /** One table of the registry. Each member writes its own entries, and reads the entries of all members. */
 export interface RegistryTable {
   set(key: string, value: Uint8Array): void;
@@ -91,12 +93,17 @@ export class AdapterHost {
 
   /** Why calls to a store or to shards fail at this peer, if it is on the smaller side of a split. */
   get splitFault(): string | undefined {
-    return this.#runtime.features.shards.splits.whyUnready;
+    return this.#runtime.features.voters.whyUnready;
   }
 
-  /** Counts this peer among the members that run scheduled jobs. Only the larger side of them goes on in a split. */
-  voteOnJobs(): { readonly goesOn: boolean } {
-    return this.#runtime.usable.shards.splits.vote("cron/jobs");
+  /**
+   * Counts this peer among the members that run scheduled jobs. Returns a function that says whether this peer's side
+   * goes on. While that is undecided, the function returns a promise.
+   */
+  voteOnJobs(): () => boolean | Promise<boolean> {
+    const { voters } = this.#runtime.usable;
+    voters.apply(JOBS_GROUP, {});
+    return () => voters.whenDecided(JOBS_GROUP);
   }
 
   registryTable(name: string): RegistryTable {

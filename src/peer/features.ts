@@ -10,12 +10,15 @@ import type { AnyRequestsContext } from "../requests/any-request.js";
 import { AskMembers } from "../requests/ask-members.js";
 import type { HandlersContext } from "../requests/handlers.js";
 import { Requests } from "../requests/requests.js";
+import type { GroupId } from "../shards/core/shard-entries.js";
+import { groupText } from "../shards/shard-faults.js";
 import type { GroupsContext } from "../shards/shard-groups.js";
 import { ShardGroups } from "../shards/shard-groups.js";
 import { PeerStores } from "../store/peer-stores.js";
 import type { StoresContext } from "../store/stores-context.js";
 import type { PeerTopicsContext } from "../topics/peer-topics.js";
 import { PeerTopics } from "../topics/peer-topics.js";
+import { PeerVoters, type VoterFacts } from "../voters/peer-voters.js";
 
 /**
  * Everything that the peer must provide to construct its features, such as topics and stores: the common
@@ -26,7 +29,8 @@ export interface FeatureHost
     Pick<HandlersContext, "refusalOf">,
     Pick<AnyRequestsContext, "members" | "waitFor">,
     Pick<PeerTopicsContext, "hasFormerMembers" | "hasFixedPort">,
-    Pick<GroupsContext, "stallMs" | "standing" | "whenSplit" | "isUnanswered">,
+    Pick<GroupsContext, "stallMs" | "standing">,
+    VoterFacts,
     Pick<
       StoresContext,
       | "storeFolder"
@@ -52,7 +56,8 @@ export function newFeatures(host: FeatureHost) {
   const topics = new PeerTopics(context);
   const maps = new PeerMaps({ ...context, file: host.mapFile });
   const presence = new PeerPresence(context);
-  const shards = new ShardGroups(context);
+  const voters = new PeerVoters({ ...context, subjectOf: (group) => groupText(group as GroupId) });
+  const shards = new ShardGroups({ ...context, voters });
   return {
     registry,
     requests,
@@ -60,8 +65,9 @@ export function newFeatures(host: FeatureHost) {
     topics,
     maps,
     presence,
+    voters,
     shards,
-    stores: new PeerStores({ ...context, shards }),
+    stores: new PeerStores({ ...context, voters, shards }),
   } satisfies Record<string, Feature>;
 }
 

@@ -11,6 +11,8 @@ export interface MemberWarning {
   readonly remedy: string;
   /** Whether the warning is about the past, or needs no remedy. It does not fail `gossip check`. */
   readonly isHarmless?: boolean | undefined;
+  /** Whether calls fail because of the problem. */
+  readonly isCritical?: boolean | undefined;
   /** The address of the member that the reporting member cannot reach, if that is the problem. */
   readonly unreachable?: string | undefined;
 }
@@ -27,14 +29,26 @@ export function memberWarnings(
   return [...ofMembership, ...[...workWarnings(features)].slice(0, MAX_WORK_WARNINGS)];
 }
 
-/** Splits a sentence of the form "problem: remedy" at its last colon. */
-function warningOf(sentence: string): MemberWarning {
-  const [, problem = sentence, remedy = "see its log"] = /^(.*): (.*)$/s.exec(sentence) ?? [];
+/** Why calls fail at this member until other members return, or an operator acts. */
+export function outagesOf({ voters, stores }: Features): string[] {
+  return [...voters.outages, ...stores.outages];
+}
+
+export function warningsOf({ voters, shards, stores }: Features): string[] {
+  return [...voters.warnings, ...shards.warnings, ...stores.warnings];
+}
+
+/** Splits a text of the form "Problem. Remedy", or else "problem: remedy" at its last colon. */
+function warningOf(text: string): MemberWarning {
+  const parts = /^(.*?)\. ([A-Z].*)$/s.exec(text) ?? /^(.*): (.*)$/s.exec(text);
+  const [, problem = text, remedy = "see its log"] = parts ?? [];
   return { problem, remedy };
 }
 
-function* workWarnings({ maps, shards, stores }: Features): Generator<MemberWarning> {
-  yield* [...shards.warnings, ...stores.warnings].map(warningOf);
+function* workWarnings(features: Features): Generator<MemberWarning> {
+  const { maps, shards, stores } = features;
+  yield* outagesOf(features).map((text) => ({ ...warningOf(text), isCritical: true }));
+  yield* warningsOf(features).map(warningOf);
   if (maps.fileFault !== undefined)
     yield { problem: maps.fileFault, remedy: "repair its data directory" };
   for (const { name, bytes = 0 } of maps.stats()) {

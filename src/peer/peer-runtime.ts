@@ -41,8 +41,9 @@ import type { RedisFigures } from "./redis-figures.js";
 import { serveSelfReport } from "./self-report.js";
 import { StartWarning } from "./start-warning.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
+import { voterFactsOf } from "./voter-facts.js";
 
-const LEAVE_STAGES: readonly LeaveStage[] = ["handOver", "finish", "flush"];
+const LEAVE_STAGES: readonly LeaveStage[] = ["handOver", "finish", "flush", "depart"];
 
 /**
  * Resolves when an adapter's work has ended. At `deadline` it aborts the work, and logs a warning that advises `cure`.
@@ -207,7 +208,7 @@ export class PeerRuntime {
    * owner, and its handlers may look up owners.
    */
   get #hasGone(): boolean {
-    return this.#leaveStage === "flush" || this.isStopping;
+    return this.#leaveStage === "flush" || this.#leaveStage === "depart" || this.isStopping;
   }
 
   get isStopping(): boolean {
@@ -353,8 +354,7 @@ export class PeerRuntime {
       waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
       refusalOf: (claim) => this.ownership.refusalOf(address, claim),
       hasMinMembersWithout: (addresses) => this.ownership.hasMinMembersWithout(addresses),
-      whenSplit: options.whenSplit ?? "stop",
-      isUnanswered: () => this.engine.isUnanswered,
+      ...voterFactsOf(this),
       hasBacking: (store) => this.checks.backedStores.has(store),
       noticeMs: () => this.noticeMs,
       isServiceEnding: () => this.isShuttingDown || this.setup.isProduction === true,
@@ -416,7 +416,7 @@ export class PeerRuntime {
         this.members.onChanged();
         this.updateAcks.onCoreChanged();
         this.#checkListed();
-        this.features.shards.splits.checkAnswered();
+        this.features.voters.checkAnswered();
         this.readiness.checkWake();
       },
       onMemberEvent: (event) => this.#onMemberEvent(event),
@@ -424,6 +424,7 @@ export class PeerRuntime {
       onSeedOutcome: (outcome) => {
         this.seeds.onOutcome(outcome);
         this.#goingAlone.onSeedOutcome();
+        this.features.voters.onChanged();
       },
       onLeaveEnded: () => this.#onLeaveEnded(),
       onLinkInquiryEnded: (end) => this.linkRequests.onEnded(end),

@@ -18,6 +18,7 @@ import { type StoreStats, storeStatsOf } from "../store/store-stats.js";
 import type { TopicStats } from "../topics/topic-stats.js";
 import type { ExplainedStep } from "./engine/explained-step.js";
 import type { PeerStats } from "./engine/stats.js";
+import { outagesOf, warningsOf } from "./member-warnings.js";
 import type { PeerEvent } from "./members/event-queue.js";
 import type { MemberChange, MovesOptions, WatchOptions } from "./members/list-watchers.js";
 import type { SeedAttempt } from "./members/seeds.js";
@@ -198,8 +199,8 @@ export class PeerView {
    */
   health(): PeerHealth {
     const health = healthOf(this.#watched);
-    const { shards, stores } = this.#runtime.features;
-    const warnings = [...(health.warnings ?? []), ...shards.warnings, ...stores.warnings];
+    const { features } = this.#runtime;
+    const warnings = [...(health.warnings ?? []), ...outagesOf(features), ...warningsOf(features)];
     return warnings.length === 0 ? health : { ...health, warnings };
   }
 

@@ -621,10 +621,17 @@ export class Peer extends PeerView implements AsyncDisposable {
    * Removes a member that failed or left from this peer's list. The removal spreads to all other members, except that a
    * legacy peer is removed from this peer's list only. If the member is in fact alive, it rejoins automatically.
    *
+   * It also ends every wait for that member's vote or data. So call it only for a member that is gone for good: if that
+   * member runs beyond a network split, both sides go on, and writes are lost.
+   *
    * @throws {@link GossipError} UNKNOWN_MEMBER, MEMBER_LIVE, or STOPPED.
    */
   forget(address: string): void {
-    this.#running.members.forget(address);
+    const { members, features } = this.#running;
+    const isAwaited = features.voters.forget(address);
+    // A vanished holder may be unknown by now, or still listed at a peer that has just joined.
+    const isDead = (members.detail(address)?.status ?? "live") !== "live";
+    if (isDead || !isAwaited) members.forget(address);
   }
 
   /**

@@ -129,6 +129,7 @@ async function selfReport(
     longestBlockMs(signal),
     unreachableMembers(peer, names, signal),
     exposedIp(peer, names, signal),
+    peer.features.voters.arbiter?.check(),
   ]).finally(() => names.close());
   const { certificateExpiresAt, queues } = peer.stats();
   const warningDetails = memberWarnings(peer.engine, peer.features).map((warning) => ({

@@ -36,8 +36,8 @@ export class ShardCaller {
     this.#groups = groups;
     this.#group = group;
     this.#count = count;
-    groups.splits.called.add(group);
-    groups.splits.sideOf(group);
+    groups.context.voters.called.add(group);
+    groups.context.voters.sideOf(group);
     this.#order = new KeyOrder(groups.context.environment);
   }
 
@@ -51,7 +51,8 @@ export class ShardCaller {
     const claim = { epoch: String(this.#count), keyHash: shard, key };
     const endsAtMs = environment.now() + prepared.timeoutMs;
     const order = this.#order;
-    if (this.#groups.splits.sideOf(this.#group).verdict === "outnumbered") this.#checkSide();
+    if (this.#groups.context.voters.sideOf(this.#group).verdict === "outnumbered")
+      this.#checkSide();
     this.#groups.onRequestStart();
     const ticket = order.take(key);
     const ask = async (address: string, leftMs: number, signal?: AbortSignal): Promise<unknown> => {
@@ -91,7 +92,7 @@ export class ShardCaller {
 
   /** Throws if this member is on the smaller side of a split. `cause` is the error of a request that has failed. */
   #checkSide(cause?: GossipError): void {
-    const fault = this.#groups.splits.faultOf(this.#group);
+    const fault = this.#groups.context.voters.faultOf(this.#group);
     if (fault !== undefined)
       throw new GossipError(cause?.code ?? "NOT_OWNER", fault, { cause, reason: cause?.reason });
   }

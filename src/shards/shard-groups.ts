@@ -11,8 +11,10 @@ import { Waits } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { Service, ServiceFacts } from "../mesh/core/service.js";
-import type { Feature, LeaveSteps } from "../mesh/feature.js";
+import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
+import type { PeerRegistry } from "../registry/peer-registry.js";
 import { checkTimeout, type Requests } from "../requests/requests.js";
+import type { PeerVoters } from "../voters/peer-voters.js";
 import type { Standing } from "./core/shard-candidate.js";
 import { ShardDirectory } from "./core/shard-directory.js";
 import type { GroupId } from "./core/shard-entries.js";
@@ -23,7 +25,6 @@ import { ReplaceableGroup } from "./replaceable-group.js";
 import { groupText } from "./shard-faults.js";
 import { type HostedGroup, ShardHost } from "./shard-host.js";
 import { type ShardStats, statsOf } from "./shard-stats.js";
-import { Splits, type SplitsContext } from "./splits.js";
 
 const MAX_NAME_LENGTH = 128;
 const MAX_KEPT_LOSSES = 8;
@@ -64,7 +65,9 @@ export interface HoldingOptions {
 }
 
 /** The parts of a peer that shards use. */
-export interface GroupsContext extends SplitsContext {
+export interface GroupsContext extends FeatureContext {
+  readonly registry: PeerRegistry;
+  readonly voters: PeerVoters;
   readonly requests: Requests;
   /** A stall shorter than this cannot make other members declare this peer failed. */
   readonly stallMs: number;
@@ -96,7 +99,6 @@ export class ShardGroups implements Feature, Service {
   mayReplace = false;
   readonly context: GroupsContext;
   readonly directory: ShardDirectory;
-  readonly splits: Splits;
   /**
    * The pending waits for a condition: requests that wait for their shard to have a holder, and a leave that waits for
    * those requests to complete.
@@ -142,7 +144,6 @@ export class ShardGroups implements Feature, Service {
       for (const host of this.#hosts.values()) host.onChanged(undefined);
     });
     this.context = context;
-    this.splits = new Splits(context);
     this.waits = new Waits(context.environment);
     this.directory = new ShardDirectory(context.registry.core, (group, shard) => {
       this.#hosts.get(group)?.onChanged(shard);
@@ -169,8 +170,7 @@ export class ShardGroups implements Feature, Service {
 
   /** Descriptions of the current problems with this peer's shards and singletons that need an operator's attention. */
   get warnings(): string[] {
-    const ofHosts = [...this.#hosts.values()].flatMap((host) => host.warning ?? []);
-    return [...this.splits.warnings, ...ofHosts];
+    return [...this.#hosts.values()].flatMap((host) => host.warning ?? []);
   }
 
   stats(): readonly ShardStats[] {
@@ -352,7 +352,6 @@ export class ShardGroups implements Feature, Service {
       directory: this.directory,
       cutShutdowns: this.cutShutdowns,
       failed: this.#failed,
-      splits: this.splits,
     };
     if (!this.mayReplace || hosted.isInternal) return new ShardHost(context, hosted);
     const replaceable = new ReplaceableGroup(hosted);

@@ -11,6 +11,9 @@ import type { OnConfirmed } from "../registry/core/confirmations.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { BulkAnswer } from "../requests/handlers.js";
 import type { Requests } from "../requests/requests.js";
+import type { Application } from "../voters/core/group-context.js";
+import type { Side } from "../voters/core/side.js";
+import type { PeerVoters } from "../voters/peer-voters.js";
 import { type Placement, viewOf } from "./core/placement.js";
 import { RunFailures } from "./core/run-failures.js";
 import type { Standing } from "./core/shard-candidate.js";
@@ -19,14 +22,12 @@ import type { ShardDirectory } from "./core/shard-directory.js";
 import type { GroupId, Origin } from "./core/shard-entries.js";
 import { CANDIDATES_TABLE } from "./core/shard-entries.js";
 import type { CloseReason, Parcel } from "./core/shard-slot.js";
-import type { SplitSide } from "./core/split-side.js";
 import { StepAside } from "./core/step-aside.js";
 import type { CutShutdowns } from "./cut-shutdowns.js";
 import type { FailedMembers } from "./failed-members.js";
 import { fetchParcel, type PieceRequest, pieceOf } from "./hand-over.js";
 import { OpenShards, type ShardLifecycle } from "./open-shards.js";
 import { groupText, ShardFaults } from "./shard-faults.js";
-import type { Splits } from "./splits.js";
 import { StallWatch } from "./stall-watch.js";
 
 const FETCH_RETRY_MS = 100;
@@ -48,7 +49,7 @@ export interface HostContext extends FeatureContext {
   readonly directory: ShardDirectory;
   readonly cutShutdowns: CutShutdowns;
   readonly failed: FailedMembers;
-  readonly splits: Splits;
+  readonly voters: PeerVoters;
   readonly requests: Requests;
   /** A stall shorter than this cannot make other members declare this peer failed. */
   readonly stallMs: number;
@@ -72,8 +73,8 @@ export interface HostedGroup<State> extends ShardLifecycle<State> {
    * group's shards. The override decides which members to wait for.
    */
   readonly confirm?: (onDone: OnConfirmed, now: number) => () => void;
-  /** Whether the group's shards may open although this peer has not joined its cluster. */
-  readonly opensAlone?: () => boolean;
+  /** What the group's voters need to know. With `opensAlone`, its shards open although this peer has not joined. */
+  readonly application?: Application;
   /** Whether the group's shards must stay closed although this peer has joined. */
   readonly staysClosed?: () => boolean;
   /**
@@ -102,7 +103,7 @@ export class ShardHost<State = unknown> {
   readonly #opensAlone: (() => boolean) | undefined;
   readonly #staysClosed: (() => boolean) | undefined;
   /** This member's side of a split. Undefined for a singleton with a lease, which needs no majority. */
-  readonly #side: SplitSide | undefined;
+  readonly #side: Side | undefined;
   #goesOn = true;
   #stalledAtMs = Number.NEGATIVE_INFINITY;
   readonly #aside = new StepAside();
@@ -128,7 +129,7 @@ export class ShardHost<State = unknown> {
       context.stallMs,
     );
     this.#group = group;
-    this.#opensAlone = hosted.opensAlone;
+    this.#opensAlone = hosted.application?.opensAlone;
     this.#staysClosed = hosted.staysClosed;
     this.#placement = placement;
     this.#timeoutMs = hosted.timeoutMs;
@@ -174,12 +175,15 @@ export class ShardHost<State = unknown> {
       },
     });
     if (hosted.hasLease !== true) {
-      this.#side = context.splits.sideOf(group);
+      const { voters } = context;
+      this.#side = voters.sideOf(group);
       this.#goesOn = this.#side.goesOn;
-      onAbort(
-        this.#stopped.signal,
-        context.splits.observe(group, () => this.#onSideChanged()),
-      );
+      const resign = voters.apply(group, hosted.application ?? {});
+      const stopObserving = voters.observe(group, () => this.#onSideChanged());
+      onAbort(this.#stopped.signal, () => {
+        stopObserving();
+        resign();
+      });
     }
     this.wake();
   }
@@ -412,8 +416,7 @@ export class ShardHost<State = unknown> {
   /** After a split, the other side may hold this member's shards, so its claims need confirming as after a stall. */
   #onSideChanged(): void {
     const goesOn = this.#side?.goesOn !== false;
-    if (goesOn && this.#goesOn) return;
-    if (goesOn) this.#claims.onStall();
+    if (goesOn && !this.#goesOn) this.#claims.onStall();
     this.#goesOn = goesOn;
     this.onChanged(undefined);
   }
@@ -437,7 +440,8 @@ export class ShardHost<State = unknown> {
     const mayTakeOver = standing.mayTakeOver && this.#goesOn;
     // A shard only pauses on the smaller side, and keeps its state. A singleton's function cannot pause.
     const mustClose = this.faults.isSingleton && this.#side?.fault !== undefined;
-    this.#claims.update({ ...standing, isBroken, mayTakeOver, mustClose }, now);
+    const lacksVote = this.#side?.isAdmitted === false;
+    this.#claims.update({ ...standing, isBroken, mayTakeOver, mustClose, lacksVote }, now);
     if (this.#stopped.signal.aborted) return;
     const tickAtMs = this.#claims.size > 0 ? this.#stalls.nextAtMs : Infinity;
     this.nextAtMs = Math.min(

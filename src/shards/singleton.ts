@@ -8,8 +8,8 @@ import { loggedText } from "../base/core/thrown.js";
 import { keepContext } from "../base/empty-context.js";
 import { knownOptions } from "../base/input/call-options.js";
 import { pause } from "../base/time/timeouts.js";
+import { checkedLease, type Lease } from "../leases/lease.js";
 import type { Environment } from "../transport/host/environment.js";
-import { checkedLease, type Lease, Tenure } from "./lease.js";
 import {
   checkFunction,
   DEFAULT_TIMEOUT_MS,
@@ -17,6 +17,7 @@ import {
   type ShardGroups,
 } from "./shard-groups.js";
 import type { ShardHost } from "./shard-host.js";
+import { Tenure } from "./tenure.js";
 
 const RESTART_BACKOFF = { baseMs: 100, maxMs: 30_000 };
 /**

@@ -28,7 +28,9 @@ export function newMemberContext(
     awaitedSince: (atMs) => awaitedSince(members, context, atMs),
     holdsWith: (address) => holdsWith(members, address),
   });
-  context.shards.splits.crashes.listeners.add((address, now) => {
+  const { crashes } = context.voters;
+  crashes.listeners.add((address, now) => {
+    if (!crashes.hasCrashed(address, now)) return;
     for (const { core } of members.values()) core.holder?.succession.onCrashed(address, now);
   });
   return {

@@ -48,7 +48,12 @@ export class PeerStores implements Feature {
     return (this.#successorWait?.waiting.size ?? 0) > 0;
   }
 
-  /** Descriptions of current problems that need an operator's attention. */
+  /** Why stores have closed shards that wait for members or for an operator. */
+  get outages(): string[] {
+    return this.table.used.flatMap(({ outage }) => outage ?? []);
+  }
+
+  /** Descriptions of other current problems that need an operator's attention. */
   get warnings(): string[] {
     return this.table.used.flatMap(({ warnings }) => warnings);
   }

@@ -6,10 +6,11 @@ import { thrownText } from "../base/core/thrown.js";
 import type { KindLogger } from "../base/logger.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import { Waits } from "../base/time/waits.js";
-import { INCIDENT_MS, type SplitSide } from "../shards/core/split-side.js";
 import { groupText } from "../shards/shard-faults.js";
 import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";
+import type { Side } from "../voters/core/side.js";
+import { ClosedShardsLog, whyClosed } from "./closed-shards.js";
 import type { StoreHost, StoreRules } from "./core/context/store-context.js";
 import type { StoreDirectory } from "./core/directory/store-directory.js";
 import {
@@ -18,7 +19,7 @@ import {
   SHORT_TIMEOUTS_TABLE,
 } from "./core/directory/store-directory.js";
 import { SHORT_TIMEOUT_MS } from "./core/model/store-frames.js";
-import { oldCopiesCure } from "./core/recovery/old-copies.js";
+import { recoveryMsOf } from "./core/recovery/recovery-gate.js";
 import { StoreCore } from "./core/store-core.js";
 import { StoreDisk } from "./disk/store-disk.js";
 import { waitForSeeds } from "./lone-start.js";
@@ -54,7 +55,7 @@ export class StoreMember implements StoreState {
   readonly loads: StoreLoads;
   readonly waits: Waits;
   readonly faults: StoreFaults;
-  readonly side: SplitSide;
+  readonly side: Side;
   /**
    * This member's role in the store. A `holder` may hold shards. A `caller` only makes calls. An `heir` is a member
    * whose application has not opened the store: it only keeps shard copies until a holder takes them over. A
@@ -65,6 +66,7 @@ export class StoreMember implements StoreState {
   opening: StoreState["opening"] = "with-peer";
   readonly #context: MemberContext;
   readonly #disk: StoreDisk | undefined;
+  readonly #closedLog: ClosedShardsLog;
   #loading: Promise<void> | undefined;
   #host: ShardHost | undefined;
   /** A description of the conflict between the holders' options. Undefined while their options agree. */
@@ -82,13 +84,14 @@ export class StoreMember implements StoreState {
     this.#context = context;
     this.waits = new Waits(environment);
     this.faults = new StoreFaults(context, this.subject);
-    const { splits } = context.shards;
-    this.side = splits.sideOf(directory.group, HOLDERS_TABLE, this.name);
-    splits.observe(directory.group, () => this.core.holder?.onSideChanged());
+    this.#closedLog = new ClosedShardsLog(this, environment, logger);
+    const { voters } = context;
+    this.side = voters.sideOf(directory.group);
+    voters.observe(directory.group, () => this.#onSideChanged());
     const host: StoreHost = {
       side: this.side,
       isDev: context.isDev,
-      isCache: () => this.rules.whenFull === "evict" || context.hasBacking(this.name),
+      isCache: () => this.#isCache(),
       mesh: mesh.context,
       directory,
       rules: this.rules,
@@ -109,7 +112,7 @@ export class StoreMember implements StoreState {
         registry.core.offers.some(
           ({ owner, generation }) => generation > mesh.context.membership.generationOf(owner),
         ),
-      checkCrash: (address, now) => splits.crashes.check(address, now),
+      hasCrashed: (address, now) => voters.crashes.hasCrashed(address, now),
       isStalled: (now) => this.#host?.isStalled(now) !== false,
       isPaused: (shard, now) =>
         this.core.handoff?.pausesHolder === true || this.#host?.isPaused(shard, now) !== false,
@@ -145,19 +148,18 @@ export class StoreMember implements StoreState {
     return holder !== undefined && !shortage.evicts && !this.directory.isAtRest(this.shardCount);
   }
 
-  /** Problems that need an operator. */
+  /** Why the store's calls fail until members return, or an operator acts. */
+  get outage(): string | undefined {
+    const reason = this.role === "heir" ? undefined : whyClosed(this);
+    return reason && `${this.subject}: ${reason}`;
+  }
+
+  /** Other problems that need an operator. */
   get warnings(): string[] {
     const journalFault = this.journal?.fault;
-    const awaited = this.awaitedJournals;
-    const oldCount = this.core.holder?.oldCopies.count ?? 0;
-    return [
-      oldCount > 0 &&
-        `${oldCount} shards stay closed, because their copies may be old. ${oldCopiesCure(this.name)}`,
-      this.#optionsConflict,
-      journalFault && `its journal ${journalFault}`,
-      awaited > 0 &&
-        `it waits for ${awaited} of its members to return with their journals: start them with their data directories`,
-    ].flatMap((fault) => (fault ? `${this.subject}: ${fault}` : []));
+    return [this.#optionsConflict, journalFault && `its journal ${journalFault}`].flatMap(
+      (fault) => (fault ? `${this.subject}: ${fault}` : []),
+    );
   }
 
   /**
@@ -193,8 +195,7 @@ export class StoreMember implements StoreState {
   open(rules: StoreRules, isHolding: boolean): void {
     if (this.role === "holder") return;
     Object.assign(this.rules, rules);
-    this.#context.shards.splits.called.add(this.directory.group);
-    this.side.rememberMs = Math.max(INCIDENT_MS, rules.recoveryMs ?? 0);
+    this.#context.voters.called.add(this.directory.group);
     this.role = isHolding ? "holder" : "caller";
     this.#context.join.fitInto(rules.timeoutMs);
     if (rules.timeoutMs < SHORT_TIMEOUT_MS)
@@ -229,6 +230,7 @@ export class StoreMember implements StoreState {
   onClaimChanged(shard: number, now: number): void {
     if (shard >= this.shardCount) return;
     this.core.onClaimChanged(shard, now);
+    if (this.role === "holder") this.#closedLog.onShardsChanged();
     this.waits.checkSoon();
   }
 
@@ -274,8 +276,10 @@ export class StoreMember implements StoreState {
   /** Called when the set of holders, their willingness to hold shards, or the set of blocked members has changed. */
   onHoldersChanged(): void {
     this.waits.checkSoon();
-    if (this.directory.setExclusion(this.#context.exclusionIn(this.directory)))
+    if (this.directory.setExclusion(this.#context.exclusionIn(this.directory))) {
       this.onPlacementChanged();
+      this.#context.voters.onChanged(this.directory.group);
+    }
     this.#haveHoldersChanged = true;
   }
 
@@ -315,7 +319,7 @@ export class StoreMember implements StoreState {
    */
   async retire(): Promise<void> {
     this.role = "retired";
-    this.#context.shards.splits.called.delete(this.directory.group);
+    this.#context.voters.called.delete(this.directory.group);
     await this.#loading;
     if (this.stage === "stopped") return;
     this.#disk?.endJournal();
@@ -334,6 +338,7 @@ export class StoreMember implements StoreState {
     const hasLeft = this.#context.shards.isLeaving || this.stage === "flushing";
     this.stage = "stopped";
     this.waits.stop();
+    this.#closedLog.stop();
     this.loads.stop();
     this.caller.updates.stop();
     this.core.calls.stop(this.#context.environment.now());
@@ -380,7 +385,9 @@ export class StoreMember implements StoreState {
   }
 
   #beginHolding(): void {
-    const { registry, shards, environment } = this.#context;
+    const { registry, shards, environment, isDev } = this.#context;
+    const { directory, core, shardCount } = this;
+    const isCache = (): boolean => this.#isCache();
     if (shards.isLeaving || this.stage === "stopped") return;
     const { targets, succession } = this.core.hold(this.#context.moveQueue);
     this.#announce(() => {
@@ -395,12 +402,31 @@ export class StoreMember implements StoreState {
       {
         open: () => {},
         isInternal: true,
-        opensAlone: () => this.opening === "alone",
+        application: {
+          opensAlone: () => this.opening === "alone",
+          ignoresSeeds: () => isCache() || this.opening === "alone" || core.gate.roster.length > 0,
+          hasOwnFiles: true,
+          isWhole: () =>
+            !isCache() && this.opening !== "alone" && directory.hasAllCopies(shardCount),
+          excluded: () => directory.excluded,
+          mayNeed: (address) => !isCache() && directory.mayNeed(address, shardCount),
+          recoveryMs: () => recoveryMsOf({ rules: this.rules, isCache, isDev }),
+        },
         staysClosed: () => this.opening === "awaits-seeds" && this.#context.join.hasGoneAlone,
         placement: targets,
         confirm: (onDone, now) => succession.confirm(onDone, now),
       },
     );
+  }
+
+  #isCache(): boolean {
+    return this.rules.whenFull === "evict" || this.#context.hasBacking(this.name);
+  }
+
+  #onSideChanged(): void {
+    this.core.gate.onOperatorActed();
+    this.core.holder?.onSideChanged();
+    this.#context.registry.core.recheck();
   }
 
   #explainLoss(report: string): string {

@@ -4,9 +4,9 @@ import { thrownCode } from "../base/core/thrown.js";
 import { warnOnce } from "../base/logger.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
+import { whyClosed } from "./closed-shards.js";
 import { ACCEPTING_TABLE, type StoreDirectory } from "./core/directory/store-directory.js";
 import { type Exposure, NO_EXPOSURE } from "./core/placement/outgoing.js";
-import { oldCopiesCure } from "./core/recovery/old-copies.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 
@@ -17,7 +17,7 @@ import type { StoresContext } from "./stores-context.js";
 const DEPLOY_WAIT_MS = 60_000;
 const ACCEPT_WAIT_MS = 60_000;
 
-type Context = Pick<StoresContext, "environment" | "join" | "logger" | "registry">;
+type Context = Pick<StoresContext, "environment" | "join" | "logger" | "registry" | "voters">;
 
 export async function whenReady(
   store: StoreState,
@@ -67,9 +67,9 @@ export async function whenReady(
   };
   const whyNot = (): string =>
     whyNoHolder(store.directory, join) ??
-    (store.directory.oldShards.length > 0
-      ? `some shards have only old copies. ${oldCopiesCure(store.directory.name)}`
-      : "some shards are opening, or have no backup yet");
+    store.side.fault ??
+    whyClosed(store) ??
+    "some shards are opening, or have no backup yet";
   try {
     await store.waits.until(isReady, options, whyNot);
   } catch (error) {
@@ -84,7 +84,7 @@ export async function whenReady(
 /** Lets the closed shards open from the copies that the holders have now, and returns how many were closed. */
 export async function acceptOldCopies(
   store: StoreState,
-  { join, registry }: Context,
+  { join, registry, voters }: Context,
   { timeoutMs = ACCEPT_WAIT_MS, signal }: WaitOptions,
 ): Promise<number> {
   const { directory, shardCount, waits } = store;
@@ -98,6 +98,7 @@ export async function acceptOldCopies(
   );
   const count = closedCount();
   if (count === 0) return 0;
+  voters.forgetIfDeserted(directory.group);
   registry.set(ACCEPTING_TABLE, directory.name, new Uint8Array());
   try {
     const whyNot = (): string =>

@@ -49,8 +49,7 @@ export class StoreService implements Service<StoreFrame> {
       this.#onLinkChanged(link);
     },
     "link-room": ({ link }) => this.#onLinkChanged(link),
-    "link-over": ({ link }, now) => {
-      this.#context.shards.splits.crashes.onLinkOver(link, this.#maySucceed(link.address), now);
+    "link-over": ({ link }) => {
       this.#context.blockedMembers.onLinkOver(link.address);
       this.#onLinkChanged(link);
     },
@@ -103,16 +102,6 @@ export class StoreService implements Service<StoreFrame> {
     for (const { core } of this.#members.values()) core.onTimeout(now);
   }
 
-  /**
-   * Whether this peer could take over from the member at `address`, because it has copies of a store which that member
-   * holds.
-   */
-  #maySucceed(address: string): boolean {
-    return this.#members
-      .values()
-      .some(({ core, directory }) => core.copies.all.size > 0 && directory.candidates.has(address));
-  }
-
   #onBlockedChanged(): void {
     for (const member of this.#members.values()) member.onHoldersChanged();
   }
@@ -136,7 +125,7 @@ export class StoreService implements Service<StoreFrame> {
     );
     registry.observe(ACCEPTING_TABLE, (name) => {
       const core = this.#members.get(name)?.core;
-      core?.gate.onAcceptingChanged();
+      core?.gate.onOperatorActed();
       core?.holder?.onMemberChanged();
     });
     registry.observe(LATEST_COPIES_TABLE, (name) =>

@@ -1,7 +1,7 @@
 // The state of a store that is shared by the modules that handle its calls, its waits and its graceful leave.
 
 import type { Waits } from "../base/time/waits.js";
-import type { SplitSide } from "../shards/core/split-side.js";
+import type { Side } from "../voters/core/side.js";
 import type { StoreRules } from "./core/context/store-context.js";
 import type { StoreDirectory } from "./core/directory/store-directory.js";
 import type { StoreCore } from "./core/store-core.js";
@@ -13,7 +13,7 @@ export interface StoreState {
   readonly shardCount: number;
   readonly core: StoreCore;
   readonly directory: StoreDirectory;
-  readonly side: SplitSide;
+  readonly side: Side;
   readonly rules: StoreRules;
   /**
    * The calling side of the store. `updates.size` is the number of calls in this member's per-key queues: `update`

@@ -2,6 +2,7 @@
 // calling member can tell.
 
 import { GossipError } from "../base/core/errors.js";
+import { absentJournalsText, silentCopiesText } from "./closed-shards.js";
 import type { Operation } from "./core/model/operation.js";
 import { OPERATIONS } from "./core/model/operation.js";
 import type { WaitReason } from "./core/model/wait-reason.js";
@@ -40,7 +41,7 @@ export function timeoutReason(call: TimedOutCall, progress: WaitReason, now: num
   const lacksBackup = OPERATIONS[operation.name].isWrite && directory.holders.size < 2;
   if (lacksBackup && !context.standing().mayTakeOver) return "members";
   if (directory.stateOf(shard) !== "closed" || directory.excluded.has(holder)) return progress;
-  if (core.gate.awaitedCount > 0) return "journals";
+  if (core.gate.facts.absent !== "none" && store.side.silent.length === 0) return "journals";
   return directory.lacksRoom(holder, shard) ? "memory" : "transfer";
 }
 
@@ -67,11 +68,10 @@ function causeOf(call: TimedOutCall, reason: WaitReason, holder: string | undefi
     case "queue":
       return `the call waited behind earlier calls to its holder ${holder}. Check that member and its backups, make fewer calls at once, or raise timeoutMs`;
     case "transfer":
-      if (copies.every((address) => address === holder) && store.side.silent.length > 0)
-        return "the key's copies are at holders that do not answer, and it waits up to recoveryMs for them. If they are gone for good, run gossip forget for each";
+      if (store.side.silent.length > 0) return silentCopiesText(store);
       return `the holder ${holder} waited for the shard's copy from ${others}. Check those members, or raise timeoutMs`;
     case "journals":
-      return `it waits for members to return with their journals. ${oldCopiesCure(store.directory.name)}`;
+      return absentJournalsText(store);
     case "old-copy":
       return `the key's shard has only copies that may be old. ${oldCopiesCure(store.directory.name)}`;
     case "memory":

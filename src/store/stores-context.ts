@@ -7,6 +7,7 @@ import type { AnyRequestsContext } from "../requests/any-request.js";
 import type { Requests } from "../requests/requests.js";
 import type { Standing } from "../shards/core/shard-candidate.js";
 import type { ShardGroups } from "../shards/shard-groups.js";
+import type { PeerVoters } from "../voters/peer-voters.js";
 import type { LeasePrefetch } from "./core/cache/lease-prefetch.js";
 import type { StoreDirectory } from "./core/directory/store-directory.js";
 import type { MoveQueue } from "./core/holder/move-queue.js";
@@ -26,8 +27,9 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
   readonly requests: Requests;
   readonly shards: Pick<
     ShardGroups,
-    "cutShutdowns" | "directory" | "groupOf" | "host" | "isLeaving" | "report" | "splits"
+    "cutShutdowns" | "directory" | "groupOf" | "host" | "isLeaving" | "report"
   >;
+  readonly voters: PeerVoters;
   readonly storeFolder: StoreFolder | undefined;
   readonly memoryLimitBytes: number | undefined;
   /** Other members cannot declare this peer failed if it stalls for less than this time. */

@@ -182,8 +182,11 @@ export interface LinkRequest {
   readonly graceMs?: number | undefined;
 }
 
-/** The result of probing a TCP port: it accepted the connection, refused it, or gave no response in time (`silent`). */
-export type PortProbeOutcome = "accepted" | "refused" | "silent";
+/**
+ * The result of probing a TCP port: it accepted the connection, refused it, or gave no response in time (`silent`).
+ * `dropped` means that it accepted the connection, and closed it while the probe held it.
+ */
+export type PortProbeOutcome = "accepted" | "refused" | "dropped" | "silent";
 
 /** A network endpoint: it can call others, and listen for calls. */
 export interface Transport {
@@ -208,7 +211,7 @@ export interface Transport {
   /**
    * Checks whether the TCP port at `address` is open, without sending data. `onEnd` is called once, never before
    * `probePort` returns, and not at all after the transport closes. With `holdMs`, the probe keeps its connection open
-   * for that long, and counts the port as refused if the remote side closes the connection earlier.
+   * for that long.
    */
   probePort(
     address: string,

@@ -71,7 +71,7 @@ class Schedule {
   }
 
   async play(fault: Fault): Promise<Schedule["dues"]> {
-    this.sim.runFor(100);
+    this.sim.runFor(2_500);
     for (const owner of this.owners) await fault(this, owner);
     do await this.sim.runForAsync(500);
     while (this.#deciding.size > 0);

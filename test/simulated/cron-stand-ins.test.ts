@@ -15,6 +15,8 @@ const THIRD = "report:2030-01-01T03:02:00.000Z";
  */
 function start(options = {}, peers = 4) {
   const sim = new Simulator({ seed: 1, peers, start: "converged", options });
+  // A cluster that has just begun waits for older members before it agrees on its voters.
+  sim.runFor(2_000);
   const owners = sim.peer(0).peer.owners("report", { count: peers });
   const line = owners.map(({ address }) => sim.peers.find((each) => each.address === address));
   const due = async (key, places, where) => {
@@ -66,7 +68,8 @@ test("an owner with a late clock does not repeat a run, even if both stand-ins h
 
 test("stand-ins give up on a paused owner, which runs the job when it resumes", async () => {
   const { sim, line, due } = start();
-  runCoordinator(line[0].peer);
+  for (const { peer } of line) runCoordinator(peer);
+  await sim.runForAsync(100);
   sim.pause(line[0]);
   expect(await due(FIRST, [1, 2])).toEqual([false, false]);
   sim.resume(line[0]);

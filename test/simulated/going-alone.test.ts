@@ -17,20 +17,34 @@ function twoHosts(more: { minMembers?: number; allow?: () => boolean; ready?: "a
   return { sim, logger, start };
 }
 
-test("a peer starts alone after aloneAfterMs, warns that work may run twice, and joins the other host later", async () => {
+test("a peer starts alone after aloneAfterMs, warns of that, and joins the other host later", async () => {
   const { sim, logger, start } = twoHosts();
   const peer = start(0);
   await sim.runForAsync(4_900);
   expect(peer.health().stage).toBe("seeking");
   await settle(sim, peer.ready({ timeoutMs: 1_000 }));
   await settle(sim, peer.store("sessions").set("ada", 1));
-  expect(logger.messages.filter((text) => text.includes("may run twice"))).toHaveLength(1);
+  expect(logger.messages.filter((text) => text.includes("goes on alone"))).toHaveLength(1);
   expect(peer.health().warnings).toHaveLength(1);
 
   sim.restart(sim.peer(1), { seeds: [] });
   await sim.runForAsync(10_000);
   expect(peer.members().size).toBe(2);
   expect(peer.health().warnings).toBeUndefined();
+});
+
+test("a peer that has gone alone opens only caches while its seed is silent, until that seed is forgotten", async () => {
+  const { sim, start } = twoHosts();
+  const { address } = sim.peer(1);
+  sim.killHost(sim.peer(1));
+  const peer = start(0);
+  await sim.runForAsync(30_000);
+  await settle(sim, peer.store("cache", { whenFull: "evict" }).set("ada", 1));
+  const store = peer.store("sessions");
+  await expect(settle(sim, store.set("ada", 1))).rejects.toThrow(`gossip forget ${address} --join`);
+  peer.forget(address);
+  await sim.runForAsync(1_000);
+  await settle(sim, store.set("ada", 1));
 });
 
 test.each([

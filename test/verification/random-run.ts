@@ -2,6 +2,7 @@
 // checkers observe it. After the faults have ended, the cluster must converge, and must then handle a few final actions
 // such as a crash or an update.
 
+import { outagesOf } from "../../src/peer/member-warnings.js";
 import type { FailureDetection } from "../../src/peer/options/options.js";
 import { OUTCOME_KEPT_MS } from "../../src/routing/core/routing-timing.js";
 import { CheckerSet } from "../../src/simulator/checkers/checker-set.js";
@@ -298,11 +299,13 @@ class RandomWorld {
   async #forgetVanished(): Promise<void> {
     const { sim } = this;
     const stopped = sim.running.filter(
-      ({ peer }) => !peer.isEnding && peer.runtime.features.shards.splits.warnings.length > 0,
+      ({ peer }) => !peer.isEnding && outagesOf(peer.runtime.features).length > 0,
     );
-    for (const { peer } of stopped)
-      for (const { address, status } of peer.details())
-        if (status === "failed") peer.forget(address);
+    for (const { peer } of stopped) {
+      const [, addresses = ""] =
+        /gossip forget (.*?) --join/.exec(outagesOf(peer.runtime.features).join()) ?? [];
+      for (const address of addresses.match(/[^ ']+/g) ?? []) peer.forget(address);
+    }
     if (stopped.length > 0) await this.#runFor(FORGOTTEN_MS);
   }
 

@@ -53,6 +53,13 @@ export class Node extends NodeView {
     return isAdded;
   }
 
+  /** Stops listing a member until it answers again. No other peer is told. */
+  unlist(address: string, reason: string, now: number): void {
+    this.#enter(now);
+    this.#parts.table.setUnreachable(address, true, reason);
+    this.#dispatcher.drain(now);
+  }
+
   /** Removes a dead member from our list, and spreads a rumor that removes it from every other peer's list. */
   forget(address: string, now: number): void {
     const record = this.#parts.table.get(address)?.record;

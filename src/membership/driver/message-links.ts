@@ -2,7 +2,7 @@
 // application messages over those links.
 
 import type { Rejection } from "../../base/core/rejection.js";
-import type { ReadyLink } from "../core/links/link-details.js";
+import type { Breakage, ReadyLink } from "../core/links/link-details.js";
 
 /**
  * Frames that carry application messages have their own rate limit: this factor times `maxFramesPerSecond`. That limit
@@ -48,7 +48,7 @@ export interface MessageLinks {
  */
 export interface MessageSide {
   onLinkReady(link: ReadyLink): void;
-  onLinkOver(linkId: number): void;
+  onLinkOver(linkId: number, breakage?: Breakage): void;
   /** A chunk of the other side's message stream has arrived. */
   onData(linkId: number, data: Uint8Array): void;
   /** The link has flushed some of its queued bytes. */

@@ -153,7 +153,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
         this.messages.onLinkReady(effect);
         break;
       case "link-over":
-        this.messages.onLinkOver(effect.linkId);
+        this.messages.onLinkOver(effect.linkId, effect.breakage);
         break;
       case "messages":
         this.messages.onData(effect.linkId, effect.data);
@@ -341,7 +341,8 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
 
   #probePort({ address, timeoutMs }: Extract<NodeEffect, { type: "port-probe" }>): void {
     this.environment.transport.probePort(address, timeoutMs, (outcome) => {
-      this.handle({ type: "port-probe-ended", address, outcome });
+      // Only a probe that holds its connection can be dropped.
+      if (outcome !== "dropped") this.handle({ type: "port-probe-ended", address, outcome });
     });
   }
 }

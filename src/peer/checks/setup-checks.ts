@@ -6,6 +6,7 @@ import { machineId } from "../../base/system/machine-id.js";
 import type { Clock } from "../../base/time/clock.js";
 import { waitInSteps } from "../../base/time/timeouts.js";
 import type { PeerStores } from "../../store/peer-stores.js";
+import type { PeerVoters } from "../../voters/peer-voters.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { CheckSettings } from "./check-settings.js";
 import {
@@ -31,6 +32,8 @@ export interface SetupReport {
    */
   readonly failedChecks: readonly Pick<FailedCheck, "check" | "problem" | "remedy">[];
   readonly machineId?: string | undefined;
+  /** The id of the member's arbiter. */
+  readonly arbiter?: string | undefined;
   readonly hasSeeds: boolean;
   readonly hasGoneAlone: boolean;
   readonly hasDataDir: boolean;
@@ -52,7 +55,7 @@ interface Checked {
   readonly members: { readonly others: "none" | "present" | "failed" | "left" };
   readonly join: { readonly hasGoneAlone: boolean };
   readonly hasSeeds: boolean;
-  readonly features: { readonly stores: PeerStores };
+  readonly features: { readonly stores: PeerStores; readonly voters: PeerVoters };
   readonly shutdown: AbortSignal;
 }
 
@@ -100,6 +103,7 @@ export class SetupChecks {
       isAgent: this.isAgent,
       failedChecks: this.#failed().slice(0, MAX_REPORTED),
       machineId: machineId(),
+      arbiter: this.#peer.features.voters.arbiter?.id,
       hasSeeds,
       hasGoneAlone: this.#peer.join.hasGoneAlone,
       hasDataDir,

@@ -64,6 +64,7 @@ export const OPERATIONS = {
   addSeed: { kind: "write", fallback: false },
   askLinks: { kind: "write" },
   forget: { kind: "write" },
+  unlist: { kind: "write" },
   updateInfo: { kind: "write" },
   leave: { kind: "write" },
   stop: { kind: "write" },
@@ -169,6 +170,12 @@ export abstract class Engine {
   /** Whether this peer hears from no member, although it still lists some. */
   get isUnanswered(): boolean {
     return this.native?.isUnanswered === true;
+  }
+
+  /** Stops listing a member that does not answer, until it does again. */
+  unlist(address: string, reason: string): void {
+    this.native?.unlist(address, reason, this.now);
+    this.driver?.drain();
   }
 
   /** Lifeguard's local health score: 0 is good, 8 is worst. */

@@ -15,7 +15,7 @@ import { ipv6Advice } from "./seeking-advice.js";
 const CHECK_PERIOD_MS = 250;
 
 export const GONE_ALONE =
-  "this peer goes on alone, because it met no member in time: if members run elsewhere, singletons may run twice, and deleted keys may return. It keeps dialling its seeds";
+  "this peer goes on alone, because it met no member in time: it keeps dialling its seeds, and opens no store or singleton while one of their addresses is silent";
 
 interface Context {
   readonly options: ResolvedOptions;

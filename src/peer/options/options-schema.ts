@@ -6,6 +6,7 @@ import type { PeerInfo } from "../../base/core/members/record.js";
 import { hasMethods } from "../../base/input/read-once.js";
 import type { Logger } from "../../base/logger.js";
 import { MAX_TIMER_MS } from "../../base/platform-timers.js";
+import { isLease, type Lease } from "../../leases/lease.js";
 import type { LinkCandidate } from "../../membership/driver/link-admission.js";
 import type { HealthCheckOptions } from "../../routing/application-check.js";
 import { networkOf } from "../../transport/connections/address-filter.js";
@@ -157,6 +158,12 @@ export const OPTIONS_SCHEMA = v.strictObject({
     v.picklist(["always", "auto", "never"], 'must be "always", "auto" or "never"'),
   ),
   whenSplit: v.optional(v.picklist(["stop", "continue"], 'must be "stop" or "continue"')),
+  arbiter: v.optional(
+    v.custom<Lease>(
+      isLease,
+      "must be a lease store, such as postgresLease(pool) or kubernetesLease()",
+    ),
+  ),
   aloneAfterMs: milliseconds(0, MAX_TIMER_MS),
   gracePeriodMs: milliseconds(1_000, MAX_TIMER_MS),
   successorWaitMs: milliseconds(0, MAX_TIMER_MS),

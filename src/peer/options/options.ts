@@ -16,6 +16,7 @@ import type { PeerInfo } from "../../base/core/members/record.js";
 import { DEFAULT_TIMING, type Timing } from "../../base/core/timing/shared-timing.js";
 import { checkedOptions } from "../../base/input/read-once.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "../../base/logger.js";
+import type { Lease } from "../../leases/lease.js";
 import type { OwnsKeys } from "../../membership/core/table/availability.js";
 import { ONE_OFF_NAME } from "../../membership/core/table/one-off.js";
 import type { LinkCandidate } from "../../membership/driver/link-admission.js";
@@ -176,6 +177,12 @@ export interface PeerOptions {
    */
   readonly whenSplit?: "stop" | "continue" | undefined;
   /**
+   * Decides which side of a split goes on, so that a cluster survives the loss of half its hosts. Give every member the
+   * same store, such as `postgresLease(pool)` or `kubernetesLease()`. It is needed only when a holder falls silent.
+   * Default none: the side with most of the holders goes on.
+   */
+  readonly arbiter?: Lease | undefined;
+  /**
    * A stable name, such as the name of a StatefulSet's pod, that replaces the address in the placement of keys and
    * shards. A member that restarts with the same `ownerId` gets its keys back. 1 to 200 characters, unique in the
    * cluster. Default none.
@@ -190,8 +197,8 @@ export interface PeerOptions {
   /**
    * If no seed has answered for this long and the peer has found no member, or only members that failed during its
    * join, it logs a warning and starts working alone, while it keeps dialling its seeds. Default: never. From 0 to
-   * 2,147,483,647. The option is ignored if `minMembers` is above 1. If other members are in fact running, singletons
-   * may run twice, and deleted keys may return.
+   * 2,147,483,647. The option is ignored if `minMembers` is above 1. While a seed has an address that is silent, only
+   * caches open: other stores, shards, singletons and scheduled jobs wait, because a member may be serving them there.
    */
   readonly aloneAfterMs?: number | undefined;
   /**
@@ -273,6 +280,7 @@ export interface ResolvedOptions {
   readonly health: HealthCheckOptions | undefined;
   readonly minMembers: number;
   readonly whenSplit: PeerOptions["whenSplit"];
+  readonly arbiter: PeerOptions["arbiter"];
   readonly ownerId: string | undefined;
   readonly ownsKeys: OwnsKeys;
   readonly aloneAfterMs: number | undefined;
@@ -326,6 +334,7 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     health: options.health,
     minMembers: options.minMembers ?? 1,
     whenSplit: options.whenSplit,
+    arbiter: options.arbiter,
     ownerId: options.ownerId,
     ownsKeys: options.ownsKeys ?? "always",
     aloneAfterMs: options.aloneAfterMs,

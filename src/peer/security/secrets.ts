@@ -10,7 +10,7 @@ const HIDDEN = "[hidden]";
  * Matches the names of options and settings that hold a secret, or that a user may set to a secret by mistake. The name
  * `options` stands for the whole options object.
  */
-const SECRET_OPTION = /^(?:options$|tls|token|keys?\b|keysFile|adminToken|checkHttp)/;
+const SECRET_OPTION = /^(?:options$|tls|token|keys?\b|keysFile|adminToken|checkHttp|arbiter)/;
 const PRIVATE_KEY = /-*BEGIN [A-Z ]*PRIVATE KEY[\s\S]*/;
 const SHARED_KEY = /[\w+/-]{43}=/g;
 /**

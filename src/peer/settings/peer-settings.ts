@@ -4,6 +4,7 @@ import { hostname } from "node:os";
 import { GossipError } from "../../base/core/errors.js";
 import { bracketsHint, parseAddress, parseListenAddress } from "../../base/core/members/address.js";
 import { DEFAULT_PORT, itemsOf, typedAddress } from "../../base/input/typed-text.js";
+import { arbiterAt, isArbiterName } from "../../leases/arbiter-url.js";
 import { networkOf } from "../../transport/connections/address-filter.js";
 import { sourceAt } from "../discovery/source-urls.js";
 import type { PeerOptions } from "../options/options.js";
@@ -195,6 +196,17 @@ export const PEER_SETTINGS = {
     },
     ["stop", "continue"],
   ),
+  arbiter: {
+    ...text(
+      {
+        flag: "--arbiter <url>",
+        description: "kubernetes, or a postgres:// URL: it decides which side of a split goes on",
+      },
+      { isRight: isArbiterName, message: "must be kubernetes, or a URL like postgres://db/shop" },
+    ),
+    // The password may be in the user part or in the query, and may contain any character.
+    show: (name: string) => (name === "kubernetes" ? name : "postgres://[hidden]"),
+  },
   ownsKeys: choice(
     {
       flag: "--owns-keys <mode>",
@@ -279,6 +291,7 @@ export function optionsOfSettings(settings: PeerSettings): PeerOptions {
     successorWaitMs: settings.successorWait,
     oneOff: settings.oneOff,
     whenSplit: settings.whenSplit,
+    arbiter: settings.arbiter === undefined ? undefined : arbiterAt(settings.arbiter),
     ownerId: settings.ownerId,
     ownsKeys: settings.ownsKeys,
     memoryLimitBytes: settings.memoryLimitBytes,

@@ -11,7 +11,10 @@ import type { ChannelHandles } from "./thread-channel.js";
 export interface WorkerSetup {
   readonly handles: ChannelHandles;
   readonly heartbeats: Int32Array;
-  readonly options: Omit<ResolvedOptions, "logger" | "health" | "signal" | "seedSources">;
+  readonly options: Omit<
+    ResolvedOptions,
+    "logger" | "arbiter" | "health" | "signal" | "seedSources"
+  >;
   readonly hasLogger: boolean;
 }
 

@@ -132,9 +132,9 @@ export class WorkerEngine {
         this.#unsent.set(link.linkId, 0);
         messages.onLinkReady(link);
       }),
-      onLinkOver: step((linkId) => {
+      onLinkOver: step((linkId, breakage) => {
         this.#unsent.delete(linkId);
-        messages.onLinkOver(linkId);
+        messages.onLinkOver(linkId, breakage);
       }),
       onData: step((linkId, data) => messages.onData(linkId, data)),
       onTaken: step((linkId, bytes) => {

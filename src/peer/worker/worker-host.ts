@@ -58,6 +58,7 @@ export class WorkerHost {
     this.#options = {
       ...setup.options,
       logger,
+      arbiter: undefined,
       health: undefined,
       signal: undefined,
       seedSources: [],
@@ -216,9 +217,9 @@ export class WorkerHost {
     const channel = this.#channel;
     return {
       onLinkReady: (link) => channel.notify("onLinkReady", link),
-      onLinkOver: (linkId) => {
+      onLinkOver: (linkId, breakage) => {
         this.#unsent.delete(linkId);
-        channel.notify("onLinkOver", linkId);
+        channel.notify("onLinkOver", linkId, breakage);
       },
       onData: (linkId, data) => {
         // Copy the bytes first, because posting a view would clone its whole underlying buffer.

@@ -59,6 +59,7 @@ export class WorkerNetwork implements PeerNetwork {
   private constructor(resolved: ResolvedOptions) {
     const {
       logger,
+      arbiter: _arbiter,
       health: _health,
       signal: _signal,
       seedSources: _sources,

@@ -163,6 +163,11 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     this.#lingering.add(table);
   }
 
+  /** Sends this peer's changes ahead of any frame that follows. */
+  sendNow(): void {
+    this.#commit();
+  }
+
   /** Sends the lingering changes at once, because another member waits for one of them. */
   hurry(now: number): void {
     if (this.#unsent.length > 0) this.#unsentDueAtMs = Math.min(this.#unsentDueAtMs, now);

@@ -42,6 +42,8 @@ export interface Standing {
    * already running cluster time to find it.
    */
   readonly isListening?: boolean;
+  /** Whether the group's voters have yet to admit the member. They would not miss its copies if it fell silent. */
+  readonly lacksVote?: boolean;
   /** Whether the member may open a shard with empty state, when no other member hands that shard over. */
   readonly mayTakeOver: boolean;
   /** Whether the member must close the shards that it holds, because the other side of a split takes them over. */
@@ -147,7 +149,7 @@ export class ShardCandidate {
     // During this wait it announces only a fallback weight (`reserveWeight`), so that callers and a leaving holder know
     // that it exists. The wait ends as soon as another member has opened a shard of the group, because waiting longer
     // could not prevent a conflict.
-    const isWaiting = isListening && !directory.hasOpened(group);
+    const isWaiting = (isListening && !directory.hasOpened(group)) || standing.lacksVote === true;
     const isUncontested = this.#checkCounts();
     if (!hasClaims && (!(isJoined || isListening) || this.#isOutvoted)) {
       this.#isAdmitted = false;

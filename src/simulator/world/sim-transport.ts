@@ -87,28 +87,36 @@ export class SimTransport implements Transport {
   }
 
   /** Dials the port, and reports whether the connection was accepted, refused, or not answered in time. */
-  probePort(address: string, timeoutMs: number, onEnd: (outcome: PortProbeOutcome) => void): void {
+  probePort(
+    address: string,
+    timeoutMs: number,
+    onEnd: (outcome: PortProbeOutcome) => void,
+    holdMs = 0,
+  ): void {
     const to = this.#world.hostAt(address);
     const { costs } = this.#world;
+    const connection = to && new Connection(this.#world, this.#host, to);
     let isOver = false;
     const end = (outcome: PortProbeOutcome): void => {
       if (isOver || !this.isOpen) return;
       isOver = true;
       cancelTimer();
+      if (connection !== undefined) to?.inbound.delete(connection);
+      connection?.end("closed");
       onEnd(outcome);
     };
-    const cancelTimer = this.#host.setTimer(() => end("silent"), timeoutMs);
-    if (to === undefined) return;
-    const connection = new Connection(this.#world, this.#host, to);
-    connection.onEnd((how) => end(how === "closed" ? "silent" : "refused"));
+    let cancelTimer = this.#host.setTimer(() => end("silent"), timeoutMs);
+    if (to === undefined || connection === undefined) return;
+    connection.onEnd(() => end(connection.isReady ? "dropped" : "refused"));
     this.#host.counters.bytesSent += costs.dialBytes / 2;
     const dial = (): void => connection.dial(() => to.work(costs.portProbeMs, () => {}));
     this.#host.work(costs.portProbeMs, () => this.#host.onMessage(dial));
     connection.whenReady(() => {
-      this.#host.work(0, () => {
-        end("accepted");
-        connection.end("closed");
-      });
+      if (holdMs === 0) return this.#host.work(0, () => end("accepted"));
+      cancelTimer();
+      cancelTimer = this.#host.setTimer(() => end("accepted"), holdMs);
+      if (connection.isAnswered) to.inbound.add(connection);
+      else connection.resetFromFarEnd("reset");
     });
   }
 

@@ -108,7 +108,7 @@ export class StoreCore {
     this.shortage = new OwnShortage(host, this.usage);
     this.missing = new MissingHolders(host.directory);
     const stamps = new StampClock(host.mesh.membership);
-    this.gate = new RecoveryGate({ ...host, timers, stamps }, () => this.holder?.onMemberChanged());
+    this.gate = new RecoveryGate({ ...host, timers }, () => this.holder?.onMemberChanged());
     this.#context = {
       ...host,
       timers,

@@ -40,7 +40,7 @@ export class PortProbe {
         if (this.#socket === undefined || holdMs === 0) return this.#end(outcomeOf(end));
         this.#socket
           .on("error", () => {})
-          .on("close", () => this.#end("refused"))
+          .on("close", () => this.#end("dropped"))
           .resume();
         clearTimeout(this.#timer);
         this.#timer = setTimeout(() => this.#end("accepted"), holdMs);

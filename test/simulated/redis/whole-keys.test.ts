@@ -25,8 +25,8 @@ test("a whole key is written only if its version still matches, which is 0 for a
   expect([await run(keys.delete("a")), await run(keys.delete("a"))]).toEqual([true, false]);
 });
 
-test("a copy that has opened empty takes back the keys that it lacks, and keeps its own writes, deletes and flushes", async () => {
-  const { sim, run, connect, bytes } = await startAgents(3, {
+test("a copy that has opened empty takes back the older history, and keeps its own new keys, deletes and flushes", async () => {
+  const { sim, run, connect } = await startAgents(3, {
     peerOptions: { whenSplit: "continue" },
     store: { recoveryMs: 1_000 },
   });
@@ -34,7 +34,6 @@ test("a copy that has opened empty takes back the keys that it lacks, and keeps 
   await run(
     connect().call(...pushes, "MSET deleted 1 taken 1 rewritten 1", "SELECT 1", "MSET a 1 b 1"),
   );
-  const bytesBefore = bytes();
   const spare = sim.peers.find(({ peer }) => peer.storeStats()[0].own.bytes === 0);
   const holders = sim.peers.filter((member) => member !== spare);
   sim.partition([spare], holders);
@@ -47,11 +46,31 @@ test("a copy that has opened empty takes back the keys that it lacks, and keeps 
 
   sim.heal();
   await sim.runForAsync(40_000);
-  const reads = ["LLEN kept", "LINDEX kept -1", "LRANGE replaced 0 -1", "DBSIZE"];
-  expect(await run(client.call(...reads))).toEqual([":5000", "$4999", ["*", "$a"], ":2"]);
+  const reads = ["LLEN kept", "LINDEX kept -1", "LLEN replaced", "DBSIZE"];
+  expect(await run(client.call(...reads))).toEqual([":5000", "$4999", ":5000", ":2"]);
   expect(await run(flusher.call("KEYS *"))).toEqual([["*", "$later"]]);
-  // The pages of the replaced list are freed.
-  expect(bytes()).toBeLessThan(0.6 * bytesBefore);
+});
+
+test("a merge of two histories tears no transaction, and reports the writes that it drops", async () => {
+  const errors = [];
+  const { sim, run, connect } = await startAgents(3, {
+    peerOptions: { whenSplit: "continue" },
+    store: { recoveryMs: 1_000, onError: ({ message }) => errors.push(message) },
+  });
+  await run(connect().call("SET stock 100"));
+  const spare = sim.peers.find(({ peer }) => peer.storeStats()[0].own.bytes === 0);
+  sim.partition(
+    [spare],
+    sim.peers.filter((member) => member !== spare),
+  );
+  await sim.runForAsync(20_000);
+  const client = connect(spare);
+  await run(client.call("MULTI", "DECR stock", "RPUSH orders 1", "EXEC", "SET single 1"));
+  sim.heal();
+  await sim.runForAsync(40_000);
+  const replies = await run(client.call("GET stock", "LLEN orders", "GET single"));
+  expect(replies).toEqual(["$100", ":0", "$1"]);
+  expect(errors.join()).toContain("2 keys lost their latest");
 });
 
 test("flushed keys stay deleted if the primary crashes right after a lost copy has brought them back", async () => {
@@ -61,6 +80,7 @@ test("flushed keys stay deleted if the primary crashes right after a lost copy h
   const holders = sim.peers.filter((member) => !spares.includes(member));
   sim.partition(spares, holders);
   await sim.runForAsync(20_000);
+  for (const { address } of holders) spares[0].peer.forget(address);
   await run(connect(spares[0]).call("FLUSHDB", "SET later 1"));
 
   const step = vi.spyOn(Flushing.prototype, "step").mockReturnValue(undefined);

@@ -116,6 +116,8 @@ testEach({
 
     sim.pause(sleeper);
     await sim.runForAsync(5_000);
+    // One of two holders cannot rule out a split.
+    if (holderCount === 2) leavers[0].peer.forget(sleeper.address);
     for (const member of holders.slice(holderCount)) await start(member);
     for (const { peer } of leavers) await settle(sim, peer.leave());
     await settle(sim, countAll(stores.get(caller)));
@@ -141,6 +143,7 @@ test("a store's first holder serves no stale read when it resumes from a pause d
   await sim.runForAsync(3_000);
   sim.pause(first);
   await sim.runForAsync(30_000);
+  second.peer.forget(first.address);
   await settle(sim, second.peer.store("s", { onError: () => {} }).set("key", "new"));
   sim.resume(first);
   expect(await settle(sim, store.get("key"))).toBe("new");

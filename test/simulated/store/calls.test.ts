@@ -184,9 +184,7 @@ test("with minMembers 2, every store write at an isolated member fails", async (
   sim.partition([sim.peer(0)], sim.peers.slice(1));
   await sim.runForAsync(10_000);
   const writes = range(60).map((key) => store.set(`${key}`, 1).catch(({ code }) => code));
-  expect(new Set(await settle(sim, Promise.all(writes)))).toEqual(
-    new Set(["REQUEST_FAILED", "NOT_OWNER"]),
-  );
+  expect(new Set(await settle(sim, Promise.all(writes)))).toEqual(new Set(["REQUEST_FAILED"]));
 });
 
 test("a store holder that resumes after a pause serves no read from its stale copy", async () => {

@@ -9,10 +9,10 @@ export const range = (length: number) => Array.from({ length }, (_, index) => in
 /** Starts a cluster in which every member has opened the same store, and waits until the store is ready. */
 export async function cluster(
   peers: number,
-  { peerOptions, network, holderCount = peers, ...options } = {},
+  { peerOptions, optionsOf, network, holderCount = peers, ...options } = {},
   zoneOf?,
 ) {
-  const sim = new Simulator({ seed: peers, peers, network, options: peerOptions });
+  const sim = new Simulator({ seed: peers, peers, network, options: peerOptions, optionsOf });
   for (const { peer, index } of zoneOf ? sim.peers : [])
     peer.updateInfo({ name: "", metadata: { zone: zoneOf(index) } });
   const errors = [];

@@ -63,7 +63,7 @@ test.each(["leave", "crash"])(
   "after a %s, a member that starts alone returns no spent token, and serves again when the others return",
   async (how) => {
     const { start, each, errors } = await startFirstOut(how);
-    expect((await each(2, "get")).filter(Boolean)).toEqual(CLOSED);
+    for (const answer of await each(2, "get")) expect(answer).toEqual(CLOSED[0]);
     expect(errors).toContainEqual(CLOSED[0]);
     await start([0, 1]);
     expect(await each(2, "get")).toEqual([undefined]);

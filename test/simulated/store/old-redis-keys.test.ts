@@ -23,11 +23,10 @@ test("an old copy of the Redis keys serves only once it is accepted, and the err
   const keys = RedisKeys.visit(first.peer, "redis");
   await expect(run(keys.entry("token"))).rejects.toThrow(cure);
   await expect(run(services.ready({ timeoutMs: 1_000 }))).rejects.toThrow(cure);
-  const member = first.peer.runtime.features.stores.table.members.values().next().value;
-  expect(member.warnings).toContainEqual(expect.stringContaining(cure));
+  expect(first.peer.health().warnings).toContainEqual(expect.stringContaining(cure));
 
   expect(await run(keys.acceptOldCopies({}))).toBe(1);
   expect(await run(keys.entry("token"))).toMatchObject({ value: "unspent" });
   expect(await run(keys.acceptOldCopies({}))).toBe(0);
-  expect(member.warnings).toEqual([]);
+  expect(first.peer.health().warnings).toBeUndefined();
 });

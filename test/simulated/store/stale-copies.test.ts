@@ -65,6 +65,9 @@ test("a replaced holder that changes sides does not serve its copy, and waits fo
 test("if the latest copies never return, the earlier copy serves only once an operator accepts it", async () => {
   const { sim, stores, call, former } = await changeSides();
   await sim.runForAsync(130_000);
+  await expect(settle(sim, stores.get(former).get("key"))).rejects.toThrow("gossip forget");
+  for (const { address } of sim.peers)
+    if (!former.peer.members().has(address)) former.peer.forget(address);
   await expect(settle(sim, stores.get(former).get("key"))).rejects.toThrow("accept-old");
   await settle(sim, stores.get(former).acceptOldCopies());
   expect(await call(former, "get")).toBe(1);

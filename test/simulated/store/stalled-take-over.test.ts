@@ -7,9 +7,12 @@ import { range, SHARDS } from "./cluster.js";
 
 const KEYS = range(64).map(String);
 
-/** Pauses `first` while it has the only copies, and then pauses `taker` as soon as it has taken over some shards. */
+/**
+ * Pauses `first` while it has the only copies, and then pauses `taker` as soon as it has taken over some shards. Only
+ * `whenSplit: "continue"` lets newcomers take over from the only voter.
+ */
 async function stalledTakeOver() {
-  const sim = new Simulator({ seed: 1, peers: 4 });
+  const sim = new Simulator({ seed: 1, peers: 4, options: { whenSplit: "continue" } });
   const [first, taker, ...others] = sim.peers;
   const errors = [];
   const open = ({ peer }) =>

@@ -50,7 +50,7 @@ export function describePortProbes(newTransport: () => Transport): void {
     expect(await portProbeBy(caller, address)).toBe("refused");
   });
 
-  test('a port probe that holds its connection open is exempt from the dial rate limit, and reports "refused" when the listener closes', async () => {
+  test('a port probe that holds its connection open is exempt from the dial rate limit, and reports "dropped" when the listener closes', async () => {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     const caller = newTransport();
@@ -60,7 +60,7 @@ export function describePortProbes(newTransport: () => Transport): void {
     const long = hold(600_000);
     expect(await hold(1)).toBe("accepted");
     await listener.close();
-    expect(await long).toBe("refused");
+    expect(await long).toBe("dropped");
   });
 
   test.each(["", "nonsense", "127.0.0.1:0", "host:1\n"])(

@@ -108,13 +108,10 @@ test("a report of a linearizability violation lists only the calls near the viol
   expect(lines?.at(-1)).toBe("  50000.0 to 50000.0 ms: get from a gave 7");
 });
 
-test.each([false, true])(
-  "the linearizability checker lets one caller's concurrent writes swap only in a split (%s)",
-  (isSplit) => {
-    const overlap: Step = (history) => {
-      const ends = [1, 2].map((value) => history.begin("a", set(value)));
-      for (const end of ends) end({ result: true, isStale: true, isSplit });
-    };
-    expect(violationOf([overlap, reads(1)]) === undefined).toBe(isSplit);
-  },
-);
+test("the linearizability checker does not let one caller's concurrent writes swap", () => {
+  const overlap: Step = (history) => {
+    const ends = [1, 2].map((value) => history.begin("a", set(value)));
+    for (const end of ends) end({ result: true, isStale: true });
+  };
+  expect(violationOf([overlap, reads(1)])).toBeDefined();
+});

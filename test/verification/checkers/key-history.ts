@@ -27,12 +27,9 @@ interface State {
 /**
  * How a store call ended. A `failed` call may still take effect later, and a `refused` call has no effect. Otherwise
  * the call returned `result`. If `isStale` is set, the call takes effect, but the checker accepts any result for it.
- * `isSplit` also frees it from the order of its caller's calls, because each side of a split may execute a retried call.
  */
 export type Ending =
-  | "failed"
-  | "refused"
-  | { readonly result: unknown; readonly isStale?: boolean; readonly isSplit?: boolean };
+  "failed" | "refused" | { readonly result: unknown; readonly isStale?: boolean };
 
 interface KeyEvent extends Call<State> {
   end: number;
@@ -95,7 +92,6 @@ export class KeyHistory {
       if (ending === "refused") return void this.#events.delete(event);
       if (ending === "failed") return void this.#failed.push(event);
       answer = ending;
-      if (ending.isSplit) event.caller = undefined;
       event.text += ` gave ${ending.result}${ending.isStale ? " (may be stale)" : ""}`;
       event.isOptional = false;
       event.end = this.#nextTick();

@@ -19,34 +19,22 @@ const NAME = "sessions";
 const SHARD_COUNT = 3;
 const KEYS = 5;
 const COUNTER = "counter";
-/** The store's timestamps can order two writes only if the writes are at least this far apart. */
-const STAMP_MS = 2;
 const CALM_CALLS = 30;
 const BURST_CALLS = 6;
 const BURST_MS = 300;
 const MOST_CALLS = 300;
-/**
- * The time that recovery may take. Within this time after a split heals, the two sides' copies of each shard are
- * merged. Within this time after a paused member resumes, the other members list it again.
- */
+/** Within this time, two histories that have met are merged, and a member that has resumed is listed again. */
 const HEALED_MS = 3_000;
 const SETTLED_WITHIN_MS = 60_000;
 /** The default of `recoveryMs`, for which a shard may wait for a lost holder. */
 const RECOVERY_MS = 120_000;
 const LOOK_MS = 500;
 const KILLS: ReadonlySet<FaultKind> = new Set(["crash", "kill-host", "restart"]);
-const STANDSTILLS: ReadonlySet<FaultKind> = new Set(["pause", "sleep", "block"]);
-const CLOCK_FAULTS: ReadonlySet<FaultKind> = new Set(["sleep", "jump-clock", "drift-clock"]);
 
 interface Application {
   readonly sim: SimPeer;
   readonly store: Store;
   readonly member: StoreMember;
-  /**
-   * The latest time at which this process was stalled while the store was otherwise healthy. Other members may remove
-   * the process from their lists during or just after such a stall. The checker does not count that removal as a split.
-   */
-  stoodStillAtMs: number;
   /** The latest time at which this process knew of no other holder of the store. */
   aloneAtMs: number;
   /** The latest time at which this process was running, but all its network traffic was blocked. */
@@ -68,13 +56,7 @@ export class StoreApplications implements StepObserver {
   readonly #stamps = new WeakMap<object, { readonly round: number; readonly stamp: number }>();
   /** The disks on which ended processes have held the store, or kept its journal. */
   readonly #formerDisks = new Set<SimDisk>();
-  #splitAtMs = Number.NEGATIVE_INFINITY;
   #endedAtMs = Number.NEGATIVE_INFINITY;
-  /** Whether some member has yet to learn of a start or an end, so that both sides of a split may go on. */
-  #mayMiscount = false;
-  /** A firewall that rejects looks like a crash. */
-  #hasRejectingFirewall = false;
-  #hasWrongClocks = false;
   /**
    * The checker tolerates the loss of writes that began up to this time, because an incident occurred for which the
    * store's guarantees permit data loss. Such writes may be lost, or may be overridden by older writes.
@@ -91,29 +73,27 @@ export class StoreApplications implements StepObserver {
 
   onStart(sim: SimPeer): void {
     if (sim.native === undefined || this.#isOver) return;
-    this.#mayMiscount = true;
     const onError = (): void => {
       if (sim.isLeaving) this.#excuseUntil(this.#nowMs);
     };
     const { stores } = sim.peer.runtime.features;
     const store = stores.open(NAME, { hold: this.#context.random() < 0.85, onError }, SHARD_COUNT);
     const [member, never] = [stores.members.get(NAME) as StoreMember, Number.NEGATIVE_INFINITY];
-    const times = { stoodStillAtMs: never, aloneAtMs: never, blockedAtMs: never };
+    const times = { aloneAtMs: never, blockedAtMs: never };
     this.#applications.set(sim, { sim, store, member, ...times });
   }
 
   onEnd(sim: SimPeer): void {
     const ended = this.#applications.get(sim);
     if (ended === undefined) return;
-    this.#detectSplit();
+    this.#noteExceptions();
     const isSafe =
       sim.isLeaving && !this.#killed.has(ended)
         ? ended.member.directory.hasTaker
         : this.#isFullyReplicated(ended);
-    if (!isSafe || this.#isSplitSince(this.#nowMs)) this.#excuseUntil(this.#nowMs);
+    if (!isSafe) this.#excuseUntil(this.#nowMs);
     if (ended.member.role === "holder" || ended.member.journal) this.#formerDisks.add(sim.files);
     this.#endedAtMs = this.#nowMs;
-    this.#mayMiscount = true;
     this.#applications.delete(sim);
   }
 
@@ -126,23 +106,16 @@ export class StoreApplications implements StepObserver {
   }
 
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
-    this.#hasWrongClocks ||= CLOCK_FAULTS.has(kind);
-    this.#hasRejectingFirewall ||= kind === "refuse";
-    for (const application of this.#applications.values()) {
-      if (!processes.includes(application.sim)) continue;
-      if (KILLS.has(kind)) this.#killed.add(application);
-      if (!STANDSTILLS.has(kind)) continue;
-      const isOnlyIncident = processes.length === 1 && this.#isFullyReplicated(application);
-      application.stoodStillAtMs = isOnlyIncident ? this.#nowMs : Number.NEGATIVE_INFINITY;
-    }
-    this.#detectSplit();
+    for (const application of this.#applications.values())
+      if (KILLS.has(kind) && processes.includes(application.sim)) this.#killed.add(application);
+    this.#noteExceptions();
     this.#schedule(BURST_CALLS, BURST_MS);
   }
 
   onMemberEvent(_observer: SimPeer, { type }: MemberEvent): void {
     if (type !== "member-failed" && type !== "member-joined") return;
-    this.#detectSplit();
-    if (this.#splitAtMs === this.#nowMs || type === "member-failed") this.#schedule(2, BURST_MS);
+    this.#noteExceptions();
+    if (type === "member-failed") this.#schedule(2, BURST_MS);
   }
 
   /**
@@ -205,7 +178,7 @@ export class StoreApplications implements StepObserver {
     const [draw, startMs, value] = [random(), this.#nowMs, this.#calls];
     const isNew = draw < 0.25;
     const key = isNew ? `write-${value}` : `key-${randomIndex(KEYS, random)}`;
-    this.#detectSplit();
+    this.#noteExceptions();
     if (draw >= 0.75) await this.#read(actor, key);
     else if (draw >= 0.7)
       await this.#record(actor, key, model.touch(Infinity), store.touch(key, Infinity));
@@ -253,14 +226,10 @@ export class StoreApplications implements StepObserver {
     this.#histories.set(key, history);
     const end = history.begin(caller.sim.name, operation);
     const result = await answer;
-    this.#detectSplit();
-    const isSplit = this.#isSplitSince(startMs);
-    if (startMs <= this.#excusedUntilMs || (isSplit && key === COUNTER)) {
-      end({ result, isStale: true });
-      history.onLoss();
-    } else if (isSplit)
-      this.#context.sim.after(STAMP_MS, () => end({ result, isStale: true, isSplit }));
-    else end({ result, isStale: caller.blockedAtMs + HEALED_MS >= startMs });
+    this.#noteExceptions();
+    const isExcused = startMs <= this.#excusedUntilMs;
+    end({ result, isStale: isExcused || caller.blockedAtMs + HEALED_MS >= startMs });
+    if (isExcused) history.onLoss();
     return result;
   }
 
@@ -321,40 +290,15 @@ export class StoreApplications implements StepObserver {
     }
   }
 
-  /**
-   * Sets `#splitAtMs` to the current time if both sides of a split may go on. The store counts as split if member A has
-   * shard copies, but is missing from the list of a member B that has shard copies or claims. Such a split is recorded
-   * only if the majority rule cannot stop one side: members count different holders, a firewall rejects, or a member
-   * has opened a shard empty. A removal during or just after a stall of A may be excused: see `stoodStillAtMs`.
-   */
-  #detectSplit(): void {
+  /** Notes the blocked members, and whether two sides have each begun the store before they met. */
+  #noteExceptions(): void {
     const all = [...this.#applications.values()];
-    this.#mayMiscount &&= !countSameHolders(all);
-    const mayBothGoOn =
-      this.#mayMiscount ||
-      this.#hasRejectingFirewall ||
-      this.#isSplitSince(this.#nowMs) ||
-      all.some(hasOpenedEmpty);
     for (const application of all) {
-      const { sim, member, stoodStillAtMs } = application;
-      this.onStep(sim);
-      if (sim.host.isBlocked) application.blockedAtMs = this.#nowMs;
-      const isExcused = this.#nowMs - stoodStillAtMs < HEALED_MS;
-      if (isStalled(sim) && stoodStillAtMs > Number.NEGATIVE_INFINITY)
-        application.stoodStillAtMs = this.#nowMs;
-      if (member.core.copies.all.size === 0 || isExcused || (isStalled(sim) && stoodStillAtMs > 0))
-        continue;
-      const overlooks = (other: Application): boolean =>
-        hasShards(other) && !other.sim.peer.members().has(sim.address);
-      if (mayBothGoOn && all.some(overlooks)) this.#splitAtMs = this.#nowMs;
+      this.onStep(application.sim);
+      if (application.sim.host.isBlocked) application.blockedAtMs = this.#nowMs;
     }
-    // If both sides of a split increment the counter, one side's increments are lost.
-    if (this.#splitAtMs === this.#nowMs) this.#histories.get(COUNTER)?.onLoss();
-    if (this.#hasWrongClocks && this.#isSplitSince(this.#nowMs)) this.#excuseUntil(Infinity);
-  }
-
-  #isSplitSince(startMs: number): boolean {
-    return this.#splitAtMs + HEALED_MS >= startMs;
+    const origins = new Set(all.flatMap(({ member }) => member.side.list?.origin ?? []));
+    if (origins.size > 1) this.#excuseUntil(this.#nowMs + HEALED_MS);
   }
 
   /** Whether each shard has an up-to-date holder and backup, and no member other than `beside` is stalled. */
@@ -373,27 +317,6 @@ export class StoreApplications implements StepObserver {
   #report(fault: string): void {
     this.#context.violate("store", fault);
   }
-}
-
-function hasShards({ member, sim }: Application): boolean {
-  const isClaimed = (_: unknown, shard: number): boolean =>
-    member.directory.claimOf(shard, sim.address) !== undefined;
-  return member.core.copies.all.size > 0 || Array.from({ length: SHARD_COUNT }).some(isClaimed);
-}
-
-/** Whether all members list exactly the running holders, and count the same silent ones. */
-function countSameHolders(all: readonly Application[]): boolean {
-  const holders = all.filter(({ member }) => member.role === "holder");
-  const silent = all.map(({ member }) => member.side.silent.map(({ address }) => address).sort());
-  const listsAll = ({ member: { directory } }: Application): boolean =>
-    directory.holders.size === holders.length &&
-    holders.every(({ sim }) => directory.holders.has(sim.address));
-  return all.every(listsAll) && new Set(silent.map(String)).size === 1;
-}
-
-/** Whether the member has opened a shard empty, whose copies may be at silent holders. */
-function hasOpenedEmpty({ member }: Application): boolean {
-  return (member.core.holder?.losses.shards ?? 0) > 0 && member.side.silent.length > 0;
 }
 
 function isStalled({ host }: SimPeer): boolean {

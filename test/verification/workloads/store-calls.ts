@@ -137,7 +137,7 @@ const take: MakeCall = (store, { name }) => ({
 });
 
 /** Calls that either leave the key's value unchanged, or replace it regardless of what it was. */
-export const BLIND_CALLS = [read, get, get, set, set, touch, remove];
+const BLIND_CALLS = [read, get, get, set, set, touch, remove];
 export const TEXT_CALLS = [...BLIND_CALLS, read, setIf, removeIf, take];
 export const NUMBER_CALLS = [...TEXT_CALLS, increment, increment, increment];
 const UPDATES = [update, update, emptyUpdate];

@@ -9,12 +9,14 @@ import type { ProcessStart, SimPeer } from "../../../src/simulator/world/sim-pee
 import { Simulator } from "../../../src/simulator/world/simulator.js";
 import type { Store } from "../../../src/store/store.js";
 import type { StoreMember } from "../../../src/store/store-member.js";
+import { memoryLease } from "../../support/memory-lease.js";
 import { brokenInvariant, brokenInvariantAtRest } from "../checkers/store-invariants.js";
 
 const NAME = "sessions";
 const MACHINES = 40;
 const WAIT_MS = 120_000;
 const OPERATOR_WAITS_MS = 5_000;
+const SLOW_ARBITER_MS = 6_000;
 const LOOK_MS = 250;
 
 /** The configuration of one simulation of the store. */
@@ -28,6 +30,7 @@ export interface StoreShape {
   readonly valueBytes: number;
   /** The store's `maxBytes` option. It is set only in simulations that keep the store nearly full. */
   readonly maxBytes: number | undefined;
+  readonly hasArbiter: boolean;
 }
 
 /** One simulated process, with the store that it has opened. */
@@ -51,6 +54,8 @@ export class StoreCluster {
    */
   readonly clients = new Map<SimPeer, StoreProcess>();
   readonly story: string[] = [];
+  /** What is wrong with each member's calls to the arbiter. */
+  readonly arbiterFaults = new Map<SimPeer, "down" | "slow" | undefined>();
   /** How often a member has reported `STATE_LOST`. */
   lossReports = 0;
   readonly #spares: SimPeer[];
@@ -64,11 +69,14 @@ export class StoreCluster {
     // the peers a copy of `SILENT_LOGGER`. A peer treats the original object as "no logger configured", and would emit
     // process warnings instead.
     const logger = shape.maxBytes === undefined ? SILENT_LOGGER : { ...SILENT_LOGGER };
+    const records = new Map();
     this.sim = new Simulator({
       seed,
       peers: MACHINES,
       start: "stopped",
       options: { minMembers, logger, ...(hasDisk ? { dataDir: "disk" } : {}) },
+      optionsOf: (index) =>
+        shape.hasArbiter ? { arbiter: memoryLease(records, () => this.#reachArbiter(index)) } : {},
       network: { latency: { oneWayMs, jitterMs: 1 } },
     });
     this.#spares = [...this.sim.peers];
@@ -126,6 +134,15 @@ export class StoreCluster {
     const { maxBytes, shards } = this.shape;
     const store = stores.open(NAME, { hold, maxBytes, onError }, shards);
     return { peer, store, member: stores.members.get(NAME) as StoreMember };
+  }
+
+  /** A slow call may arrive after its caller has given up. */
+  async #reachArbiter(index: number): Promise<void> {
+    const peer = this.sim.peer(index);
+    const fault = this.arbiterFaults.get(peer);
+    const delayMs = fault === "slow" ? this.random() * SLOW_ARBITER_MS : 2;
+    await new Promise<void>((resolve) => this.sim.after(delayMs, () => peer.host.work(0, resolve)));
+    if (fault === "down") throw new Error("the arbiter is down");
   }
 
   tell(text: string): void {

@@ -1,9 +1,9 @@
 // Simulates the store incidents in docs/start/guarantees.md that involve no disk, such as crashes, deployments and
-// splits. Each incident starts from a settled store.
+// pauses. Each incident starts from a settled store.
 
 import { randomIndex } from "../../../src/base/core/random.js";
-import { INCIDENT_MS } from "../../../src/shards/core/split-side.js";
 import type { SimPeer } from "../../../src/simulator/world/sim-peer.js";
+import { SILENT_VOTE_MS } from "../../../src/voters/core/absences.js";
 import { emptyUpdate, get, remove, set } from "./store-calls.js";
 import type { StoreCluster, StoreProcess } from "./store-cluster.js";
 import type { StoreLoad } from "./store-load.js";
@@ -14,7 +14,7 @@ export const HOUR_MS = 3_600_000;
  * member list, which would briefly split the cluster.
  */
 const LONGEST_PAUSE_MS = 18 * HOUR_MS;
-const OUTAGE_MS = 25_000;
+export const OUTAGE_MS = 25_000;
 /**
  * The longest time for which the simulation blocks a member's messages. That is long enough for its shards to be taken
  * over, but too short to count as a split.
@@ -52,9 +52,11 @@ export async function age(cluster: StoreCluster, load: StoreLoad, byMs: number):
 
 /** Waits until the holders have forgotten the vanished hosts, which would otherwise add up with later losses. */
 export async function outlastSilence(cluster: StoreCluster, load: StoreLoad): Promise<void> {
-  const isRemembered = cluster.processes.values().some(({ member }) => member.side.isUnsettled);
+  const isRemembered = cluster.processes
+    .values()
+    .some(({ member }) => member.side.silent.length > 0);
   if (!isRemembered) return;
-  await age(cluster, load, INCIDENT_MS);
+  await age(cluster, load, SILENT_VOTE_MS);
   await load.check();
 }
 
@@ -197,14 +199,15 @@ export const pause: Incident = async (cluster, load) => {
 export const pauseThroughDeploy: Incident = async (cluster, load) => {
   const { sim, processes } = cluster;
   const [sleeper, ...leavers] = processesOf(cluster);
+  // One of two holders cannot tell a pause from a split.
+  if (leavers.length === 1) return await pause(cluster, load);
   const client = cluster.startClient();
   await cluster.finish(client.store.ready());
   await cluster.runWhile(() => cluster.whyUnderReplicated(), 50);
   sim.pause(sleeper.peer);
   // Exclude the paused holder, so that the deployment waits only for the running holders.
   processes.delete(sleeper.peer);
-  // The older of two holders cannot tell a pause from a split, and waits for the newcomer.
-  if (leavers.length > 1) await cluster.runWhile(() => cluster.whyUnderReplicated());
+  await cluster.runWhile(() => cluster.whyUnderReplicated());
   for (const _ of leavers) cluster.start(cluster.takeSpare(), [client.peer]);
   await cluster.runWhile(() => cluster.whyUnderReplicated());
   for (const { peer } of leavers) await dismiss(cluster, peer);
@@ -220,22 +223,6 @@ export const pauseThroughDeploy: Incident = async (cluster, load) => {
   sim.heal();
   await load.drain();
   await dismiss(cluster, client.peer);
-};
-
-/** Cuts one member off from all others. Its calls may fail, but no result may be stale. */
-export const cutOff: Incident = async (cluster, load) => {
-  const [alone, ...others] = cluster.shuffled();
-  // With only two members, the other member is isolated too, so its calls may time out.
-  load.excuses = { timingOut: others.length === 1 ? [alone, ...others] : [alone] };
-  await separate(cluster, load, [alone], others);
-};
-
-/** Splits the members into two sides of any sizes. Calls may fail, but no result may be stale. */
-export const split: Incident = async (cluster, load) => {
-  const peers = cluster.shuffled();
-  const count = 1 + randomIndex(peers.length - 1, cluster.random);
-  load.excuses = { timingOut: peers };
-  await separate(cluster, load, peers.slice(0, count), peers.slice(count));
 };
 
 /**
@@ -325,36 +312,4 @@ export function processesOf(
 ): [StoreProcess, StoreProcess, ...StoreProcess[]] {
   const processes = cluster.shuffled().map((peer) => cluster.processes.get(peer));
   return processes as [StoreProcess, StoreProcess];
-}
-
-async function separate(
-  cluster: StoreCluster,
-  load: StoreLoad,
-  some: SimPeer[],
-  others: SimPeer[],
-): Promise<void> {
-  const { sim, random } = cluster;
-  await load.burst();
-  const { directory } = processesOf(cluster)[0].member;
-  const isOneSided = (shard: number): boolean =>
-    [some, others].some(
-      (side) =>
-        2 * side.length >= some.length + others.length &&
-        side.every(({ address }) => !directory.copiesOf(shard).has(address)),
-    );
-  const mayOpenEmpty = Array.from({ length: cluster.shape.shards }).some((_, shard) =>
-    isOneSided(shard),
-  );
-  if (random() < 0.3) sim.cut(some, others);
-  else sim.partition(some, others);
-  await cluster.run(random() * OUTAGE_MS);
-  if (random() < 0.3) {
-    await load.drain();
-    // The larger side stops waiting for a shard whose two copies are on the smaller side, and opens it empty.
-    if (mayOpenEmpty && Math.min(some.length, others.length) > 1)
-      load.excuses = { ...load.excuses, isSplit: true };
-    await age(cluster, load, random() * 30 * HOUR_MS);
-  }
-  await load.burst();
-  sim.heal();
 }

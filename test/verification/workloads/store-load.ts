@@ -1,8 +1,7 @@
 // Generates the calls (the load) of a store simulation. There are three kinds of key:
 //
 // - A few shared keys, which all members call concurrently.
-// - Groups of keys. Only one member at a time pipelines calls to a group, so the order of a group's writes is known
-//   even during a split.
+// - Groups of keys. Only one member at a time pipelines calls to a group.
 // - Keys with a short TTL.
 
 import { GossipError } from "../../../src/base/core/errors.js";
@@ -12,7 +11,6 @@ import type { Ending } from "../checkers/key-history.js";
 import { clear } from "../checkers/key-model.js";
 import {
   ALL_CALLS,
-  BLIND_CALLS,
   CheckedKey,
   get,
   type MadeCall,
@@ -58,11 +56,6 @@ type Batch = (readonly [CheckedKey, MadeCall])[];
 
 /** The exceptions to the store's guarantees that the manual allows during the currently injected fault. */
 interface Excuses {
-  /**
-   * Whether two histories of a shard may come about, as when a split outlasts the wait for a shard's two copies. Calls
-   * may then return stale results, but the later of two conflicting writes must still win.
-   */
-  readonly isSplit?: boolean;
   /** The members whose calls may time out. */
   readonly timingOut?: readonly SimPeer[];
 }
@@ -237,8 +230,7 @@ export class StoreLoad {
   #callSome(): void {
     const cluster = this.#cluster;
     const { random, sim } = cluster;
-    if (!this.excuses.isSplit && random() < 0.4)
-      return this.contend(ALL_CALLS, [cluster.pick(this.#sharedKeys)]);
+    if (random() < 0.4) return this.contend(ALL_CALLS, [cluster.pick(this.#sharedKeys)]);
     const free = this.#groups.filter(({ freeAtMs }) => freeAtMs <= sim.nowMs);
     const callers = this.#callers();
     if (free.length === 0 || callers.length === 0) return;
@@ -261,7 +253,7 @@ export class StoreLoad {
     return Array.from({ length: 1 + randomIndex(MOST_PIPELINED, cluster.random) }, () => {
       const key = keys[cluster.random() < 0.9 ? 0 : 1] as CheckedKey;
       const calls = key.valueBytes > 0 ? TEXT_CALLS : NUMBER_CALLS;
-      const make = cluster.pick(this.excuses.isSplit ? BLIND_CALLS : calls);
+      const make = cluster.pick(calls);
       return [key, make(store, key, this.#randomValue())];
     });
   }
@@ -275,7 +267,7 @@ export class StoreLoad {
   async #record({ peer }: StoreProcess, key: CheckedKey, call: MadeCall): Promise<void> {
     const end = key.history.begin(peer.name, call);
     try {
-      end({ result: await call.answer, isStale: this.excuses.isSplit === true });
+      end({ result: await call.answer });
     } catch (error) {
       end(this.#endingOf(error, peer, `${key.name}: ${call.text}`));
     }
@@ -288,11 +280,10 @@ export class StoreLoad {
   #endingOf(error: unknown, caller: SimPeer, callText: string): Ending {
     if (!(error instanceof GossipError)) throw error;
     const isRefused = error.code === "STORE_FULL" && this.#cluster.shape.maxBytes !== undefined;
-    // During a split, the other side may have applied the write before this side refused it.
-    if (isRefused && !this.excuses.isSplit) return "refused";
+    if (isRefused) return "refused";
     const isTimeout = error.code === "NOT_OWNER" || error.code === "REQUEST_FAILED";
     const mayTimeOut = this.excuses.timingOut?.includes(caller) || this.#hasLostTie(caller);
-    if (!(isRefused || error.code === "STOPPED" || (isTimeout && mayTimeOut)))
+    if (!(error.code === "STOPPED" || (isTimeout && mayTimeOut)))
       throw new GuaranteeViolation(`${callText} from ${caller.name} failed: ${error.message}`);
     return "failed";
   }

@@ -23,7 +23,6 @@ import {
   crashedHolder,
   crashInTurn,
   crashLoop,
-  cutOff,
   deafReader,
   deploy,
   HOUR_MS,
@@ -35,13 +34,13 @@ import {
   pauseThroughDeploy,
   resetLinks,
   shortSplit,
-  split,
   unseenCrash,
 } from "./store-incidents.js";
 import { GROUPS, StoreLoad } from "./store-load.js";
 import { balance, faultInMove } from "./store-move-incidents.js";
 import { killOldReplicas, restlessOverlap } from "./store-overlap-incidents.js";
 import { quietThenDeploy, quietThenPause } from "./store-quiet-incidents.js";
+import { cutOff, restlessSplit, split } from "./store-split-incidents.js";
 
 /** The bytes that a size-limited store allows for each key group, in addition to the group's large value. */
 const GROUP_BYTES = 400;
@@ -112,6 +111,7 @@ async function drawIncidents(cluster: StoreCluster, load: StoreLoad): Promise<vo
     { faultInMove },
     { balance },
     { shortSplit },
+    { restlessSplit },
   ];
   for (const choice of choices) {
     const [name, incident] = cluster.pick(Object.entries(choice));
@@ -157,5 +157,6 @@ function drawStoreShape(seed: number): StoreShape {
     oneWayMs: 0.5 + Math.floor(10 * random() * random()),
     valueBytes,
     maxBytes: random() < 0.3 ? GROUPS * (valueBytes + GROUP_BYTES) : undefined,
+    hasArbiter: random() < 0.3,
   };
 }

@@ -39,6 +39,7 @@ const SETUP = v.object({
     v.maxLength(100),
   ),
   machineId: v.optional(TEXT),
+  arbiter: v.optional(TEXT),
   backedStores: TEXTS,
   skipsSuccessorWait: v.optional(v.boolean()),
   ignoredChecks: TEXTS,
@@ -48,6 +49,7 @@ const WARNING = v.object({
   problem: TEXT,
   remedy: TEXT,
   isHarmless: v.optional(v.boolean()),
+  isCritical: v.optional(v.boolean()),
   unreachable: v.optional(TEXT),
 });
 const REPORT = v.object({

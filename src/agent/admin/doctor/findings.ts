@@ -329,11 +329,12 @@ function* warningProblems(
   report: SelfReport,
   dialable: ReadonlyMap<string, MemberDetail>,
 ): Generator<Problem> {
-  for (const { problem, remedy, isHarmless, unreachable } of report.warningDetails) {
+  for (const { problem, remedy, isHarmless, isCritical, unreachable } of report.warningDetails) {
     // Skip warnings about a member that can dial out but cannot be dialled, because that member already has its own
     // finding. A one-off member need not be dialled at all.
     if (unreachable !== undefined && !dialable.has(unreachable)) continue;
-    yield ["warning", "warning", problem, remedy, isHarmless ? HARMLESS : {}];
+    if (isCritical) yield ["stopped", "critical", problem, remedy];
+    else yield ["warning", "warning", problem, remedy, isHarmless ? HARMLESS : {}];
   }
 }
 

@@ -16,6 +16,7 @@ const on = (machine?, setup = {}) => ({
 const booted = (machineId) => on(undefined, { machineId });
 const stopping = (member) => ({ ...member, reason: SHUTDOWN_REASON });
 const HASTY = { skipsSuccessorWait: true };
+const ARBITER = { arbiter: "id" };
 const VOLUME = { hasDataDir: true };
 
 function notes(holders, evicting = false, ignored = []) {
@@ -33,6 +34,8 @@ test.each([
   ["are half on one machine", ["one-machine"], [on("a"), on("a"), on("b"), on("c")]],
   ["share a machine that they do not name", ["one-machine"], ["a", "a", "b"].map(booted)],
   ["are all on a machine that they do not name", [], ["a", "a", "a"].map(booted)],
+  ["are half on one machine, with an arbiter", [], ["a", "a", "b"].map((at) => on(at, ARBITER))],
+  ["do not all have the arbiter", ["arbiter"], [on("a", ARBITER), on("b"), on("c")]],
   ["are on one machine", ["one-machine"], [on("a"), on("a")]],
   ["will be on one machine", ["one-machine"], [on("a"), on("a"), stopping(on("b"))]],
   ["state no machine", [], [on(), on()]],

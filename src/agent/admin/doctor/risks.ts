@@ -12,6 +12,8 @@ import {
 import type { Note } from "./setup-notes.js";
 import { type Survival, survivalOf } from "./survival.js";
 
+const NAME_ARBITER = "set GOSSIP_ARBITER to kubernetes or to a postgres:// URL";
+
 /** `ignored` names the checks that the examining peer has turned off. They count as turned off at every member. */
 export function risksOf(
   members: Members,
@@ -30,9 +32,13 @@ export function risksOf(
     const staying = holders.filter((holder) => !isStopping(holder));
     const stopping = holders.find(isStopping);
     if (stopping !== undefined && staying.length < 2) risks.push(lastHolders(store, stopping));
+    const arbiters = new Set(staying.map(({ setup }) => setup.arbiter));
+    const hasArbiter = arbiters.size === 1 && !arbiters.has(undefined);
+    if (arbiters.size > 1) risks.push(differentArbiters(store, staying[0] as ReportingMember));
     if (!staying.some((holder) => ignores(holder, ONE_MACHINE)))
-      risks.push(...oneMachine(store, staying));
-    if (staying.length === 2) risks.push(twoHolders(store, staying[0] as ReportingMember));
+      risks.push(...oneMachine(store, staying, hasArbiter));
+    if (staying.length === 2 && !hasArbiter)
+      risks.push(twoHolders(store, staying[0] as ReportingMember));
     for (const holder of staying) heldBy.getOrInsert(holder, []).push(survival);
   }
   for (const [holder, held] of heldBy)
@@ -60,12 +66,22 @@ function lastHolders({ name }: StoreSummary, stopping: ReportingMember): Note {
 }
 
 function twoHolders({ name }: StoreSummary, holder: ReportingMember): Note {
-  const problem = `store "${name}": it has two holders, so if the younger one's host vanishes, the other stops until a replacement joins`;
-  return { ...noteOf(holder, "two-holders", problem, "run three holders"), harmless: true };
+  const problem = `store "${name}": it has two holders, so if the younger one's host vanishes, the other stops until an operator acts`;
+  const remedy = `${NAME_ARBITER}, or run three holders`;
+  return { ...noteOf(holder, "two-holders", problem, remedy), harmless: true };
 }
 
-/** A store stops if a machine with half of its holders vanishes, because the other half cannot rule out a split. */
-function oneMachine({ name }: StoreSummary, holders: readonly ReportingMember[]): Note[] {
+function differentArbiters({ name }: StoreSummary, holder: ReportingMember): Note {
+  const problem = `store "${name}": its holders do not all reach the same arbiter, so it has none`;
+  return noteOf(holder, "arbiter", problem, "give all holders the same GOSSIP_ARBITER");
+}
+
+/** Without an arbiter, a store stops if half of its holders vanish, because the others cannot rule out a split. */
+function oneMachine(
+  { name }: StoreSummary,
+  holders: readonly ReportingMember[],
+  hasArbiter: boolean,
+): Note[] {
   const neighboursOf = (holder: ReportingMember): ReportingMember[] =>
     holders.filter(
       (each) => machineOf(each) !== undefined && machineOf(each) === machineOf(holder),
@@ -74,9 +90,11 @@ function oneMachine({ name }: StoreSummary, holders: readonly ReportingMember[])
   const [first] = crowd;
   if (first === undefined || crowd.length < Math.max(2, holders.length / 2)) return [];
   const isAll = crowd.length === holders.length;
-  const harm = isAll ? "lose every key" : "stop the store until replacements join";
+  if (hasArbiter && !isAll) return [];
+  const harm = isAll ? "lose every key" : "stop the store until an operator acts";
   const problem = `store "${name}": ${crowd.length} of its ${holders.length} holders run on the machine ${machineOf(first)}, so its loss would ${harm}`;
-  const remedy = `move a replica to another machine, as with kubectl rollout restart; if you have too few, set GOSSIP_IGNORE_CHECKS=${ONE_MACHINE}`;
+  const move = "move a replica to another machine, as with kubectl rollout restart";
+  const remedy = `${isAll ? move : `${NAME_ARBITER}, or ${move}`}; if you have too few, set GOSSIP_IGNORE_CHECKS=${ONE_MACHINE}`;
   // A cluster whose members all share a machine, and do not name it, is probably meant to run on one.
   const harmless = isAll && first.info.metadata?.["machine"] === undefined;
   return [{ ...noteOf(first, ONE_MACHINE, problem, remedy), harmless }];

@@ -85,12 +85,9 @@ export class Isolation {
     this.#silentPeriods += 1;
   }
 
-  /**
-   * Whether no frame has arrived for a few ping periods. Always false in a cluster of two: the other member is just as
-   * isolated, and declares no failure sooner than this peer.
-   */
+  /** Whether no frame has arrived for a few ping periods. */
   get isDeaf(): boolean {
-    return this.#silentPeriods >= DEAF_PERIODS && this.#context.table.witnessCount > 1;
+    return this.#silentPeriods >= DEAF_PERIODS;
   }
 
   onOwnFault(now: number): void {

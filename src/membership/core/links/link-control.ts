@@ -354,7 +354,10 @@ export class LinkControl implements Module {
     this.#requestRates.delete(link.id);
     this.#deferredRequests.delete(link);
     this.congestion.onDialEnded(link);
-    if (link.isReady) outbox.emit({ type: "link-over", linkId: link.id });
+    const isBroken = end === "broken" || end === "closed";
+    const breakage = link.missed === 0 ? "sudden" : "late";
+    if (link.isReady)
+      outbox.emit({ type: "link-over", linkId: link.id, ...(isBroken && { breakage }) });
     const isLast = links.to(link.address ?? "") === undefined;
     outbox.report({ type: "link-ended", link, end, reason, isLast });
     this.#endDial(link, end === "unserved" ? "legacy" : "failed", reason);

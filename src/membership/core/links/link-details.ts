@@ -44,6 +44,12 @@ export function linkDetails(
   return details.sort((a, b) => (a.address < b.address ? -1 : 1));
 }
 
+/**
+ * How a link ended if the other side ended it without a goodbye, as a crash does: `sudden` if the link had worked until
+ * then, and `late` if it had missed a probe.
+ */
+export type Breakage = "sudden" | "late";
+
 /** A link whose other end has sent its hello. */
 export interface ReadyLink {
   readonly linkId: number;

@@ -7,7 +7,7 @@ import type { SeedOutcome } from "../discovery/seed-schedule.js";
 import type { CrashLoop } from "../table/crash-history.js";
 import type { MemberEvent } from "../table/member.js";
 import type { Frame } from "./frames.js";
-import type { LinkDetail } from "./link-details.js";
+import type { Breakage, LinkDetail } from "./link-details.js";
 
 /** How a link ended. `unserved` means that the other side does not speak the native protocol. */
 export type LinkEndType = "closed" | "refused" | "unserved" | "broken" | "timed-out";
@@ -112,7 +112,7 @@ type NodeNotice =
   | { readonly type: "silent-original"; readonly address: string }
   | LinkReady
   /** A link has ended. Reported only for links that were ready. */
-  | { readonly type: "link-over"; readonly linkId: number }
+  | { readonly type: "link-over"; readonly linkId: number; readonly breakage?: Breakage }
   /** A chunk of a member's application message stream arrived on a ready link. */
   | { readonly type: "messages"; readonly linkId: number; readonly data: Uint8Array }
   | { readonly type: "event"; readonly event: MemberEvent }

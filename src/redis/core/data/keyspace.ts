@@ -74,6 +74,8 @@ export class Keyspace implements ValueHost {
   /** The unsaved values, and the collections that were used lately, by the keys of their heads. */
   #values = new Map<string, Value>();
   #dirty: Value[] = [];
+  /** The head that the running command, transaction or script has changed last. */
+  #changedInUnit: string | undefined;
   #decodedBytes = 0;
   #indexBytes = 0;
 
@@ -86,6 +88,12 @@ export class Keyspace implements ValueHost {
       create: () => this.create(HIDDEN_DATABASE, TRASH_KEY, "list"),
       delete: (value) => this.delete(value),
     });
+  }
+
+  /** Called before each command, transaction or script. A merge must not tear the changes between two calls. */
+  beginUnit(): void {
+    this.#changedInUnit = undefined;
+    this.walks.mayPostpone = true;
   }
 
   /** Returns the key's value. An expired key is absent, and a batch that may write deletes it. */
@@ -267,7 +275,8 @@ export class Keyspace implements ValueHost {
   }
 
   write(recordKey: string, text: string | undefined): void {
-    this.#view.write(recordKey, text);
+    const isUsers = (databaseIn(recordKey) ?? HIDDEN_DATABASE) < HIDDEN_DATABASE;
+    this.#view.write(recordKey, text, isUsers);
   }
 
   discard(reference: string): void {
@@ -289,12 +298,22 @@ export class Keyspace implements ValueHost {
   }
 
   onChanged(value: Value): void {
-    this.changes += 1;
+    this.#noteChange(value.address);
     if (value.isDirty) return;
     this.meter.keep(HEAP_BYTES.changedValue + value.address.key.length);
     this.#values.set(value.address.headKey, value);
     this.#dirty.push(value);
     this.#host.onChanged(value.address);
+  }
+
+  #noteChange({ database, headKey }: Address): void {
+    const earlier = this.#changedInUnit;
+    this.changes += 1;
+    if (database === HIDDEN_DATABASE || headKey === earlier) return;
+    this.#changedInUnit = headKey;
+    if (earlier === undefined) return;
+    this.#view.join(earlier);
+    this.#view.join(headKey);
   }
 
   #addressOf(database: number, key: string): Address {
@@ -320,7 +339,7 @@ export class Keyspace implements ValueHost {
 
   #vacate(value: Value): void {
     const { address } = value;
-    this.changes += 1;
+    this.#noteChange(address);
     this.meter.keep(HEAP_BYTES.record + address.key.length);
     value.isDirty = false;
     this.#values.delete(address.headKey);

@@ -185,7 +185,7 @@ export class CommandRunner implements SessionHost {
     this.#isNested = false;
     this.#isAfterFailure = isAfterFailure;
     this.#room = undefined;
-    this.keyspace.walks.mayPostpone = true;
+    this.keyspace.beginUnit();
     this.#startCounting();
   }
 

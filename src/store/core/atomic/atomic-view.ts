@@ -5,6 +5,7 @@
 
 import type { Copy } from "../copy/copy.js";
 import type { ShardView } from "../copy/operations.js";
+import { GUESS } from "../copy/unrelated-copies.js";
 import { classOf } from "../memory/record-classes.js";
 import { clockAt } from "../model/store-frames.js";
 import { type StoreRecord, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
@@ -54,6 +55,7 @@ export class AtomicView {
   /** The records of the running batch, in the order of their stamps. */
   #buffer = new Map<string, StoreRecord>();
   #used: string[] = [];
+  #joint: string[] = [];
   #afterCommit: (() => void)[] = [];
   /**
    * The bytes that the running batch adds to the store. `#pendingGrowth` is the same for the batches that await the
@@ -122,8 +124,11 @@ export class AtomicView {
     return this.#parts.shard.nextStamp(this.#now);
   }
 
-  /** Writes a value of 1 byte to 1 MiB, or deletes the record. Each character of the key and the value is one byte. */
-  write(key: string, value: string | undefined): void {
+  /**
+   * Writes a value of 1 byte to 1 MiB, or deletes the record. Each character of the key and the value is one byte.
+   * `isUsers` says that the record stands for one of the user's keys.
+   */
+  write(key: string, value: string | undefined, isUsers = false): void {
     const { shard } = this.#parts;
     const own = this.#buffer.get(key);
     const old = own ?? shard.read(key, 0);
@@ -139,12 +144,17 @@ export class AtomicView {
       touched: 0,
       used: 0,
       term: shard.term,
-      guessedSince: 0,
+      guessedSince: old?.guessedSince || (isUsers ? GUESS.single : 0),
       value,
       expiresAtMs: value === undefined ? clockAt(this.#now) + TOMBSTONE_MS : 0,
     };
     if (value !== undefined) this.#growth += sizeOf(record);
     this.#buffer.set(key, record);
+  }
+
+  /** Notes that a transaction of the running batch changes this record together with others. */
+  join(key: string): void {
+    this.#joint.push(key);
   }
 
   /** Moves a record to the end of {@link leastUsed}, once the batch is over. A write does so too. */
@@ -235,6 +245,7 @@ export class AtomicView {
   discard(): void {
     this.#buffer = new Map();
     this.#used = [];
+    this.#joint = [];
     this.#afterCommit = [];
     this.#growth = 0;
   }
@@ -254,6 +265,11 @@ export class AtomicView {
   }
 
   end(): BatchEffect {
+    for (const key of this.#joint) {
+      const record = this.#buffer.get(key);
+      if (record !== undefined && record.guessedSince !== GUESS.joint)
+        this.#buffer.set(key, { ...record, guessedSince: GUESS.joint });
+    }
     const [records, calls, growth] = [[...this.#buffer.values()], this.#afterCommit, this.#growth];
     const { copy, shard } = this.#parts;
     this.onReplaced?.(records.flatMap(({ key }) => shard.read(key, 0) ?? []));

@@ -46,6 +46,7 @@ export interface LocalCopy {
   /** Whether the copy is in sync, which means that it has every write that its current holder has acknowledged. */
   isCurrent: boolean;
   isFed: Listing["isFed"];
+  unsynced?: Listing["unsynced"];
   feed: BackupFeed;
   listed: Listing | undefined;
   /**
@@ -213,6 +214,7 @@ export class LocalCopies {
   ): void {
     local.isFed &&= to.holderEpoch === local.holderEpoch;
     Object.assign(local, to, { isCurrent: false, feed: new BackupFeed(local.copy) });
+    local.unsynced = undefined;
     local.handoffs.clear();
     this.announce(local, now);
   }
@@ -229,13 +231,14 @@ export class LocalCopies {
    * is acknowledged.
    */
   announce(local: LocalCopy, now: number): void {
-    const { copy, holderEpoch, round, isCurrent, isFed, listed } = local;
+    const { copy, holderEpoch, round, isCurrent, isFed, unsynced, listed } = local;
     const earlier = copy.versions.isComplete ? "whole" : "partial";
     const state = isCurrent ? "current" : earlier;
     if (listed === undefined && state === "partial" && copy.records.size === 0) return;
     const isSameAdoption = listed?.holderEpoch === holderEpoch && listed.round === round;
-    if (isSameAdoption && listed.state === state && listed.isFed === isFed) return;
-    local.listed = { holderEpoch, round, state, isFed };
+    const isSameState = listed?.state === state && listed.isFed === isFed;
+    if (isSameAdoption && isSameState && listed.unsynced === unsynced) return;
+    local.listed = { holderEpoch, round, state, isFed, unsynced };
     this.#context.registry.set(COPIES_TABLE, this.#keyOf(copy), encodeListing(local.listed), now);
   }
 

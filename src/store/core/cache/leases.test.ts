@@ -16,7 +16,7 @@ function member(holders = ["a"], prefetch = new LeasePrefetch()) {
   const context = {
     mesh: { membership: { address: "self" }, blocked: new Set() },
     directory: { isReplaceable: true, candidates: new Map(channels) },
-    side: { prevails: (addresses) => addresses.length > 1 },
+    side: { prevailsWith: (others) => others.length > 0 },
     wallClockMs: () => clock.now + clock.offsetMs,
     wake: () => asked.push(...queued.splice(0)),
     channelTo: (address: string) => channels.get(address),
@@ -113,7 +113,7 @@ test("a near-cache lease that was requested before the machine slept is invalid,
 test("a shard holder needs no read lease for its own shards if no other member could take them over", () => {
   const { useOwn, context, asked } = member();
   context.directory.isReplaceable = false;
-  context.side.prevails = () => true;
+  context.side.prevailsWith = () => true;
   expect([useOwn(0), asked]).toEqual([true, []]);
 });
 
@@ -132,7 +132,7 @@ test("a holder's read lease is not shortened when the grant of an earlier reques
 
 test("a holder's read lease is valid only once enough holders have granted it to form the larger side", () => {
   const { leases, context, channels, useOwn, asked } = member(["self", "a", "b", "c", "d"]);
-  context.side.prevails = (addresses) => addresses.length > 2;
+  context.side.prevailsWith = (others) => others.length > 1;
   leases.keepers = () => ["c", "d"];
   useOwn(0);
   expect(asked).toEqual(["renew a at 0", "renew b at 0", "renew c at 0", "renew d at 0"]);
@@ -145,7 +145,7 @@ test("a holder's read lease is valid only once enough holders have granted it to
 
 test("in a large cluster, a holder requests its read lease from the members with copies of its shards, and needs all their grants", () => {
   const { leases, context, channels, useOwn, asked } = member([..."abcdefghijk"]);
-  context.side.prevails = (addresses) => addresses.length > 6;
+  context.side.prevailsWith = (others) => others.length > 5;
   leases.keepers = () => ["j", "k"];
   useOwn(0);
   expect(asked).toEqual(["renew j at 0", "renew k at 0"]);

@@ -159,8 +159,8 @@ export class Leases {
   }
 
   get #needsOwn(): boolean {
-    const { directory, side, mesh } = this.#context;
-    return directory.isReplaceable || !side.prevails([mesh.membership.address]);
+    const { directory, side } = this.#context;
+    return directory.isReplaceable || !side.prevailsWith([]);
   }
 
   /**
@@ -169,19 +169,17 @@ export class Leases {
    * needed the reader's confirmation.
    */
   #vouches({ isOwn, address }: Channel): boolean {
-    const { directory, side, mesh } = this.#context;
-    return (
-      !isOwn && directory.isAdmitted(address) && side.prevails([mesh.membership.address, address])
-    );
+    const { directory, side } = this.#context;
+    return !isOwn && directory.isAdmitted(address) && side.prevailsWith([address]);
   }
 
   /** Extends this holder's own lease to the latest time at which enough members had granted it. */
   #countGrants(): void {
-    const { side, mesh } = this.#context;
-    const granters = [mesh.membership.address];
+    const { side } = this.#context;
+    const granters: string[] = [];
     for (const { channel, ownSinceMs } of this.#grants) {
       granters.push(channel.address);
-      if (!side.prevails(granters) && !this.keepers().every((at) => granters.includes(at)))
+      if (!side.prevailsWith(granters) && !this.keepers().every((at) => granters.includes(at)))
         continue;
       this.#ownSinceMs = Math.max(this.#ownSinceMs, ownSinceMs);
       return;

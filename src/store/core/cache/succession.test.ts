@@ -34,7 +34,7 @@ function rig() {
     shardCount: 2,
     timers: new Timers(),
     mesh: { blocked: new Set(), membership: { address: "own", liveMembers: () => live, statusOf } },
-    checkCrash: () => false,
+    hasCrashed: () => false,
     missesMembers: vi.fn(() => false),
     confirm: (onDone, _now, skips) => {
       const request = { onDone, skips };
@@ -128,7 +128,7 @@ test("a shard's new holder delays serving until both the old holder and clients 
 
 test("a shard's new holder delays serving if a client with a near cache has acknowledged only an earlier claim, and not this take-over", () => {
   const { succession, requests, open, failRival, context } = rig();
-  context.checkCrash = () => true;
+  context.hasCrashed = () => true;
   succession.confirm(() => {}, 0);
   const earlier = [...requests];
   failRival(0);
@@ -166,7 +166,7 @@ test.each([
   "a shard's new holder waits for a failed holder only if the failed holder could still answer reads (taken over from %s, %j, waits: %s)",
   (_, { hasCrashed, openAtMs }, waits) => {
     const { context, failRival, open, succession } = rig();
-    context.checkCrash = () => hasCrashed;
+    context.hasCrashed = () => hasCrashed;
     failRival(0);
     open(openAtMs);
     expect(succession.isWaiting(0)).toBe(waits);

@@ -3,11 +3,12 @@
 import type { GossipErrorCode } from "../../../base/core/errors.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Registry } from "../../../registry/core/registry.js";
-import type { SplitSide } from "../../../shards/core/split-side.js";
+import type { Side } from "../../../voters/core/side.js";
 import type { Program } from "../atomic/atomic-view.js";
 import type { Channel } from "../channels/channel.js";
 import type { StampClock } from "../clocks/stamp-clock.js";
-import type { Copy, Usage } from "../copy/copy.js";
+import type { Usage } from "../copy/copy.js";
+import type { JournalFacts } from "../copy/copy-choice.js";
 import type { MissingHolders } from "../directory/missing-holders.js";
 import type { StoreDirectory } from "../directory/store-directory.js";
 import type { Patience } from "../liveness/patience.js";
@@ -43,7 +44,7 @@ export interface StoreHost {
   readonly silenceMs: number;
   readonly patience: Patience;
   /** This member's side of a possible split among the store's holders. */
-  readonly side: SplitSide;
+  readonly side: Side;
   /** Whether the application can reload lost keys, so that an empty shard is better than a closed one. */
   isCache(): boolean;
   /** Whether the peer runs in development mode, where old copies open by themselves. */
@@ -67,8 +68,8 @@ export interface StoreHost {
   ): () => void;
   /** Whether a linked member knows of a process that is missing from this member's list. */
   missesMembers(): boolean;
-  /** Returns true if a failed member's process is known to have exited. Otherwise starts a check in the background. */
-  checkCrash(address: string, now: number): boolean;
+  /** Whether a failed member's process is known to have exited. */
+  hasCrashed(address: string, now: number): boolean;
   /** The wall-clock time. Unlike the monotonic `now`, it keeps advancing while the machine sleeps. */
   wallClockMs(): number;
   /** Schedules a run of the store's `update`, so that work queued outside a frame or timer handler is carried out. */
@@ -95,21 +96,6 @@ export interface StoreHost {
 }
 
 /**
- * Whether a shard may open, or must wait for absent members' journals. `unsure` means that the wait has timed out, so
- * the shard's copies may lack writes.
- */
-export type Verdict = "open" | "wait" | "unsure";
-
-/** Decides whether a shard may open now, or must wait for absent members to return with their on-disk journals. */
-export interface Gate {
-  /**
-   * Decides whether the shard of `copy` may open. `wasCurrent` is true if an up-to-date replica from a running process
-   * has been merged into `copy`.
-   */
-  verdictOn(copy: Copy, wasCurrent: boolean, now: number): Verdict;
-}
-
-/**
  * The peer's services for a store, plus the state that the store's components share. Each component picks the fields
  * that it needs.
  */
@@ -118,7 +104,7 @@ export interface StoreContext extends StoreHost {
   readonly silence: Silence;
   readonly usage: Usage;
   readonly shortage: GuardedStore & Pick<StoreRules, "whenFull">;
-  readonly gate: Gate;
+  readonly gate: { readonly facts: JournalFacts };
   readonly stamps: StampClock;
   readonly missing: MissingHolders;
   /** The program of an atomic store, if this member has opened the store. */

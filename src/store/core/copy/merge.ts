@@ -14,6 +14,7 @@ import type { Copy } from "./copy.js";
 import type { Side } from "./precedence.js";
 import { fateOf, isOutdated, sidesOf, winnerOf } from "./precedence.js";
 import { sizeOfReceipt } from "./receipts.js";
+import { droppedRecords } from "./unrelated-copies.js";
 import { VersionVector } from "./version-vector.js";
 import { areUnrelated, type Winner, winningCopy } from "./winning-copy.js";
 
@@ -122,7 +123,7 @@ export class Merge {
     const { records, receipts } = this.#heldBack;
     const sides = this.#sides();
     this.#heldBack = nothingHeldBack();
-    for (const each of records) {
+    for (const each of copy.usage.isAtomic ? this.#withoutDropped(records) : records) {
       const record = this.#summary.isRecovered ? each : asOf(each, clockAt(now));
       if (!this.#isWanted(record, sides, clockAt(now))) continue;
       copy.put(record);
@@ -132,6 +133,16 @@ export class Merge {
     }
     if (this.#winner === "source") for (const own of copy.receipts.all()) copy.receipts.delete(own);
     copy.receipts.merge(receipts, now);
+  }
+
+  /** An atomic store's records are all applied at once, unless its own copy is partial. */
+  #withoutDropped(records: readonly StoreRecord[]): readonly StoreRecord[] {
+    const dropped = droppedRecords(this.#copy, this.#summary, records);
+    if (dropped === undefined) return records;
+    for (const record of dropped.own) this.#copy.remove(record);
+    this.hasChanged ||= dropped.own.length > 0;
+    this.losses.undone += dropped.own.length + dropped.received.size;
+    return records.filter((record) => !dropped.received.has(record));
   }
 
   #sides(): [own: Side, source: Side] {

@@ -8,7 +8,7 @@ import { latestOf, marksOf } from "./version-vector.js";
 /**
  * `both` is a merge key by key. It is used in two cases:
  * - One copy has only the later batches of the other's history, because its resync did not finish.
- * - The copies are unrelated, because one of them opened empty. Each record's key must then mean the same in both.
+ * - The copies are unrelated, because one of them opened empty. `unrelated-copies.ts` has the rules for that.
  */
 export type Winner = "own" | "source" | "both";
 

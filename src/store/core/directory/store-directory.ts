@@ -89,6 +89,16 @@ export interface Listing {
   readonly state: (typeof COPY_STATES)[number];
   /** Whether the copy has received data as a backup in this epoch. Its holder had merged the copy before that. */
   readonly isFed: boolean;
+  /** Set by a serving holder while none of its backups has all earlier writes. */
+  readonly unsynced?: Unsynced | undefined;
+}
+
+/** Where a shard's earlier writes are, until one of its holder's backups is in sync. */
+export interface Unsynced {
+  /** A backup that was adopted after this `round`, and is listed as current, has all writes. */
+  readonly afterRound: number;
+  /** The former backups that still have the writes, beside the holder. */
+  readonly others: readonly string[];
 }
 
 export interface DirectorySources {
@@ -110,13 +120,14 @@ export function isServed(listing: Listing | undefined): boolean {
   return listing?.state === "current" && listing.round === undefined;
 }
 
-export function encodeListing({ holderEpoch, state, round, isFed }: Listing): Uint8Array {
+export function encodeListing({ holderEpoch, state, round, isFed, unsynced }: Listing): Uint8Array {
   const fields = [holderEpoch, state, round ?? 0];
+  if (unsynced) return encodeFields([...fields, false, unsynced.afterRound, ...unsynced.others]);
   return encodeFields(isFed && state !== "current" ? [...fields, true] : fields);
 }
 
 function decodeListing(text: string): Listing {
-  const [holderEpoch, state, round, isFed] = fieldsIn(text);
+  const [holderEpoch, state, round, isFed, afterRound, ...others] = fieldsIn(text);
   return {
     // Clamp `holderEpoch`, because the next holder derives its own number from this value, and that number must still
     // fit into a frame.
@@ -125,6 +136,8 @@ function decodeListing(text: string): Listing {
     round: typeof round === "number" && round !== 0 ? round : undefined,
     state: COPY_STATES.find((each) => each === state) ?? "partial",
     isFed: isFed === true || (state === "current" && Boolean(round)),
+    unsynced:
+      typeof afterRound === "number" ? { afterRound, others: others.map(String) } : undefined,
   };
 }
 
@@ -343,6 +356,13 @@ export class StoreDirectory {
     return copies;
   }
 
+  /** Whether some running member has a complete copy of the shard. */
+  hasCompleteCopy(shard: number): boolean {
+    return this.copiesOf(shard)
+      .values()
+      .some(({ state }) => state !== "partial");
+  }
+
   /**
    * Returns the shard's replication state. `unbacked` means that the holder serves the shard, but no responsive backup
    * is in sync, or some member still has a stale copy.
@@ -373,6 +393,13 @@ export class StoreDirectory {
       this.#lackingShard = (this.#lackingShard + 1) % shardCount;
     }
     return true;
+  }
+
+  /** Whether a member that is away may have a copy that the store lacks. */
+  mayNeed(address: string, shardCount: number): boolean {
+    if (!this.hasAllCopies(shardCount)) return true;
+    // The copies of a member that has just crashed are still listed.
+    return Array.from({ length: shardCount }).some((_, shard) => this.copiesOf(shard).has(address));
   }
 
   /**

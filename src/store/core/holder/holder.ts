@@ -65,7 +65,6 @@ export class Holder implements Waiter {
   readonly #copies: LocalCopies;
   readonly #moveQueue: MoveQueue;
   readonly #leases: Leases;
-  #goesOn = true;
   /** True if the memory budget must be recomputed, because the holders have changed or the periodic cleanup has run. */
   #isReviewDue = true;
   readonly #held = new Map<number, HeldShard>();
@@ -182,16 +181,11 @@ export class Holder implements Waiter {
       if (address === undefined || replicas?.has(address) === true) this.#dirty.add(shard);
   }
 
-  /** Called when this member's side of a split has stopped or resumed, and periodically while a holder is silent. */
+  /** Called when the voters, or this member's side of a split, have changed. */
   onSideChanged(): void {
-    const { side, wake } = this.#context;
     this.#latestCopies.onSideChanged();
-    for (const [shard, { replicas }] of this.#open) {
-      const isInDoubt = !replicas?.isServing || this.#latestCopies.silentKeepersOf(shard);
-      if (side.goesOn !== this.#goesOn || isInDoubt) this.#dirty.add(shard);
-    }
-    this.#goesOn = side.goesOn;
-    if (this.#dirty.size > 0) wake();
+    for (const shard of this.#open.keys()) this.#dirty.add(shard);
+    if (this.#dirty.size > 0) this.#context.wake();
   }
 
   hasUseFor(address: string): boolean {

@@ -18,7 +18,7 @@ test.each([
       side: {
         goesOn: true,
         isSilent: (address) => address === "lost",
-        prevails: () => false,
+        prevailsWith: () => false,
         prevailsWithout: () => true,
       },
       confirm(onDone) {

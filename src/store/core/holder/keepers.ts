@@ -48,7 +48,7 @@ export class Keepers {
     { isBackup, mayBeUnaware }: KeeperStates,
     now: number,
   ): boolean {
-    const { side, mesh } = this.#parts.context;
+    const { side } = this.#parts.context;
     // A keeper that has just returned from the larger side may have passed its copy on to a member that is still silent.
     if (!side.goesOn) return chosen.length > 0 && this.addresses.every((at) => chosen.includes(at));
     const isLost = (address: string): boolean => !isBackup(address) && this.#isUnreachable(address);
@@ -56,7 +56,7 @@ export class Keepers {
     const reachable = chosen.filter((address) => !isLost(address));
     const isBypassed = (address: string): boolean => !isBackup(address) && mayBeUnaware(address);
     const isSettled = lost === undefined && !this.addresses.some(isBypassed);
-    if (isSettled || side.prevails([mesh.membership.address, ...reachable])) {
+    if (isSettled || side.prevailsWith(reachable)) {
       this.stop();
       this.#hasLostOne ||= this.#areOwn && lost !== undefined;
       this.#areOwn = true;

@@ -45,20 +45,18 @@ export class Losses {
   }
 
   onCopiesChanged(shard: number): void {
-    if (this.#existing.has(shard)) return;
-    const copies = [...this.#context.directory.copiesOf(shard).values()];
-    if (copies.some(({ state }) => state !== "partial")) this.#existing.add(shard);
+    if (!this.#existing.has(shard) && this.#context.directory.hasCompleteCopy(shard))
+      this.#existing.add(shard);
   }
 
-  /** Whether the shard would open empty from this copy, although a complete copy had existed. */
-  wouldLose({ shard, versions }: Copy): boolean {
-    return !versions.isComplete && this.#existing.has(shard);
+  hasExisted(shard: number): boolean {
+    return this.#existing.has(shard);
   }
 
   /** Opens a shard that has no copy. `isUnsure` is true if members with a journal are still absent. */
   onOpenedEmpty(copy: Copy, isUnsure: boolean, now: number): void {
     const { missing, stamps } = this.#context;
-    const wasLost = isUnsure || this.wouldLose(copy);
+    const wasLost = isUnsure || this.hasExisted(copy.shard);
     if (isUnsure) missing.onJournalAbsent(now);
     stamps.see(copy.highestStamp, now);
     copy.raiseStamp(stamps.at(now));

@@ -23,6 +23,10 @@ interface FormerHolder {
 
 /** Create it before the holder adopts its own copy, which changes that copy's listing. */
 export class MergedCopies {
+  /** Whether a merged copy was read from a journal. */
+  hasJournalCopy: boolean;
+  /** Whether a merged copy had received only a part of a resync. */
+  hasUnfinished: boolean;
   readonly #parts: MergedParts;
   /**
    * The shard copies that this holder has merged and that were in sync with an earlier holder. Each is identified by
@@ -49,6 +53,8 @@ export class MergedCopies {
       .giversTo(mesh.membership.address, shard)
       .map((address) => directory.copiesOf(shard).get(address))
       .find(isServed);
+    this.hasJournalCopy = local.copy.isRecovered;
+    this.hasUnfinished = local.isFed && !local.isCurrent;
     if (local.listed?.state === "current") this.#merged.add(local.listed);
     const { isCurrent, channel, holderEpoch, round = 0 } = local;
     if (isCurrent && channel !== undefined)
@@ -57,6 +63,11 @@ export class MergedCopies {
 
   get hasCurrent(): boolean {
     return this.#merged.size > 0;
+  }
+
+  /** Whether a former holder's own copy is merged. */
+  get hasServedCopy(): boolean {
+    return this.#merged.values().some(isServed);
   }
 
   /**
@@ -68,14 +79,20 @@ export class MergedCopies {
     return this.#hasSuccessorsCopy || latestCopies.isReplaced(local.copy.shard, local.holderEpoch);
   }
 
+  onReplaced(): void {
+    this.#hasSuccessorsCopy = true;
+  }
+
   onNewEpoch(): void {
     this.#hasSuccessorsCopy = false;
   }
 
-  add(listing: Listing | undefined): void {
+  add(listing: Listing | undefined, isRecovered: boolean): void {
+    this.hasJournalCopy ||= isRecovered;
     if (listing === undefined) return;
     const { local, latestCopies } = this.#parts;
     if (listing.state === "current") this.#merged.add(listing);
+    else this.hasUnfinished ||= listing.isFed;
     const hadHolder = listing.state === "current" || listing.isFed;
     if (local.isCurrent && hadHolder)
       this.#hasSuccessorsCopy ||= !latestCopies.isReplaced(local.copy.shard, listing.holderEpoch);

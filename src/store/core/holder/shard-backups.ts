@@ -33,6 +33,8 @@ interface Backup {
 
 /** The backups of one shard, for as long as the shard stays open at this holder. */
 export class ShardBackups {
+  /** The `round` of the latest backup that has been in sync. */
+  lastSyncedRound = 0;
   readonly #all = new Map<Replica, Backup>();
   readonly #copy: Copy;
   readonly #jobs: ShardJobs;
@@ -49,6 +51,11 @@ export class ShardBackups {
   /** True if the shard needs a backup and has none, so that writes must wait. */
   get isMissing(): boolean {
     return this.#all.size === 0 && !this.#jobs.isAlone;
+  }
+
+  /** True if writes are acknowledged without a backup. */
+  get isAlone(): boolean {
+    return this.#jobs.isAlone;
   }
 
   has(replica: Replica): boolean {
@@ -162,6 +169,7 @@ export class ShardBackups {
         if (this.#copy.usage.isAtomic)
           backup.resumable = new ResumableResync(this.#copy, this.#jobs, "in-sync");
         this.#jobs.suspendedResyncs.clear();
+        this.lastSyncedRound = Math.max(this.lastSyncedRound, backup.round);
         this.#copy.recentWrites.clear();
         this.#noteSync();
         this.#onInSync();

@@ -1,15 +1,17 @@
-// Decides whether a shard may serve from the data that its holder has found.
-//
-// Invariant: a copy that may lack acknowledged writes serves only after an operator has accepted it. A shard without
-// any copy opens empty only when the wait for absent members has ended.
+// Collects the facts from which `chooseCopy` decides whether a shard may serve, and carries that choice out.
 
 import type { LocalCopy } from "../backup/local-copies.js";
-import type { StoreContext, Verdict } from "../context/store-context.js";
+import type { StoreContext } from "../context/store-context.js";
+import { type CopyChoice, type CopyFacts, chooseCopy } from "../copy/copy-choice.js";
 import type { Summary } from "../model/store-frames.js";
 import type { LatestCopies } from "../recovery/latest-copies.js";
 import type { OldCopies } from "../recovery/old-copies.js";
 import { recoveryMsOf } from "../recovery/recovery-gate.js";
 import type { Losses } from "./losses.js";
+import type { MergedCopies } from "./merged-copies.js";
+
+/** A copy that was created this recently may be that of a member that has lost its disk, and has started first. */
+const EARLY_START_MS = 10_000;
 
 export interface OpeningParts {
   readonly context: Pick<
@@ -24,37 +26,37 @@ export interface OpeningParts {
 
 /** The conditions for serving one shard that concern the age of its data. */
 export class ShardOpening {
-  /**
-   * Why the shard stays closed although all reachable copies are merged:
-   * - `journals`: absent members may return with later copies on their disks;
-   * - `transfer`: the latest copies may be beyond a split, or may have moved while this holder was stalled;
-   * - `old-copy`: the copies may lack acknowledged writes.
-   */
+  /** Why the shard stays closed although all reachable copies are merged. */
   waitReason: "journals" | "transfer" | "old-copy" | undefined;
   readonly #parts: OpeningParts;
-  #verdict: Verdict = "open";
-  /** The silent members whose later copies the shard waits for. */
-  #awaited: readonly string[] = [];
-  #hasGivenUp = false;
+  readonly #merged: MergedCopies;
+  /** Whether the shard has opened without its latest copies, and other members have yet to see that. */
+  #hasGivenUpLatest = false;
 
-  constructor(parts: OpeningParts) {
+  constructor(parts: OpeningParts, merged: MergedCopies) {
     this.#parts = parts;
+    this.#merged = merged;
   }
 
-  /** Whether the wait for absent journals is over. `wasCurrent` is true if a running member had a current copy. */
-  passesGate(wasCurrent: boolean, now: number): boolean {
-    const { context, local } = this.#parts;
-    this.#verdict = context.gate.verdictOn(local.copy, wasCurrent, now);
-    return this.#verdict !== "wait";
-  }
-
-  /** Returns whether the shard may serve. Only if `isMerged` is true has its copy received all reachable copies. */
-  review(isMerged: boolean, now: number): boolean {
-    const { local, oldCopies } = this.#parts;
-    if (this.#verdict === "wait") this.waitReason = "journals";
-    else this.waitReason = isMerged ? this.#obstacle(now) : undefined;
-    oldCopies.setClosed(local.copy.shard, this.waitReason === "old-copy", now);
-    return isMerged && this.waitReason === undefined;
+  /** If the choice is to serve, prepares the copy for that. */
+  choose(unmerged: CopyFacts["unmerged"], now: number): CopyChoice {
+    const { local, oldCopies, losses } = this.#parts;
+    const { copy } = local;
+    const facts = this.#facts(unmerged, now);
+    const choice = chooseCopy(facts);
+    if (facts.latest !== "present" && (choice.type === "serve" || choice.type === "serve-empty")) {
+      this.#hasGivenUpLatest = true;
+      if (facts.hasServed) this.#merged.onReplaced();
+    }
+    this.waitReason = choice.type === "wait" ? choice.reason : undefined;
+    if (choice.type === "closed") this.waitReason = "old-copy";
+    oldCopies.setClosed(copy.shard, choice.type === "closed", now);
+    if (choice.type === "serve" && choice.from === "old-copy") losses.onOldAccepted(copy, now);
+    if (choice.type !== "serve-empty") return choice;
+    // The records of an unfinished transfer are current, but an atomic store's records depend on each other.
+    if (copy.versions.isComplete || copy.usage.isAtomic) copy.empty();
+    losses.onOpenedEmpty(copy, choice.isUnsure, now);
+    return choice;
   }
 
   /**
@@ -78,52 +80,39 @@ export class ShardOpening {
     this.#parts.oldCopies.setClosed(this.#parts.local.copy.shard, false, now);
   }
 
-  #obstacle(now: number): "transfer" | "old-copy" | undefined {
+  #facts(unmerged: CopyFacts["unmerged"], now: number): CopyFacts {
     const { context, local, losses } = this.#parts;
-    const { copy } = local;
-    if (copy.versions.isComplete && this.#awaitsLaterCopy(now)) return "transfer";
-    const isUnsure = this.#verdict === "unsure" && !local.isCurrent;
-    if (copy.versions.isOld || (isUnsure && copy.versions.isComplete)) {
-      if (context.isCache()) copy.empty();
-      else if (context.directory.acceptsOldCopies || context.isDev) losses.onOldAccepted(copy, now);
-      else return "old-copy";
-    }
-    if (losses.wouldLose(copy) && context.isStalled(now)) return "transfer";
-    // Two silent holders may have created the shard on the other side of a split.
-    const mayExist = !copy.versions.isComplete && context.side.silent.length > 1;
-    if ((losses.wouldLose(copy) || mayExist) && this.#awaitsSilent(now)) return "transfer";
-    if (!copy.versions.isComplete) losses.onOpenedEmpty(copy, isUnsure, now);
-    return undefined;
+    const { directory, side, stamps, gate, isDev } = context;
+    const { shard, versions, isRecovered, usage } = local.copy;
+    const isCache = context.isCache();
+    const extent = versions.isOld ? "old" : "whole";
+    return {
+      extent: versions.isComplete ? extent : "partial",
+      hasServed: local.isCurrent,
+      wasCurrent: local.isCurrent || this.#merged.hasCurrent,
+      isFromDisk: isRecovered,
+      isNew: !versions.wasLost && versions.since > stamps.at(now) - 1_000 * EARLY_START_MS,
+      isTorn: usage.isAtomic === true && this.#merged.hasUnfinished,
+      hasExisted: losses.hasExisted(shard),
+      isListed: directory.hasCompleteCopy(shard),
+      unmerged,
+      latest: isCache || side.ignoresSplits ? "present" : this.#latest(),
+      hasSilentMember: side.silent.length > 0,
+      journals: gate.facts,
+      isStalled: context.isStalled(now),
+      isCache,
+      mayGiveUp: isCache || isDev || side.ignoresSplits,
+      isAccepted: directory.acceptsOldCopies || isDev,
+    };
   }
 
-  /** Whether silent members have later writes than this copy. If they do not return, the copy counts as old. */
-  #awaitsLaterCopy(now: number): boolean {
+  /** Members that have ended may have returned with their journals, at any address. */
+  #latest(): CopyFacts["latest"] {
     const { context, local, latestCopies } = this.#parts;
-    const isSilent = (address: string): boolean => latestCopies.isSilent(address);
-    const keepers = latestCopies.silentKeepersOf(local.copy.shard);
-    this.#hasGivenUp &&= keepers !== undefined;
-    if (keepers !== undefined && !this.#hasGivenUp && this.#awaitsSilent(now)) {
-      this.#awaited = keepers;
-      return true;
-    }
-    const hasReturned = this.#awaited.some(
-      (at) => context.directory.candidates.has(at) && !isSilent(at),
-    );
-    // A holder that has just returned may name members that the others have replaced meanwhile.
-    const wasMistaken = !keepers && this.#awaited.every(isSilent);
-    if (this.#awaited.length > 0 && !hasReturned && !wasMistaken) {
-      local.copy.versions.markOld();
-      this.#hasGivenUp = true;
-    }
-    this.#awaited = [];
-    return false;
-  }
-
-  /** Whether to wait for silent holders, which may return with the shard's data. */
-  #awaitsSilent(now: number): boolean {
-    const { context } = this.#parts;
-    const { side, directory, isCache } = context;
-    if (side.ignoresSplits || isCache() || directory.acceptsOldCopies) return false;
-    return now < side.silentSinceMs + recoveryMsOf(context);
+    const latest = latestCopies.fateOf(local.copy.shard);
+    this.#hasGivenUpLatest &&= latest !== "present";
+    if (this.#hasGivenUpLatest) return "present";
+    const hasReturned = this.#merged.hasJournalCopy && context.gate.facts.absent === "none";
+    return latest === "ended" && (hasReturned || this.#merged.hasServedCopy) ? "present" : latest;
   }
 }

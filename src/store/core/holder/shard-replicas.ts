@@ -15,6 +15,7 @@ import { winningCopy } from "../copy/winning-copy.js";
 import type { PageFrame, RefusalFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
 import { Tenure } from "./epochs.js";
+import { FullCopies } from "./full-copies.js";
 import { Keepers } from "./keepers.js";
 import { MergedCopies } from "./merged-copies.js";
 import { Replica } from "./replica.js";
@@ -67,6 +68,7 @@ export class ShardReplicas {
   readonly #backups: ShardBackups;
   readonly #merged: MergedCopies;
   readonly #opening: ShardOpening;
+  readonly #fullCopies: FullCopies;
   /** The number of merges that the journal has not yet synced, and that a power cut could therefore undo. */
   #unsyncedMerges = 0;
 
@@ -76,9 +78,10 @@ export class ShardReplicas {
     this.#shard = local.copy.shard;
     this.#tenure = new Tenure(context, this.#shard);
     this.#backups = new ShardBackups(local.copy, jobs, onDue);
-    this.#opening = new ShardOpening(parts);
     this.keepers = new Keepers(parts, this.#shard);
+    this.#fullCopies = new FullCopies(this.#backups, this.keepers.addresses);
     this.#merged = new MergedCopies(parts);
+    this.#opening = new ShardOpening(parts, this.#merged);
     const holderEpoch = this.#tenure.epoch;
     copies.adopt(local, { holderEpoch, round: undefined, channel: undefined }, now);
   }
@@ -121,7 +124,7 @@ export class ShardReplicas {
   /** Whether a member that is no longer chosen still gets the writes, because it has yet to drop its copy. */
   get hasFormerBackup(): boolean {
     return (
-      !this.#prevailsWith(this.chosenBackups) &&
+      !this.#parts.context.side.prevailsWith(this.chosenBackups) &&
       [...this.#replicas.values()].some(
         (replica) => this.#backups.has(replica) && !this.chosenBackups.includes(replica.address),
       )
@@ -161,7 +164,6 @@ export class ShardReplicas {
   }
 
   update(now: number): void {
-    const { local } = this.#parts;
     if (this.#chosen === undefined) return;
     const wanted = [...this.#chosen, ...this.#parts.heir.choose()];
     this.#track(wanted, now);
@@ -173,27 +175,30 @@ export class ShardReplicas {
     for (const replica of all) this.#skipIfLosing(replica);
     for (const replica of chosen) if (this.#backups.needsAdoption(replica)) this.#restart(replica);
     for (const replica of all) this.#adopt(replica, now);
-    const needed = all.filter((replica) => this.#merged.mustWaitFor(replica));
-    // After a restart, the shard may wait for absent members to return with their journals. Until that wait ends, do
-    // not fetch copies that other members loaded from journals. The fetch could be wasted, because shards move each
-    // time a member returns.
-    const wasCurrent = local.isCurrent || this.#merged.hasCurrent;
-    const isGateOpen = needed.every(isUnpulledJournal) && this.#opening.passesGate(wasCurrent, now);
-    this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
-    const mayServe = this.#reviewServing(isGateOpen && needed.length === 0, now);
-
+    const mayServe = this.#reviewServing(all, now);
     this.#chooseBackups(chosen, now);
     if (this.#renumber(mayServe, now)) return this.update(now);
-    if (this.isServing) for (const replica of chosen) this.#resync(replica, now);
+    if (!this.isServing) return;
+    this.#announceUnsynced(chosen, now);
+    for (const replica of chosen) this.#resync(replica, now);
     if (!this.#mayRelease(chosen)) return;
     for (const replica of all) if (!chosen.includes(replica)) this.#release(replica);
   }
 
-  /** Returns whether the shard has the data to serve. A holder that was replaced also needs a new epoch. */
-  #reviewServing(isMerged: boolean, now: number): boolean {
+  /**
+   * Fetches the next copy if one is needed, and returns whether the shard has the data to serve. A holder that was
+   * replaced also needs a new epoch.
+   */
+  #reviewServing(all: readonly Replica[], now: number): boolean {
     const { local } = this.#parts;
     const { isOld, isComplete } = local.copy.versions;
-    const mayServe = this.#opening.review(isMerged, now);
+    const needed = all.filter((replica) => this.#merged.mustWaitFor(replica));
+    const unmerged = needed.every(isUnpulledJournal) ? "journals" : "running-members";
+    const choice = this.#opening.choose(needed.length === 0 ? "nowhere" : unmerged, now);
+    const sparesJournals =
+      choice.type === "fetch" ? !choice.withJournals : this.#opening.waitReason === "journals";
+    this.#pullNext(sparesJournals ? all.filter((replica) => !isUnpulledJournal(replica)) : all);
+    const mayServe = choice.type === "serve" || choice.type === "serve-empty";
     this.isServing = mayServe && !this.#merged.wasReplaced;
     if (!this.isServing && this.#backups.isMissing) this.#rollBackPending();
     if (!this.isServing) return mayServe;
@@ -217,6 +222,13 @@ export class ShardReplicas {
     else return false;
     this.#backups.dropUpTo(this.#tenure.nextRound());
     return true;
+  }
+
+  #announceUnsynced(chosen: readonly Replica[], now: number): void {
+    const { context, copies, local } = this.#parts;
+    const isSilent = (address: string): boolean => context.side.isSilent(address);
+    local.unsynced = this.#fullCopies.review(this.#replicas, chosen, isSilent);
+    copies.announce(local, now);
   }
 
   #chooseBackups(chosen: readonly Replica[], now: number): void {
@@ -256,7 +268,7 @@ export class ShardReplicas {
    */
   #dropOtherBackups(chosen: readonly Replica[]): void {
     const isReplaced = chosen.every((replica) => this.#backups.isInSync(replica));
-    const prevails = this.#prevailsWith(this.chosenBackups);
+    const prevails = this.#parts.context.side.prevailsWith(this.chosenBackups);
     for (const replica of this.#replicas.values()) {
       const isFormer = !chosen.includes(replica) || replica.isReleased;
       if (!this.#backups.has(replica) || !isFormer) continue;
@@ -278,12 +290,6 @@ export class ShardReplicas {
       this.#backups.drop(replica);
       this.#parts.onDue();
     });
-  }
-
-  /** Whether this holder and these backups would be the larger side of any split, so that no other copy matters. */
-  #prevailsWith(backups: readonly string[]): boolean {
-    const { side, mesh } = this.#parts.context;
-    return side.prevails([mesh.membership.address, ...backups]);
   }
 
   onFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
@@ -472,7 +478,7 @@ export class ShardReplicas {
 
   #onMerged(replica: Replica, summary: Summary): void {
     replica.onMerged(summary);
-    this.#merged.add(replica.formerListing);
+    this.#merged.add(replica.formerListing, summary.isRecovered);
     const { log } = this.#parts.local.copy;
     if (log === undefined) return;
     this.#unsyncedMerges += 1;

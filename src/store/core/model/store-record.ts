@@ -44,6 +44,7 @@ export interface StoreRecord {
    * record was last written or touched.
    */
   readonly term: number;
+  /** Nonzero if the write relied on the absence of its key. An atomic store uses the values of `GUESS`. */
   readonly guessedSince: number;
   /** The value's bytes as a Latin-1 string. The first byte identifies the encoding. Set only if the kind is `value`. */
   readonly value: string | undefined;

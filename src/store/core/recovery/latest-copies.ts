@@ -7,6 +7,7 @@
 
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { StoreContext } from "../context/store-context.js";
+import type { CopyFacts } from "../copy/copy-choice.js";
 import type { Listing, StoreDirectory } from "../directory/store-directory.js";
 import { isServed, LATEST_COPIES_TABLE } from "../directory/store-directory.js";
 
@@ -21,6 +22,10 @@ type Context = Pick<StoreContext, "mesh" | "registry" | "directory" | "shardCoun
 class Sighting {
   /** The shard's holder, and then its backups in the order of their adoption. */
   keepers: readonly string[] = [];
+  /** While no backup is in sync, the holder and the former backups that have the earlier writes. */
+  unsynced: readonly string[] | undefined;
+  /** The generations of the processes that were last seen with a copy, by address. */
+  readonly generations = new Map<string, number>();
   /** The members that have listed a copy, and that may still have it. */
   readonly owners = new Set<string>();
   /** Whether one of the owners has been silent, and has not caught up since. */
@@ -29,13 +34,22 @@ class Sighting {
   #epochs: readonly number[] = [];
   #round = 0;
 
+  /** The members of which a take-over needs at least one. */
+  get needed(): readonly string[] {
+    return this.unsynced ?? this.keepers;
+  }
+
   isReplaced(epoch: number): boolean {
     return this.#epochs.indexOf(epoch) > 0;
   }
 
   onServed(holder: string, copies: ReadonlyMap<string, Listing>, directory: StoreDirectory): void {
-    const epoch = (copies.get(holder) as Listing).holderEpoch;
+    const { holderEpoch: epoch, unsynced } = copies.get(holder) as Listing;
     if (this.isReplaced(epoch)) return;
+    const isSynced = ({ holderEpoch, state, round = 0 }: Listing): boolean =>
+      holderEpoch === epoch && state === "current" && round > (unsynced?.afterRound ?? 0);
+    const lacksBackup = unsynced !== undefined && !copies.values().some(isSynced);
+    this.unsynced = lacksBackup ? [holder, ...unsynced.others] : undefined;
     if (this.#epochs[0] !== epoch) {
       this.#epochs = [epoch, ...this.#epochs.slice(0, MAX_FORMER_EPOCHS)];
       this.#round = 0;
@@ -99,17 +113,26 @@ export class LatestCopies {
   }
 
   /**
-   * The members that had the shard's latest writes, if all of them are silent. If its holder's backup is unknown, any
-   * other silent member may have been that backup.
+   * What has become of the members that had the shard's latest writes. If only the holder is known, its backup has those
+   * writes too, and may be any other silent member.
    */
-  silentKeepersOf(shard: number): readonly string[] | undefined {
+  fateOf(shard: number): CopyFacts["latest"] {
     const { directory, side } = this.#context;
-    if (side.silent.length + directory.excluded.size < 2) return undefined;
-    const published = Array.from(directory.latestCopies.values(), (text) => fieldsIn(text)[shard]);
-    return [this.#shards[shard]?.keepers, ...published].find(
-      (keepers): keepers is string[] =>
-        Array.isArray(keepers) && keepers.length > 0 && keepers.every((at) => this.isSilent(at)),
-    );
+    const sighting = this.#shards[shard] as Sighting;
+    const isSilent = (address: string): boolean => this.#isSilent(address);
+    const isAway = (address: string): boolean =>
+      isSilent(address) || this.#hasEnded(shard, address);
+    const published = Array.from(directory.latestCopies.values(), (text) => fieldsIn(text)[shard])
+      .filter((each) => Array.isArray(each) && each.length > 0)
+      .map((each) => (each as unknown[]).map(String));
+    const mayHaveSilentBackup = side.silent.length + directory.excluded.size > 1;
+    const isLost = (needed: readonly string[]): boolean =>
+      needed.length > 1 || needed === sighting.unsynced
+        ? needed.every(isAway)
+        : mayHaveSilentBackup && needed.some(isSilent);
+    const lost = [sighting.needed, ...published].filter(isLost).flat();
+    if (lost.length === 0) return "present";
+    return lost.some(isSilent) ? "silent" : "ended";
   }
 
   /** Whether this member has seen the shard served in that epoch, and afterwards in another. */
@@ -118,7 +141,7 @@ export class LatestCopies {
   }
 
   /** A take-over does not wait for an excluded holder, so it counts as silent too. */
-  isSilent(address: string): boolean {
+  #isSilent(address: string): boolean {
     const { directory, side, mesh } = this.#context;
     return (
       side.isSilent(address) ||
@@ -126,14 +149,31 @@ export class LatestCopies {
     );
   }
 
+  /** A member that leaves hands its copies over first. */
+  #hasEnded(shard: number, address: string): boolean {
+    const { directory, mesh } = this.#context;
+    const { membership } = mesh;
+    if (address === membership.address) return false;
+    const generation = (this.#shards[shard] as Sighting).generations.get(address) ?? 0;
+    if (membership.generationOf(address) > generation && generation > 0) return true;
+    const status = membership.statusOf(address);
+    return status !== "live" && status !== "left" && !directory.copiesOf(shard).has(address);
+  }
+
   /** Returns true if what this member publishes about the shard may have changed. */
   #review(shard: number): boolean {
-    const { directory, side } = this.#context;
+    const { directory, side, mesh } = this.#context;
     const sighting = this.#shards[shard] as Sighting;
     const { owners, isContested: wasContested } = sighting;
     const copies = directory.copiesOf(shard);
     const holder = directory.holderOf(shard) ?? "";
     if (isServed(copies.get(holder))) sighting.onServed(holder, copies, directory);
+    const { generations, needed } = sighting;
+    for (const address of generations.keys())
+      if (!needed.includes(address)) generations.delete(address);
+    if (isServed(copies.get(holder)))
+      for (const address of needed.filter((at) => copies.has(at)))
+        generations.set(address, mesh.membership.generationOf(address));
     for (const address of owners)
       if (!copies.has(address) && !side.isSilent(address)) owners.delete(address);
     for (const address of copies.keys()) owners.add(address);
@@ -144,7 +184,7 @@ export class LatestCopies {
 
   #publish(now: number): void {
     const { registry, directory } = this.#context;
-    const shards = this.#shards.map(({ isContested, keepers }) => (isContested ? keepers : 0));
+    const shards = this.#shards.map(({ isContested, needed }) => (isContested ? needed : 0));
     if (shards.some(Boolean))
       registry.set(LATEST_COPIES_TABLE, directory.name, encodeFields(shards), now);
     else registry.delete(LATEST_COPIES_TABLE, directory.name, now);

@@ -11,7 +11,7 @@ type Context = Pick<StoreContext, "registry" | "directory" | "shardCount" | "rep
 /** Tells the operator how to open the shards that have only old copies. */
 export function oldCopiesCure(store: string): string {
   const name = /^[\w./:-]+$/.test(store) ? shownStoreName(store) : "NAME";
-  return `Start the members whose data directories have later copies. If those are gone for good, or if you have restored a backup, run gossip store accept-old ${name}`;
+  return `Start the members whose data directories have later copies. If those are gone for good, or if you have restored a backup, run: gossip store accept-old ${name} --join`;
 }
 
 /** The shards of one store that stay closed at this holder, because their copies are old. */

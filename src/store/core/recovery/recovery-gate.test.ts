@@ -1,17 +1,13 @@
 import { describe, expect, test, vi } from "vitest";
 import { decodeFields } from "../../../base/core/json-fields.js";
-import { StampClock } from "../clocks/stamp-clock.js";
+import { chooseCopy } from "../copy/copy-choice.js";
 import { Timers } from "../model/timers.js";
 import { RecoveryGate } from "./recovery-gate.js";
 
-const WALL_MS = 1_000_000;
-const RUNNING = { isRecovered: false, versions: { isComplete: true, since: 1, wasLost: false } };
-const FROM_DISK = { ...RUNNING, isRecovered: true };
-const PARTIAL = { ...RUNNING, versions: { ...RUNNING.versions, isComplete: false } };
-
-function openedEmpty(agoMs: number, wasLost = false) {
-  return { ...RUNNING, versions: { isComplete: true, since: 1_000 * (WALL_MS - agoMs), wasLost } };
-}
+const RUNNING = { extent: "whole", isFromDisk: false, isNew: false };
+const FROM_DISK = { ...RUNNING, isFromDisk: true };
+const PARTIAL = { ...RUNNING, extent: "partial" };
+const JUST_CREATED = { ...RUNNING, isNew: true };
 
 /**
  * Builds the announcement that a member publishes in the registry about its own journal and the journals that it waits
@@ -48,12 +44,11 @@ class Member {
       generation: () => 1,
       generationOf: () => 0,
       statusOf: (address: string) => this.#statuses.get(address),
-      wallMs: (now: number) => WALL_MS + now,
     };
     const context = {
       mesh: { membership },
       isCache: () => false,
-      stamps: new StampClock(membership),
+      side: { forgottenDirectories: new Set() },
       registry: {
         set: (_table, _key, bytes) => this.announced.push(decodeFields(bytes)),
         delete: () => this.announced.push("withdrawn"),
@@ -62,7 +57,7 @@ class Member {
         name: "s",
         holders: this.#journals,
         journals: this.#journals,
-        copiesOf: () => this.copies,
+        hasCompleteCopy: () => this.copies.size > 0,
         hasAllCopies: () => this.#hasAllCopies,
       },
       shardCount: 1,
@@ -107,7 +102,14 @@ class Member {
   }
 
   verdictOn(copy: typeof RUNNING, wasCurrent = false): string {
-    return this.gate.verdictOn(copy, wasCurrent, this.now);
+    const facts = { ...copy, wasCurrent, unmerged: "nowhere", latest: "present", mayGiveUp: true };
+    const choice = chooseCopy({
+      ...facts,
+      isListed: this.copies.size > 0,
+      journals: this.gate.facts,
+    });
+    if (choice.type === "wait") return "wait";
+    return choice.type === "closed" || choice.isUnsure ? "unsure" : "open";
   }
 }
 
@@ -177,9 +179,7 @@ describe("after a restart", () => {
   test.each([
     ["has stayed in a running process's memory", "open", RUNNING],
     ["was never complete", "wait", PARTIAL],
-    ["has just opened empty", "wait", openedEmpty(9_999)],
-    ["opened empty ten seconds ago", "open", openedEmpty(10_000)],
-    ["has just opened empty after a known data loss", "open", openedEmpty(0, true)],
+    ["has just opened empty", "wait", JUST_CREATED],
   ])(
     "while a restarted member waits for other members to return with their journals, a shard whose copy %s must %s",
     (_, verdict, copy) => {
@@ -234,7 +234,7 @@ describe("after a restart", () => {
 describe("in a running cluster", () => {
   test("shards with a complete copy in memory open without waiting when only one member with a journal has failed", () => {
     const member = survivorOf(2);
-    const verdicts = [RUNNING, openedEmpty(0), PARTIAL].map((copy) => member.verdictOn(copy));
+    const verdicts = [RUNNING, JUST_CREATED, PARTIAL].map((copy) => member.verdictOn(copy));
     expect(verdicts).toEqual(["open", "open", "wait"]);
     expect(member.announced).toEqual([fields(1)]);
   });
@@ -281,16 +281,16 @@ describe("in a running cluster", () => {
   test("a shard that was just created empty does not serve while a restarted member still waits for other members to return with their journals", () => {
     const member = survivorOf();
     member.hear(fields(5, { awaited: [1, 2, 6] }));
-    expect([member.verdictOn(openedEmpty(0)), member.gate.awaitedCount]).toEqual(["wait", 1]);
+    expect([member.verdictOn(JUST_CREATED), member.gate.awaitedCount]).toEqual(["wait", 1]);
     member.hear(fields(6));
-    expect(member.verdictOn(openedEmpty(0))).toBe("open");
+    expect(member.verdictOn(JUST_CREATED)).toBe("open");
   });
 
   test("a shard without an up-to-date copy stays closed when another member reports that two members with journals have failed", () => {
     const member = survivorOf();
     member.hear(fields(2, { hasLostTwo: true, awaited: [5, 6] }));
     expect(member.verdictOn(RUNNING)).toBe("wait");
-    expect(member.verdictOn(openedEmpty(0), true)).toBe("open");
+    expect(member.verdictOn(JUST_CREATED, true)).toBe("open");
   });
 
   test("a store's recovery logic leaves its timer alone if shards change while no member's journal is missing", () => {
@@ -306,7 +306,7 @@ describe("in a running cluster", () => {
       member.lose(id);
       return member.changeCount;
     });
-    expect([...counts, member.at(10_000).changeCount]).toEqual([1, 2, 2, 3]);
+    expect([...counts, member.at(10_000).changeCount]).toEqual([2, 3, 3, 4]);
   });
 });
 

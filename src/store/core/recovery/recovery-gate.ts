@@ -7,15 +7,13 @@
 
 import { assert } from "../../../base/core/assert.js";
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
-import type { Gate, StoreContext, Verdict } from "../context/store-context.js";
+import type { StoreContext } from "../context/store-context.js";
 import { newId } from "../context/store-context.js";
-import type { Copy } from "../copy/copy.js";
+import type { JournalFacts } from "../copy/copy-choice.js";
 import { JOURNALS_TABLE } from "../directory/store-directory.js";
 
 /** The default of `recoveryMs`. It is short for a cache and in development, where little is lost by going ahead. */
 const DEFAULT_RECOVERY_MS = { long: 120_000, short: 10_000 };
-/** A copy that was created this recently may be that of a member that has lost its disk, and has started first. */
-const EARLY_START_MS = 10_000;
 /**
  * The maximum length of each list of journal ids that a member publishes in the registry. One such list has the
  * journals of the absent members that it waits for.
@@ -66,7 +64,7 @@ type Context = Pick<
   | "rules"
   | "isSeeking"
   | "timers"
-  | "stamps"
+  | "side"
   | "isCache"
   | "isDev"
 >;
@@ -75,12 +73,18 @@ type Context = Pick<
  * Decides whether this member may start serving a store's shards, or must first wait for absent members whose journals
  * may contain newer copies.
  */
-export class RecoveryGate implements Gate {
+export class RecoveryGate {
   /**
    * The replacement id that this member picked for its journal, because another member's journal had the same id.
    * Undefined if there was no such conflict.
    */
   drawnId: number | undefined;
+  facts: JournalFacts = {
+    absent: "none",
+    hasLostTwo: false,
+    lacksOnlySpare: false,
+    isSomeoneStarting: false,
+  };
   readonly #roster = new Set<number>();
   /**
    * The ids of the other members' journals, as this member saved them to disk before it restarted. `begin` moves them
@@ -105,12 +109,6 @@ export class RecoveryGate implements Gate {
    * `standIn`.
    */
   #isStarting = false;
-  #hasLostTwo = false;
-  /**
-   * Whether exactly one journal is absent, and a running holder saw its member fail. The failed member was then not the
-   * only holder, so another member has each of its writes, and the journal is not needed.
-   */
-  #lacksOnlySpare = false;
   #isQuick = false;
   #wait: JournalWait | undefined;
   #announced = "";
@@ -210,19 +208,6 @@ export class RecoveryGate implements Gate {
     this.#isDue = true;
   }
 
-  verdictOn(copy: Copy, wasCurrent: boolean, now: number): Verdict {
-    if (this.#awaited.size + this.#givenUp.size === 0) return "open";
-    const { isComplete, since, wasLost } = copy.versions;
-    // Do not trust a recently created copy while some member is still restarting. A member that lost its disk may have
-    // started first, and created the shard with no data as if the cluster were new.
-    const isNew = !wasLost && since > this.#context.stamps.at(now) - 1_000 * EARLY_START_MS;
-    const mayHaveOpenedEarly = isNew && this.#isSomeoneStarting;
-    const hasAllWrites = wasCurrent || (isComplete && !copy.isRecovered && !this.#hasLostTwo);
-    const isSpared = this.#lacksOnlySpare && this.#isListed(copy.shard);
-    if ((hasAllWrites || isSpared) && !mayHaveOpenedEarly) return "open";
-    return this.#awaited.size > 0 ? "wait" : "unsure";
-  }
-
   onAnnouncement(address: string, now: number): void {
     const { directory, mesh } = this.#context;
     if (address === mesh.membership.address) return;
@@ -239,8 +224,8 @@ export class RecoveryGate implements Gate {
     this.#isDue = true;
   }
 
-  /** Called when an operator begins or ceases to accept old copies, which ends the wait for absent journals. */
-  onAcceptingChanged(): void {
+  /** Called when an operator accepts old copies or forgets a member, which ends the wait for absent journals. */
+  onOperatorActed(): void {
     this.#isDue = true;
   }
 
@@ -261,31 +246,32 @@ export class RecoveryGate implements Gate {
   update(now: number): boolean {
     if (!this.#isDue && now < this.#waitEndsAtMs) return false;
     this.#isDue = false;
-    const before = { roster: [...this.#roster].join(), inputs: this.#inputsOfVerdict };
+    const before = { roster: [...this.#roster].join(), facts: JSON.stringify(this.facts) };
     const hasNewId = this.#replaceDuplicateId();
     const others = [...this.#others.values()];
     const present = this.#updatePresent(others);
     for (const { givenUp } of others) for (const id of givenUp) this.#givenUp.add(id);
-    if (this.#context.directory.acceptsOldCopies)
-      for (const id of [...this.#roster, ...others.flatMap(({ awaited }) => awaited)])
-        this.#givenUp.add(id);
+    const { directory, side } = this.#context;
+    for (const id of [...this.#roster, ...others.flatMap(({ awaited }) => awaited)])
+      if (directory.acceptsOldCopies || side.forgottenDirectories.has(id)) this.#givenUp.add(id);
     for (const id of present) this.#onPresent(id);
     const own = this.#updateWait(present, now);
     const all = [...own, ...others.flatMap(({ awaited }) => awaited)];
     this.#awaited = new Set(all.filter((id) => !present.has(id) && !this.#givenUp.has(id)));
-    this.#hasLostTwo = this.#failed.size > 1 || others.some(({ hasLostTwo }) => hasLostTwo);
+    const hasLostTwo = this.#failed.size > 1 || others.some(({ hasLostTwo }) => hasLostTwo);
     const [absent = 0, ...more] = [...this.#awaited, ...this.#givenUp];
-    this.#lacksOnlySpare =
+    const lacksOnlySpare =
       more.length === 0 &&
       ((this.#isHolder && this.#failed.has(absent)) ||
         others.some(({ seenFailing }) => seenFailing.includes(absent)));
+    this.facts = this.#factsNow(hasLostTwo, lacksOnlySpare);
     assert(
       others.every(({ id }) => id === 0 || id === this.#ownId || this.#roster.has(id)),
       "the roster has every journal that is present",
     );
     this.#context.timers.set("recovery", this.#waitEndsAtMs);
     this.#announce(own, now);
-    if (this.#inputsOfVerdict !== before.inputs) this.#onChanged();
+    if (JSON.stringify(this.facts) !== before.facts) this.#onChanged();
     return hasNewId || [...this.#roster].join() !== before.roster;
   }
 
@@ -314,15 +300,9 @@ export class RecoveryGate implements Gate {
     return directory.holders.has(mesh.membership.address);
   }
 
-  /** Whether some running member has a complete copy of the shard. */
-  #isListed(shard: number): boolean {
-    const copies = [...this.#context.directory.copiesOf(shard).values()];
-    return copies.some(({ state }) => state !== "partial");
-  }
-
   get #lacksShard(): boolean {
-    const { shardCount } = this.#context;
-    return Array.from({ length: shardCount }).some((_, shard) => !this.#isListed(shard));
+    const { directory, shardCount } = this.#context;
+    return Array.from({ length: shardCount }).some((_, shard) => !directory.hasCompleteCopy(shard));
   }
 
   get #waitEndsAtMs(): number {
@@ -339,14 +319,14 @@ export class RecoveryGate implements Gate {
     return this.#isStarting || [...this.#others.values()].some(isStarting);
   }
 
-  get #inputsOfVerdict(): string {
-    return [
-      this.#awaited.size > 0,
-      this.#givenUp.size > 0,
-      this.#lacksOnlySpare,
-      this.#hasLostTwo,
-      this.#isSomeoneStarting,
-    ].join();
+  #factsNow(hasLostTwo: boolean, lacksOnlySpare: boolean): JournalFacts {
+    const { side } = this.#context;
+    const isSomeoneStarting = this.#isSomeoneStarting;
+    const facts = { hasLostTwo, lacksOnlySpare, isSomeoneStarting };
+    if (this.#awaited.size > 0) return { ...facts, absent: "awaited" };
+    if (this.#givenUp.size === 0) return { ...facts, absent: "none" };
+    const areForgotten = this.#givenUp.isSubsetOf(side.forgottenDirectories);
+    return { ...facts, absent: areForgotten ? "forgotten" : "overdue" };
   }
 
   #updatePresent(others: readonly Announcement[]): Set<number> {

@@ -2,7 +2,7 @@
 // connection outside that pool.
 
 import type { EventEmitter } from "node:events";
-import { clearTimeout, setTimeout } from "../../base/platform-timers.js";
+import { clearTimeout, setTimeout } from "../base/platform-timers.js";
 
 /** The part of a `pg` client that a lease uses. */
 export interface PostgresClient {

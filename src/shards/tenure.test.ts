@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { ManualClock } from "../../test/support/manual-clock.js";
 import { memoryLease } from "../../test/support/memory-lease.js";
-import { Tenure } from "./lease.js";
+import { Tenure } from "./tenure.js";
 
 test.each([300, 5_000])(
   "a member takes over an unrenewed lease after the duration that the previous holder recorded (%i ms), not after its own configured duration",

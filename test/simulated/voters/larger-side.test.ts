@@ -1,12 +1,12 @@
 // Tests that only the larger side of a split goes on: for stores, shards, singletons and scheduled jobs.
 
 import { describe, expect, test } from "vitest";
-import { runCoordinator } from "../../src/adapters/cron.js";
-import { readinessOf } from "../../src/adapters/http.js";
-import { Simulator } from "../../src/simulator/index.js";
-import { testEach } from "../support/test-sets.js";
-import { cluster, range } from "./store/cluster.js";
-import { settle } from "./support/settle.js";
+import { runCoordinator } from "../../../src/adapters/cron.js";
+import { readinessOf } from "../../../src/adapters/http.js";
+import { Simulator } from "../../../src/simulator/index.js";
+import { testEach } from "../../support/test-sets.js";
+import { cluster, range } from "../store/cluster.js";
+import { settle } from "../support/settle.js";
 
 const KEYS = range(32).map((index) => `key-${index}`);
 const FAILED = "failed";
@@ -141,15 +141,30 @@ describe("a store", () => {
     await expect(run(stores[0].get("key-1"))).rejects.toThrow("gossip forget");
   });
 
-  test("a replacement lets the older of two holders go on after the younger one has vanished", async () => {
-    const { sim, peers, open, values } = await filled(2);
-    sim.killHost(peers[1]);
-    await sim.runForAsync(20_000);
-    sim.restart(peers[1], { seeds: [peers[0].address] });
-    open(peers[1]);
-    expect(await values(0)).toContain(FAILED);
-    await sim.runForAsync(5_000);
-    expect(await values(0)).toEqual([1]);
+  test("replacements do not revive the smaller side", async () => {
+    const { sim, peers, stores, open, each, values } = await filled(5, { holderCount: 3 });
+    const [smaller, larger] = [peers.slice(0, 3), peers.slice(3)];
+    sim.partition(smaller, larger);
+    await sim.runForAsync(15_000);
+    for (const index of [0, 1]) {
+      sim.restart(peers[index], { seeds: [peers[2].address] });
+      stores[index] = open(peers[index]);
+    }
+    await sim.runForAsync(15_000);
+    expect(await each(4, (store, key) => store.set(key, 2))).not.toContain(FAILED);
+    expect(await each(0, (store, key) => store.set(key, 3))).toEqual(KEYS.map(() => FAILED));
+    sim.heal();
+    await sim.runForAsync(15_000);
+    expect(await values(0)).toEqual([2]);
+  });
+
+  test("a firewall that rejects new connections does not make the other side look crashed", async () => {
+    const { sim, peers, values, splitOff } = await filled(3);
+    sim.refuse(peers.slice(0, 1), peers.slice(1));
+    sim.refuse(peers.slice(1), peers.slice(0, 1));
+    splitOff(1);
+    await sim.runForAsync(30_000);
+    expect([await values(0), await values(1)]).toEqual([[FAILED], [1]]);
   });
 
   test("a newcomer on the smaller side learns of the silent holders, and opens no shard empty", async () => {
@@ -164,13 +179,21 @@ describe("a store", () => {
     expect(await values(0)).toEqual([FAILED]);
   });
 
-  test("the larger side waits two minutes for a shard whose copies are both on the smaller side", async () => {
-    const { sim, peers, values, errors } = await filled(5);
+  test("a shard whose copies are both on the smaller side stays closed until their members are forgotten", async () => {
+    const { sim, peers, values, errors } = await filled(5, { recoveryMs: 10_000 });
+    const [{ peer }] = peers;
     sim.partition(peers.slice(0, 3), peers.slice(3));
-    await sim.runForAsync(110_000);
+    await sim.runForAsync(140_000);
     expect([(await values(0)).sort(), errors]).toEqual([[1, FAILED], []]);
-    await sim.runForAsync(20_000);
+    const addresses = peers.slice(3).map(({ address }) => address);
+    const [, command] = peer
+      .health()
+      .warnings.join()
+      .match(/gossip forget (.*) --join/);
+    expect(command.split(" ").sort()).toEqual(addresses.toSorted());
+    for (const address of addresses) peer.forget(address);
     expect((await values(0)).sort()).toEqual([1, undefined]);
+    await sim.runForAsync(1_000);
     expect(errors[0].code).toBe("STATE_LOST");
   });
 
@@ -193,7 +216,7 @@ describe("a store", () => {
     ["two crashes of three", 3, ["crash", "crash"]],
     ["a scale-down from five to one", 5, ["leave", "leave", "leave", "leave"]],
     ["a vanished host and then a scale-down", 3, ["killHost", 10_000, "leave"]],
-    ["vanished hosts minutes apart", 5, ["killHost", "killHost", 130_000, "killHost"]],
+    ["vanished hosts minutes apart", 5, ["killHost", 10_000, "killHost", 130_000, "killHost"]],
   ])("after %s, the oldest holder refuses no call", async (_, count, steps) => {
     const { sim, peers, each } = await filled(count);
     for (const step of steps) {
