@@ -25,6 +25,33 @@ spec:
     matchLabels:
       app.kubernetes.io/name: store-agents
 ---
+# The arbiter keeps its records in Leases.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: store-agents
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: store-agents
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [get, create, update]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: store-agents
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: store-agents
+subjects:
+  - kind: ServiceAccount
+    name: store-agents
+---
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -37,6 +64,8 @@ data:
     seeds:
       - store-agents:7946
     keysFile: /etc/gossip-secrets/keys
+    # The remaining agent goes on even if a node with two of the three is lost.
+    arbiter: kubernetes
     dataDir: /data/gossip
     # The same as terminationGracePeriodSeconds.
     gracePeriod: 150s
@@ -73,7 +102,7 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "7980"
     spec:
-      automountServiceAccountToken: false
+      serviceAccountName: store-agents
       # Longer than an agent may take to hand its copies over.
       terminationGracePeriodSeconds: 150
       topologySpreadConstraints:

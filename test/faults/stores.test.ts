@@ -1,20 +1,26 @@
-// Tests a store at default settings through real splits, crashes and a scale-down.
+// Tests a store at default settings through real splits, crashes and a scale-down, and with an arbiter.
 
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { fork } from "../support/child.js";
+import { PostgresServer } from "../engines/support/postgres-server.js";
+import { fork, start } from "../support/child.js";
 import { eventually } from "../support/eventually.js";
+import { testFolder } from "../support/folder.js";
 import { Network } from "./support/network.js";
 
 const KEYS = Array.from({ length: 48 }, (_, index) => `key-${index}`);
 const FAILED = "failed";
 
 /** Starts one holder on each host, in turn, so that the last one is the youngest. */
-async function startHolders({ hosts }: Network) {
+async function startHolders({ hosts }: Network, envOf = () => ({})) {
   const members = [];
-  for (const { ip, namespace } of hosts) {
+  for (const [index, { ip, namespace }] of hosts.entries()) {
     const args = [`${ip}:7946`, `${hosts[0].ip}:7946`];
-    const child = fork(new URL("support/counters.ts", import.meta.url), args, { namespace });
+    const child = fork(new URL("support/counters.ts", import.meta.url), args, {
+      namespace,
+      env: envOf(index),
+    });
     onTestFinished(() => child.stop());
     members.push(child);
     await eventually(async () => expect(await child.call("holders")).toBe(members.length), 60_000);
@@ -86,6 +92,56 @@ test.each([
     console.log(
       `${larger}|${smaller}: served after ${inSplit} s, and ${Math.max(...healed)} s after the heal`,
     );
+  },
+  240_000,
+);
+
+/** Starts PostgreSQL, and returns its URL in the network. A Unix socket leads there from the hub's namespace. */
+async function startArbiter({ hub }: Network) {
+  const postgres = await PostgresServer.start();
+  const { port } = postgres.connection();
+  const socket = join(testFolder(), "postgres.sock");
+  const proxies = [
+    start("socat", [`UNIX-LISTEN:${socket},fork`, `TCP:127.0.0.1:${port}`]),
+    start("socat", ["TCP-LISTEN:5432,fork", `UNIX-CONNECT:${socket}`], {
+      namespace: hub.namespace,
+    }),
+  ];
+  onTestFinished(() => Promise.all([postgres, ...proxies].map((each) => each.stop())));
+  return `postgres://owner@${hub.ip}/postgres`;
+}
+
+test.each([
+  [1, 1],
+  [1, 2],
+  [2, 2],
+])(
+  "with an arbiter, machines with %i and %i holders each outlast the loss of the other, and lose no write",
+  async (first, second) => {
+    await using network = await Network.build(first + second);
+    const machines = [network.hosts.slice(0, first), network.hosts.slice(first)];
+    const GOSSIP_ARBITER = await startArbiter(network);
+    const members = await startHolders(network, (index) => ({
+      GOSSIP_ARBITER,
+      GOSSIP_METADATA: `machine=${index < first ? "first" : "second"}`,
+    }));
+    const load = startLoad([members[0], members.at(-1)]);
+    for (const lost of [0, 1]) {
+      await Promise.all([load.untilServed(0), load.untilServed(1)]);
+      for (const member of members)
+        await eventually(async () => expect(await member.call("isSpread")).toBe(true), 90_000);
+      await Promise.all(machines[lost].map((host) => network.setCable(host, "down")));
+      console.log(
+        `${first}+${second}: machine ${lost} is lost, and the other serves after ${await load.untilServed(1 - lost)} s`,
+      );
+      await eventually(
+        async () => expect(await members.at(lost && -1).call("get", "key-0")).toBe(FAILED),
+        60_000,
+      );
+      await Promise.all(machines[lost].map((host) => network.setCable(host, "up")));
+    }
+    await Promise.all([load.untilServed(0), load.untilServed(1)]);
+    expect(await load.end()).toEqual({ stale: [], lost: [] });
   },
   240_000,
 );

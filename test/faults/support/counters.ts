@@ -1,11 +1,11 @@
 // A test program that holds a store of counters at default settings. A call that fails gives "failed".
 
-import { Peer } from "gossip";
+import { optionsFromEnv, Peer } from "gossip";
 import { serve } from "../../support/child.js";
 
 const [address = "", seeds = ""] = process.argv.slice(2);
 const keys = [Buffer.alloc(32, 7).toString("base64")];
-const peer = await Peer.start({ address, seeds: seeds.split(","), keys });
+const peer = await Peer.start({ ...optionsFromEnv(), address, seeds: seeds.split(","), keys });
 const store = peer.store("counters");
 
 serve({
@@ -20,5 +20,13 @@ serve({
       ({ value }) => value,
       () => "failed",
     ),
+  /** Whether every shard has a current copy on each of two machines. */
+  isSpread() {
+    const { directory, shardCount } = peer.runtime.features.stores.members.get("counters");
+    const machineOf = (at) => peer.detail(at)?.info.metadata.machine;
+    const isSpread = (_, shard) =>
+      new Set(directory.copiesOf(shard).keys().map(machineOf)).size > 1;
+    return directory.isAtRest(shardCount) && Array.from({ length: shardCount }).every(isSpread);
+  },
   leave: () => peer.leave(),
 });
