@@ -150,7 +150,10 @@ export class Shutdown {
       ),
     );
     const leaveMs = deadlines.leftMs("leave") || LATE_LEAVE_MS;
-    await waitAtMost(leaveMs, async () => await this.peer?.leave());
+    if (!(await waitAtMost(leaveMs, async () => await this.peer?.leave()))) {
+      const message = `the grace period has ended before the leave, so some data may lack a second copy for a while: ${RAISE_GRACE_PERIOD}`;
+      this.peer?.runtime.setup.options.logger.warn({}, message);
+    }
     for (const part of parts) part.onLeft?.();
     // `stop` warns of any shards that were not handed over. Node prints that in the next event-loop iteration.
     void this.peer?.stop();

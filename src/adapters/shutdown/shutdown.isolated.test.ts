@@ -20,9 +20,10 @@ const WAITING = { awaitsSuccessor: true };
 /** A peer that only reports the steps of its shutdown. */
 function stubPeer(onStep, setup) {
   const { isDev, gracePeriodMs, successorWaitMs, successorMs = 0, leaveMs, isRouted } = setup;
+  const logger = { warn: (_, message) => onStep("warning", message) };
   return {
     runtime: {
-      setup: { options: { isDev, gracePeriodMs, successorWaitMs } },
+      setup: { options: { isDev, gracePeriodMs, successorWaitMs, logger } },
       async awaitSuccessor(signal, extraMs) {
         const servedMs = isRouted ? extraMs : 0;
         if (successorMs > 0) await pause(successorMs + servedMs, signal);
@@ -34,7 +35,7 @@ function stubPeer(onStep, setup) {
     },
     members: () => new Map(),
     callOut: async (_, call) => call(),
-    logger: { warn: (_, message) => onStep("warning", message) },
+    logger,
     store() {},
     cordon() {},
     handlersSettled: async () => {},
@@ -239,6 +240,11 @@ test.each([
   const options = { servers: [server], noticeMs: 0, timeoutMs };
   await new Shutdown(new ShutdownCall("shutDown", peer, options), WAITING).ended;
   expect(steps).toEqual(expected);
+});
+
+test("a leave that outlasts the grace period warns", async () => {
+  const steps = await stepSeconds({ respond: endsAfter(0), leaveMs: 99_000 });
+  expect(steps.warning).toMatch(/before the leave.*GOSSIP_GRACE_PERIOD/);
 });
 
 /** Runs a call with the default options beside another call. Returns the second in which each step first began. */
