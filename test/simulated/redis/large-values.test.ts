@@ -1,6 +1,6 @@
 // Large commands and collections must not harm the other clients.
 
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { CommandRunner } from "../../../src/redis/core/primary/command-runner.js";
 import { range, startAgents } from "./agents.js";
 
@@ -21,6 +21,26 @@ test("a large command is not repeated after its primary has failed, but a small 
     [":1"],
   ]);
   expect(await run(connect(member).call("EXISTS large"))).toEqual([":0"]);
+});
+
+test.each([
+  ["a short transaction is repeated, although the machine stalls", 3, /,:3$/],
+  ["a transaction of many turns is not repeated", 20, /^-ERR gossip refuses to repeat/],
+])("after its primary has failed, %s", async (_, turns, expected) => {
+  const { sim, run, connect, primary } = await startAgents(3);
+  const holder = primary();
+  const client = connect(sim.running.find((each) => each !== holder));
+  sim.pause(holder);
+  const replies = client.call("MULTI", ...Array(turns).fill("INCR a"), "EXEC");
+  await sim.runForAsync(10);
+  sim.crash(holder);
+  vi.spyOn(CommandRunner.prototype, "isTurnOver").mockImplementation(function () {
+    // Virtual time stands still within a turn, so a stall moves the transaction's start back.
+    this.nowMicros -= 1e6;
+    return true;
+  });
+  onTestFinished(() => void vi.restoreAllMocks());
+  expect(String((await run(replies)).at(-1))).toMatch(expected);
 });
 
 test("a large command that meets a deploy is served", { tags: "slow" }, async () => {

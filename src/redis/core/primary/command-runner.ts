@@ -98,6 +98,7 @@ export class CommandRunner implements SessionHost {
   #room: Room | undefined;
   /** Whether the running unit may have made the previous primary fail. */
   #isAfterFailure = false;
+  #turnCount = 0;
   #changesBeforeUnit = 0;
   #eventsBeforeTrial = "";
   /** When the running unit began or last went on. */
@@ -184,6 +185,7 @@ export class CommandRunner implements SessionHost {
     this.#ticket = ticket;
     this.#isNested = false;
     this.#isAfterFailure = isAfterFailure;
+    this.#turnCount = 0;
     this.#room = undefined;
     this.keyspace.beginUnit();
     this.#startCounting();
@@ -316,7 +318,9 @@ export class CommandRunner implements SessionHost {
 
   /** Lets the agent answer its members. No other batch runs meanwhile. */
   *pause(): Steps {
-    const ms = (this.#host.nowMicros() - this.nowMicros) / 1_000;
+    this.#turnCount += 1;
+    // Each turn counts alike, so neither a stall nor the start of the Lua engine makes a small command large.
+    const ms = (this.#turnCount * TURN_MICROS) / 1_000;
     if (this.#isAfterFailure && ms > LIMITS.afterFailure.ms) throw AFTER_FAILURE;
     this.keyspace.save();
     yield;
