@@ -31,7 +31,9 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
     context.mesh.run(() => store.core.handOffLastCopies(candidates, resolve)),
   );
   // A recipient that has become a holder during the handoff refuses the copies, and takes the shards over instead.
-  if (store.core.handoff?.heirCount === 0) await drain(store, context);
+  const heirs = store.core.handoff?.completed ?? [];
+  if (heirs.length === 0) return await drain(store, context);
+  context.mesh.run((now) => store.core.gate.onHandedOff(heirs, now));
 }
 
 /**

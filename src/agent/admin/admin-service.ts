@@ -55,6 +55,8 @@ import { redisStatus } from "./stores/redis-status.js";
 import { storeMethods } from "./stores/store-actions.js";
 import { listStores } from "./stores/store-list.js";
 
+const FORGET_TIMEOUT_MS = 2_000;
+
 /** How long `SetReady` waits if the caller gives no timeout. */
 const READY_TIMEOUT_MS = 10_000;
 
@@ -249,10 +251,15 @@ function controlMethods(parts: AdminServiceParts, checkWritable: () => void) {
       return {};
     },
 
-    forget({ address }) {
+    async forget({ address }) {
       checkWritable();
       peer.forget(address);
       members.touch(address);
+      // A one-off peer leaves next, so the members must have the news by then. It also spreads without their answer.
+      await nextTurn();
+      await peer.runtime.features.registry
+        .confirmed({ timeoutMs: FORGET_TIMEOUT_MS })
+        .catch(() => {});
       return {};
     },
 

@@ -203,3 +203,13 @@ test.each([
   await peer.runtime.awaitSuccessor(new AbortController().signal);
   expect(sim.nowMs).toBe(beganAtMs);
 });
+
+test("an heir that restarts does not wait for the disk of the last holder", async () => {
+  const { sim, olds, next, start, keptCount } = await holders(1, { options: { dataDir: "data" } });
+  start();
+  await sim.runForAsync(3_000);
+  sim.leave(olds[0]);
+  await sim.runForAsync(5_000);
+  sim.restart(next, { seeds: [] });
+  expect(await keptCount()).toBe(KEYS.length);
+});

@@ -31,8 +31,8 @@ type Context = Pick<StoreContext, "mesh" | "silence" | "channelTo">;
  * copies.
  */
 export class LastCopyHandoff implements Waiter {
-  /** The number of recipients that have acknowledged all of the leaving member's copies. */
-  heirCount = 0;
+  /** The recipients that have acknowledged all of the leaving member's copies. */
+  readonly completed: string[] = [];
   readonly #context: Context;
   readonly #copies: readonly Copy[];
   readonly #candidates: string[];
@@ -45,6 +45,10 @@ export class LastCopyHandoff implements Waiter {
     this.#candidates = candidates;
     this.#onEnd = onEnd;
     context.silence.add(this);
+  }
+
+  get heirCount(): number {
+    return this.completed.length;
   }
 
   /**
@@ -66,7 +70,7 @@ export class LastCopyHandoff implements Waiter {
   update(now: number): void {
     const { mesh, silence, channelTo } = this.#context;
     for (const [address, { unconfirmedCopies }] of this.#heirs) {
-      if (unconfirmedCopies === 0) this.heirCount += 1;
+      if (unconfirmedCopies === 0) this.completed.push(address);
       const isGone =
         silence.isSilent(address, SILENT_PERIODS) || mesh.membership.statusOf(address) !== "live";
       if (unconfirmedCopies === 0 || isGone) this.#drop(address);

@@ -40,6 +40,8 @@ interface Announcement {
   readonly isQuick: boolean;
   /** The ids of the awaited journals whose members the announcing member has seen fail. */
   readonly seenFailing: readonly number[];
+  /** The addresses of the members to which a leaving last holder has handed all its copies. */
+  readonly heirs: readonly unknown[];
 }
 
 /**
@@ -96,6 +98,8 @@ export class RecoveryGate {
   /** The journal state that each other member has published, by address. */
   readonly #others = new Map<string, Announcement>();
   readonly #failed = new Set<number>();
+  /** The journals to remove from the roster at the next update. */
+  readonly #superseded = new Set<number>();
   readonly #givenUp = new Set<number>();
   readonly #standsFor = new Set<number>();
   #awaited: ReadonlySet<number> = new Set();
@@ -110,6 +114,7 @@ export class RecoveryGate {
    */
   #isStarting = false;
   #isQuick = false;
+  #heirs: readonly string[] = [];
   #wait: JournalWait | undefined;
   #announced = "";
   #isDue = false;
@@ -212,16 +217,23 @@ export class RecoveryGate {
     const { directory, mesh } = this.#context;
     if (address === mesh.membership.address) return;
     const text = directory.journals.get(address);
-    const id = this.#others.get(address)?.id ?? 0;
+    const { id = 0, heirs = [] } = this.#others.get(address) ?? {};
     const isStart =
       text !== undefined && !this.#others.has(address) && !announcementIn(text).hasLostTwo;
     if (isStart && this.#wait?.hasSeenStart === false)
       this.#wait = { endsAtMs: now + this.#recoveryMs, hasSeenStart: true };
     if (text !== undefined) this.#others.set(address, announcementIn(text));
     else this.#others.delete(address);
-    if (text === undefined && id !== 0 && mesh.membership.statusOf(address) !== "left")
+    if (text === undefined && heirs.includes(mesh.membership.address)) this.#superseded.add(id);
+    else if (text === undefined && id !== 0 && mesh.membership.statusOf(address) !== "left")
       this.#failed.add(id);
     this.#isDue = true;
+  }
+
+  /** No holder is left to see all shards replicated, so the last one tells its heirs that they need not wait for it. */
+  onHandedOff(heirs: readonly string[], now: number): void {
+    this.#heirs = heirs;
+    this.#announce([], now);
   }
 
   /** Called when an operator accepts old copies or forgets a member, which ends the wait for absent journals. */
@@ -247,6 +259,8 @@ export class RecoveryGate {
     if (!this.#isDue && now < this.#waitEndsAtMs) return false;
     this.#isDue = false;
     const before = { roster: [...this.#roster].join(), facts: JSON.stringify(this.facts) };
+    for (const id of this.#superseded) this.#roster.delete(id);
+    this.#superseded.clear();
     const hasNewId = this.#replaceDuplicateId();
     const others = [...this.#others.values()];
     const present = this.#updatePresent(others);
@@ -389,7 +403,8 @@ export class RecoveryGate {
     const seenFailing = [...this.#failed]
       .filter((id) => asked.includes(id) && this.#isHolder)
       .slice(0, MAX_ANNOUNCED);
-    const fields = [this.#ownId, hasLostTwo, ...lists, this.#isQuick, seenFailing];
+    const fields: unknown[] = [this.#ownId, hasLostTwo, ...lists, this.#isQuick, seenFailing];
+    if (this.#heirs.length > 0) fields.push(this.#heirs);
     const text =
       this.#ownId === 0 && lists.flat().length + seenFailing.length === 0
         ? ""
@@ -410,7 +425,7 @@ export function recoveryMsOf({
 }
 
 function announcementIn(text: string): Announcement {
-  const [id, hasLostTwo, awaited, givenUp, standsFor, isQuick, seenFailing] = fieldsIn(text);
+  const [id, hasLostTwo, awaited, givenUp, standsFor, isQuick, seenFailing, heirs] = fieldsIn(text);
   const idsIn = (list: unknown): number[] =>
     Array.isArray(list) ? list.filter((each) => Number.isSafeInteger(each) && each > 0) : [];
   return {
@@ -421,5 +436,6 @@ function announcementIn(text: string): Announcement {
     standsFor: idsIn(standsFor),
     isQuick: isQuick === true,
     seenFailing: idsIn(seenFailing),
+    heirs: Array.isArray(heirs) ? heirs : [],
   };
 }
