@@ -4,9 +4,11 @@
 // - A range by member is repeatable only if the scores are equal, or if Redis keeps the sorted set in a plain list.
 // - SORT makes Redis convert a sorted set from a plain list to a skip list.
 // - SORT leaves ties under ALPHA in the order of a hash table, and under BY with LIMIT in an arbitrary order.
+// - A range with a negative offset is empty in a plain list, but counts from the end in a skip list.
 
 const WEIGHTING = "[WEIGHTS weight weight] [AGGREGATE aggregate]";
 const LIMIT = "[LIMIT offset integer]";
+const SORT_LIMIT = "[LIMIT offset|offset|offset|-1 integer]";
 
 const MEMBERS = `ZADD key float text {float text}; ZADD key small text small text {small text}
   ZADD key {NX|XX|GT|LT|CH|INCR} float text [float text]; ZADD key NX|XX|GT|LT [CH|INCR] small text
@@ -25,7 +27,8 @@ const LEXICAL = `ZADD lexkey 0 text 0 text {0 text}; ZADD lexkey 0|0|0|1 text; D
   ZLEXCOUNT|ZREMRANGEBYLEX lexkey lexbound lexbound; ZLEXCOUNT key - +; ZRANGEBYLEX key - + ${LIMIT}
   ZRANGEBYLEX|ZREVRANGEBYLEX lexkey lexbound lexbound ${LIMIT}
   ZRANGE lexkey lexbound lexbound BYLEX [REV] ${LIMIT} [[WITHSCORES]]
-  ZRANGESTORE key lexkey lexbound lexbound BYLEX [REV] ${LIMIT}`;
+  ZRANGESTORE key lexkey lexbound lexbound BYLEX [REV] ${LIMIT}
+  ZADD smallzset 0 a|b|c; ZRANGEBYLEX smallzset - + LIMIT -1 integer`;
 
 const POPS = `ZPOPMIN|ZPOPMAX key [integer]; BZPOPMIN|BZPOPMAX key {other|anykey} ztimeout
   ZMPOP 1 key MIN|MAX [COUNT integer]; ZMPOP 2|2|small other|anykey key MIN|MAX|LEFT [COUNT small]
@@ -43,10 +46,10 @@ const ALGEBRA = `ZUNION|ZINTER 2 key other|anykey|zsetinput ${WEIGHTING} [WITHSC
 const SORTING = `RPUSH sortlist sortitem {sortitem}; SADD sortset sortitem {sortitem}
   ZADD sortzset small sortitem {small sortitem}; DEL sortlist|sortset|sortzset|sortweight
   SET sortweight small|float; HSET sorthash f small|text
-  SORT|SORT_RO sortlist|sortset|sortzset [ALPHA] [ASC|DESC] ${LIMIT} {GET sortpattern}
-  SORT|SORT_RO sortlist|sortzset BY sortpattern [DESC] ${LIMIT} {GET sortpattern}
+  SORT|SORT_RO sortlist|sortset|sortzset [ALPHA] [ASC|DESC] ${SORT_LIMIT} {GET sortpattern}
+  SORT|SORT_RO sortlist|sortzset BY sortpattern [DESC] ${SORT_LIMIT} {GET sortpattern}
   SORT|SORT_RO sortlist BY sortpattern ALPHA [DESC] {GET sortpattern}
-  SORT sortlist|sortset|sortzset [BY sortpattern] [DESC] ${LIMIT} {GET sortpattern} STORE key
+  SORT sortlist|sortset|sortzset [BY sortpattern] [DESC] ${SORT_LIMIT} {GET sortpattern} STORE key
   SORT|SORT_RO sortlist|sortweight|sorthash {ALPHA|DESC|LIMIT|BY|GET|STORE|1}`;
 
 export const TEMPLATES = {
@@ -58,12 +61,13 @@ export function placeholders({ pick, choose }) {
   const sortitem = () => choose(["1", "2", "3", "10", "-1", "1.0"], ["a", "", " 2"]);
   const member = () => choose(["a", "ab", "b", "c"], ["", "\0", "aa", "\xff"]);
   return {
-    offset: () => choose(["0", "1", "2"], ["-1", "100", "9223372036854775807", "x"]),
+    offset: () => choose(["0", "1", "2"], ["100", "9223372036854775807", "x"]),
     weight: () => choose(["1", "2", "0", "-1", "0.1"], ["inf", "-inf", "1e308"], ["nan", "", "x"]),
     aggregate: () => choose(["SUM", "MIN", "max"], ["AVG"]),
     ztimeout: () => choose(["0", "1", "0.01"], ["-1", "x", ""]),
     zsetinput: () => "zinput",
     lexkey: () => "zlex",
+    smallzset: () => "zsmall",
     lexbound: () => choose(["-", "+", `[${member()}`, `(${member()}`], ["", "a", "+a", "-\0"]),
     sortlist: () => "sort:list",
     sortset: () => "sort:set",
