@@ -35,6 +35,8 @@ import { Upgrade } from "./whole-keys/upgrade.js";
 
 /** The number of client ids for each agent. An id is the agent's random number times this, plus a counter. */
 const IDS_OF_AGENT = 2 ** 30;
+/** How long an agent that holds no keys waits for a holder, before it logs why its port is closed. */
+const HOLDER_WAIT_MS = 5_000;
 
 export interface ServiceOptions {
   readonly password?: string | undefined;
@@ -134,7 +136,13 @@ export class AgentServices implements Services {
 
   /** Resolves when the keys can be served. */
   async ready(options: WaitOptions = {}): Promise<void> {
-    await this.#store.ready(options);
+    const cancel = this.environment.setTimer(() => {
+      if (this.#store.lacksHolder)
+        this.figures.warnOnce(
+          "the port opens once an agent holds the keys: start one without --redis-hold false",
+        );
+    }, HOLDER_WAIT_MS);
+    await this.#store.ready(options).finally(cancel);
     await this.#upgrade.run(options.signal);
   }
 

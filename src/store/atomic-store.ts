@@ -13,7 +13,7 @@ import type { StoreOptions } from "./store-types.js";
 
 export type AtomicOptions = {
   readonly [Name in keyof StoreRules]?: StoreRules[Name] | undefined;
-} & Pick<StoreOptions, "onError">;
+} & Pick<StoreOptions, "hold" | "onError">;
 
 export class AtomicStore {
   readonly #member: StoreMember;
@@ -25,7 +25,7 @@ export class AtomicStore {
   }
 
   /**
-   * Opens the store. A one-off member only calls it.
+   * Opens the store. A one-off member only calls it, as does one with `hold: false`.
    *
    * @throws GossipError INVALID_OPTION
    */
@@ -35,14 +35,17 @@ export class AtomicStore {
     options: AtomicOptions,
     user: AtomicUser,
   ): AtomicStore {
-    const { whenFull, onError } = options;
+    const { whenFull, onError, hold = true } = options;
     // "evict-expiring" never evicts keys without a lifetime, so it takes the defaults of "refuse", such as a journal.
     const common = { ...options, whenFull: whenFull === "evict-expiring" ? "refuse" : whenFull };
     const rules = settingsOf(common, undefined);
     const member = table.members.get(atomicName(name)) ?? table.add(atomicName(name));
     member.core.atomicUser = user;
     if (onError !== undefined) member.faults.setListener(onError);
-    member.open({ ...rules, whenFull: whenFull ?? rules.whenFull }, !table.context.isOneOff);
+    member.open(
+      { ...rules, whenFull: whenFull ?? rules.whenFull },
+      hold && !table.context.isOneOff,
+    );
     return new AtomicStore(member, table);
   }
 
@@ -68,6 +71,11 @@ export class AtomicStore {
   /** Whether this member runs the batches. */
   get isServing(): boolean {
     return (this.#member.core.holder?.shardCount ?? 0) > 0;
+  }
+
+  /** Whether this member only calls the store, and knows no member that holds it. */
+  get lacksHolder(): boolean {
+    return this.#member.role === "caller" && this.#member.directory.holders.size === 0;
   }
 
   isHeldBy(address: string): boolean {

@@ -45,6 +45,7 @@ export class Upgrade {
     const { whenFull } = this.#options;
     const store = this.#peer.store(REDIS_STORE, {
       ...this.#options,
+      hold: files.length > 0 || this.#options.hold,
       whenFull: whenFull === "evict" ? whenFull : "refuse",
     });
     for (; !(await this.#isDone()); await this.#pause()) {

@@ -57,6 +57,18 @@ test("keys survive a kill with a data directory, and an export carries them to a
   expect(replies).toEqual([expect.stringMatching(/^:\d{3,4}$/), "$\xff", "+OK", ":2"]);
 });
 
+test("an agent with --redis-hold false serves the keys that others hold, whatever its memory", async () => {
+  const { agent, run } = await startRedisAgent();
+  const seed = ["--seed", agent.address];
+  await startRedisAgent(seed);
+  const tooLarge = ["--redis-max-bytes", "9000GiB"];
+  const worker = await startRedisAgent([...seed, "--redis-hold", "false", ...tooLarge]);
+  expect(await worker.client.pipeline(["SET a 1", "INCR a"])).toEqual(["+OK", ":2"]);
+  const [{ holders, commands }] = JSON.parse((await run("stores", "--json")).stdout).stores;
+  expect([holders.length, holders.includes(worker.agent.address), commands]).toEqual([2, false, 2]);
+  expect((await run("doctor")).stdout).not.toContain("no member holds it");
+});
+
 test("an agent reads the password and store options from its config, and exits if its port is in use", async () => {
   const folder = testFolder();
   const [config, password] = [join(folder, "agent.yaml"), join(folder, "password")];

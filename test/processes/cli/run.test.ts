@@ -302,6 +302,13 @@ test("a replica with seeds and no data directory starts a failed program again, 
   expect(await replica.exit(0)).toMatchObject({ code: 0 });
 });
 
+test("a replica that holds no keys ends with its failed program", { tags: "slow" }, async () => {
+  const [holder, { env }] = await replicaSetups(2);
+  await started(holder);
+  const worker = await started({ env: { ...env, GOSSIP_REDIS_HOLD: "false" } });
+  expect(await worker.exit(7)).toMatchObject({ code: 7 });
+});
+
 test("a replica whose terminal has closed does not start its program again", async () => {
   needsLinux("the command script of util-linux");
   const words = run("sh", "-c", "echo $PPID; exec sleep 600");

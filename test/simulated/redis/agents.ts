@@ -50,7 +50,10 @@ function connect(services) {
   return connection;
 }
 
-export async function startAgents(count, { seed = count, peerOptions, ...options } = {}) {
+export async function startAgents(
+  count,
+  { seed = count, peerOptions, optionsAt, ...options } = {},
+) {
   const sim = new Simulator({ seed, peers: count, options: peerOptions });
   const agents = new Map();
   const run = (promise, withinMs?) => settle(sim, promise, withinMs);
@@ -63,7 +66,7 @@ export async function startAgents(count, { seed = count, peerOptions, ...options
     await services.ready();
     agents.set(member, services);
   };
-  await run(Promise.all(sim.peers.map((member) => open(member))));
+  await run(Promise.all(sim.peers.map((member, index) => open(member, optionsAt?.(index)))));
   const shareOf = ({ peer }) => peer.storeStats().find(({ name }) => name === "redis")?.own;
   return {
     sim,

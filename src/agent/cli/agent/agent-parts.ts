@@ -79,7 +79,8 @@ export async function startParts(
   const { peer, settings, logger } = started;
   const { redis: redisStore, ...stores } = settings.stores;
   for (const [name, options] of Object.entries(stores)) peer.store(name, options as StoreOptions);
-  if (redisStore !== undefined && redisOptions === undefined) await holdRedisKeys(peer, settings);
+  const holdsKeys = redisStore !== undefined && settings.redisHold !== false;
+  if (holdsKeys && redisOptions === undefined) await holdRedisKeys(peer, settings);
   const redis = redisOptions && (await startRedis(peer, redisOptions, logger));
   // The caller awaits this promise later, and handles its failure then.
   if (redis !== undefined) void kept(redis.listening);

@@ -56,8 +56,9 @@ async function tlsOf(
 }
 
 /** Refuses a limit for the keys that this agent's memory cannot hold. */
-async function checkRoom({ redisMaxBytes, memoryLimitBytes }: FullSettings): Promise<void> {
-  if (redisMaxBytes === undefined) return;
+async function checkRoom(settings: FullSettings): Promise<void> {
+  const { redisMaxBytes, redisHold = true, memoryLimitBytes } = settings;
+  if (redisMaxBytes === undefined || !redisHold) return;
   const { PROCESS_MEMORY, roomIn } = await import("gossip/internal/redis.js");
   const { limitBytes, source } = PROCESS_MEMORY.resident(memoryLimitBytes);
   const mebibytes = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)} MiB`;
@@ -71,7 +72,7 @@ function storeOptionsOf(settings: FullSettings): RedisOptions["store"] {
   const given = settings.stores["redis"];
   const { redisMaxBytes: maxBytes = given?.maxBytes, redisWhenFull: whenFull = given?.whenFull } =
     settings;
-  return { ...given, maxBytes, whenFull };
+  return { ...given, maxBytes, whenFull, hold: settings.redisHold };
 }
 
 async function readPassword(path: string): Promise<string> {

@@ -23,7 +23,7 @@ import {
 import * as v from "valibot";
 import { DEFAULT_ADMIN_ADDRESS, DEFAULT_ADMIN_PORT } from "../../admin/common/options.js";
 import { LOG_FORMATS, LOG_LEVELS } from "./log-choices.js";
-import { REDIS_LIMIT_SETTINGS, STORES_SETTING } from "./store-settings.js";
+import { REDIS_STORE_SETTINGS, STORES_SETTING } from "./store-settings.js";
 
 const DEFAULT_REDIS_PORT = 6379;
 const SWITCH_AS_HOST = /^(none|off|false|no|on|true|yes):/i;
@@ -85,7 +85,7 @@ const SETTINGS = {
     { flag: "--redis-tls-key <file>", description: "the key of that certificate" },
     NOT_EMPTY,
   ),
-  ...REDIS_LIMIT_SETTINGS,
+  ...REDIS_STORE_SETTINGS,
   redisNotifications: text(
     {
       flag: "--redis-notifications <flags>",

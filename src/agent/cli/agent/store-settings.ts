@@ -12,6 +12,7 @@ import {
   type Setting,
   SWITCH_SCHEMA,
   single,
+  toggle,
   wholeNumberOf,
 } from "gossip/internal/peer.js";
 import * as v from "valibot";
@@ -82,7 +83,11 @@ export const STORES_SETTING: Setting<HeldStores> = {
   show: (stores) => printable(Object.entries(stores).map(storeText).join(" ")),
 };
 
-export const REDIS_LIMIT_SETTINGS = {
+export const REDIS_STORE_SETTINGS = {
+  redisHold: toggle({
+    flag: "--redis-hold <true|false>",
+    description: "whether the agent may hold the Redis keys; by default true",
+  }),
   redisMaxBytes: single(
     {
       flag: "--redis-max-bytes <size>",

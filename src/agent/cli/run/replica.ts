@@ -87,7 +87,8 @@ export class Replica implements Program {
       peer.runtime.beforeEnd.add(() => Object.assign(logger, { level: "error" }));
     // Keys without a disk would be lost if all replicas exited together, as when their database restarts. So restart a
     // failed program instead.
-    const restarts = peer.runtime.hasSeeds && !settings.dataDir && !settings.oneOff;
+    const holdsKeys = !settings.oneOff && settings.redisHold !== false;
+    const restarts = holdsKeys && peer.runtime.hasSeeds && !settings.dataDir;
     for (let failureCount = 0; !signal.aborted; failureCount += 1) {
       if (this.ending !== undefined && this.#hasTerminalClosed) return;
       const startedAtMs = monotonicMs();
