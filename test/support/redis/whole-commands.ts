@@ -23,7 +23,7 @@ const KIND_OF = { geo: "sortedset", bitmap: "string" };
 
 /** The words after a command's name. K is the collection, T a target, and N a count above its size. */
 const FORMS =
-  `K; K K; K T; T K; T K K; K N; K -N; K N WITHVALUES; K -N WITHVALUES; K -N WITHSCORES; K 0 COUNT N; K 0 -1;
+  `K; K K; K T; T K; T K K; K 1; K N; K -N; K N WITHVALUES; K -N WITHVALUES; K -N WITHSCORES; K 0 COUNT N; K 0 -1;
   K 1 0; K 0 -1 WITHSCORES; K -inf +inf WITHSCORES; K +inf -inf WITHSCORES; K -inf +inf; K - +; K + -; T K 0 -1;
   2 K K; 2 K T; 2 K K WITHSCORES; T 2 K K; T 2 K T; 1 K LEFT COUNT N; 1 K MIN COUNT N; 1 1 K LEFT COUNT N;
   1 1 K MIN COUNT N; K 0 absent; K absent COUNT 0; K BEFORE absent x; K ALPHA STORE T; K BY nosort GET # GET #;

@@ -12,8 +12,8 @@ const STRINGS = `GET key; GETDEL key; GETSET key value; STRLEN key; APPEND key v
   SETRANGE key small value; SETRANGE key byteoffset value
   INCR|DECR key; INCR key; INCRBY|DECRBY key integer; INCRBYFLOAT key float
   MGET key {other|anykey}; MSET|MSETNX key value {other|anykey value}; MSET|MSETNX key value other
-  LCS key other|anykey [LEN]; LCS key other IDX [MINMATCHLEN small] [WITHMATCHLEN]
-  LCS key other {LEN|IDX|WITHMATCHLEN|MINMATCHLEN}`;
+  SET phrasekey phrase; LCS phrasekey key|anykey [LEN]; LCS key phrasekey IDX [MINMATCHLEN small] [WITHMATCHLEN]
+  LCS phrasekey other {LEN|IDX|WITHMATCHLEN|MINMATCHLEN}`;
 
 const BITMAPS = `SETBIT key bitoffset bit; GETBIT key bitoffset; BITCOUNT key [integer]
   BITCOUNT key integer integer [BYTE|BIT|x]; BITCOUNT key bitindex bitindex BIT [x]
@@ -74,6 +74,8 @@ export function placeholders({ pick, choose, between }) {
   const bitOffset = () => choose([between(0, 100)], [between(262_100, 262_200)], badOffsets);
   return {
     phrase: () => Array.from({ length: Number(between(0, 20)) }, () => pick([..."abc"])).join(""),
+    // LCS gets one short string, because only an agent would refuse two long ones.
+    phrasekey: () => "phrase",
     byteoffset: () => choose([between(0, 20)], [between(32_760, 32_776)], badOffsets),
     bit: () => choose(["0", "1"], ["2", "-1", "x"]),
     bitoffset: bitOffset,
