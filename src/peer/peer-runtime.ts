@@ -41,6 +41,7 @@ import type { RedisFigures } from "./redis-figures.js";
 import { serveSelfReport } from "./self-report.js";
 import { StartWarning } from "./start-warning.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
+import { expectsSuccessor } from "./successors.js";
 import { voterFactsOf } from "./voter-facts.js";
 
 const LEAVE_STAGES: readonly LeaveStage[] = ["handOver", "finish", "flush", "depart"];
@@ -284,7 +285,7 @@ export class PeerRuntime {
    * later leave also waits for a successor. Returns how much of the extra time has passed.
    */
   async awaitSuccessor(over: AbortSignal, extraMs = 0): Promise<number> {
-    if (this.setup.options.isDev || !this.hasSeeds) return 0;
+    if (!expectsSuccessor(this)) return 0;
     return await this.features.stores.awaitSuccessors(over, this.checks.backedStores, extraMs);
   }
 
@@ -312,13 +313,12 @@ export class PeerRuntime {
   }
 
   #newJoin(): Join {
-    const { environment } = this.setup;
     const byPort = hasFixedPort(this.setup) ? "fixed-port" : undefined;
     const join = new Join(
       { later: (call) => this.mesh.context.later(call), run: (call) => this.mesh.run(call) },
       joinFactsOf(this, () => this.#areSeedsAdded),
       hasFormerMembers(this.setup) ? "saved-members" : byPort,
-      environment.now(),
+      this.setup.environment.now(),
     );
     join.observe(() => {
       this.#onOwnersChanged();
@@ -424,6 +424,7 @@ export class PeerRuntime {
       onSeedOutcome: (outcome) => {
         this.seeds.onOutcome(outcome);
         this.#goingAlone.onSeedOutcome();
+        this.features.stores.onSeedOutcome();
         this.features.voters.onChanged();
       },
       onLeaveEnded: () => this.#onLeaveEnded(),

@@ -10,15 +10,19 @@ const DEFAULT_WAIT_MS = 10_000;
 type Context = Pick<StoresContext, "join" | "standing" | "isLastMember">;
 
 /**
- * Waits up to `recoveryMs` for this peer to join its cluster. Resolves with true if the store should open alone, and in
- * that case reports a possible data loss.
+ * Waits up to `recoveryMs` for this peer to join its cluster. Without that option, the last member waits only until it
+ * has tried each seed. Resolves with true if the store should open alone, and in that case reports a possible data loss.
  */
 export async function waitForSeeds(store: StoreState, context: Context): Promise<boolean> {
   const { join, standing } = context;
-  const timeoutMs = store.rules.recoveryMs ?? DEFAULT_WAIT_MS;
+  const { recoveryMs } = store.rules;
+  const timeoutMs = recoveryMs ?? DEFAULT_WAIT_MS;
   const isFound = (): boolean => join.hasJoined() && !join.hasGoneAlone;
-  await store.waits.until(isFound, { timeoutMs }, String).catch(() => {});
-  if (store.stage !== "running" || !join.isSeeking || !standing().mayTakeOver) return false;
+  const mayOpenAlone = (): boolean => join.isSeeking && standing().mayTakeOver;
+  const isLast = (): boolean => mayOpenAlone() && context.isLastMember();
+  const isDecided = (): boolean => isFound() || (recoveryMs === undefined && isLast());
+  await store.waits.until(isDecided, { timeoutMs }, String).catch(() => {});
+  if (store.stage !== "running" || !mayOpenAlone()) return false;
   // After an orderly scale-down to one member, no other member has newer data. So end the whole peer's wait for its
   // seeds.
   if (context.isLastMember()) {

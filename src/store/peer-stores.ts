@@ -78,6 +78,16 @@ export class PeerStores implements Feature {
     return environment.now() - Math.max(beganAtMs, ...endedAtMs);
   }
 
+  /** Whether a graceful stop saves all stores to a data directory. */
+  get areSavedAtStop(): boolean {
+    const hasFault = this.table.used.some(({ journal }) => journal?.fault !== undefined);
+    return this.#context.storeFolder !== undefined && !hasFault;
+  }
+
+  onSeedOutcome(): void {
+    for (const { waits } of this.members.values()) waits.checkSoon();
+  }
+
   /** Called repeatedly while a shutdown lasts, because this peer may become a store's last holder at any time. */
   saveLastCopies(): void {
     for (const member of this.members.values()) member.saveLastCopies();

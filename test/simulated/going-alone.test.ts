@@ -83,10 +83,10 @@ test.each([
     sim.crash(sim.peer(0));
     const peer = start(0);
     const sessions = peer.store("sessions");
-    await sim.runForAsync(15_000);
+    await sim.runForAsync(isReady ? 2_500 : 15_000);
     expect(peer.health().isJoined).toBe(isReady);
     if (!isReady) return;
-    expect(await settle(sim, sessions.get("ada"))).toBe(1);
+    expect(await settle(sim, sessions.get("ada"), 500)).toBe(1);
     expect(logger.messages.join()).not.toContain("opens alone");
   },
 );

@@ -70,6 +70,28 @@ testEach({ quick: [1], slow: [3] })(
 );
 
 test.each([
+  [
+    "waits for no successor if it has a disk, and a seed is its address",
+    { dataDir: "data" },
+    0,
+    false,
+  ],
+  ["waits for a successor if it has no disk", {}, 0, true],
+  ["waits for a successor if its disk may be replaced with it", { dataDir: "data" }, 1, true],
+])("the only member %s", async (_, options, last, waits) => {
+  const { sim, olds } = await holders(2, { options });
+  const { peer } = olds[last];
+  peer.uncordon();
+  await sim.runForAsync(1_000);
+  await settle(sim, olds[1 - last].peer.leave());
+  void peer.cordon("it shuts down", { untilRestart: true });
+  await sim.runForAsync(1_000);
+  void peer.runtime.awaitSuccessor(new AbortController().signal);
+  await sim.runForAsync(100);
+  expect(peer.runtime.features.stores.isAwaitingSuccessor).toBe(waits);
+});
+
+test.each([
   ["for 5 s more", 5_000, () => {}],
   ["until its deadline", 0, (_, over) => over.abort()],
 ])(
