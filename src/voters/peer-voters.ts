@@ -130,6 +130,11 @@ export class PeerVoters implements Feature, Service {
     return fault && `${this.#context.subjectOf(group)} has stopped here, because ${fault}`;
   }
 
+  /** The addresses of a group's voters. This peer need not use the group. */
+  votersOf(group: string): string[] {
+    return this.#watches.get(group)?.voters.side.voters ?? [];
+  }
+
   sideOf(group: string): Side {
     const watch = this.#watchOf(group);
     watch.isUsed = true;

@@ -215,7 +215,7 @@ test("the dashboard names the primary and the busiest commands, and a view start
   await goToView(page, "Stores");
   await expect
     .poll(() => cellsIn(page, "Who serves the Redis keys"))
-    .toMatchObject([{ 0: "anna" }]);
+    .toMatchObject([{ 0: "anna", 2: "anna" }]);
   const callsOfGet = async () =>
     (await cellsIn(page, "Busiest commands")).find(([name]) => name === "GET")?.[3];
   await expect.poll(callsOfGet).toBe("2");

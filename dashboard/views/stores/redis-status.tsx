@@ -90,7 +90,7 @@ export function RedisRoles({ status, placeholder }: RolesProps) {
   return (
     <TableCard
       title="Who serves the Redis keys"
-      note="The primary runs all commands, whichever member owns a key's name."
+      note="The primary runs all commands, whichever member owns a key's name. The voters decide which side of a split goes on."
       empty={placeholder}
       stacks
       rows={status === undefined ? [] : [status]}
@@ -103,6 +103,7 @@ export function RedisRoles({ status, placeholder }: RolesProps) {
           ) : (
             <MemberList addresses={backups} />
           ),
+        Voters: ({ voters }) => (voters.length === 0 ? UNKNOWN : <MemberList addresses={voters} />),
       }}
     />
   );

@@ -1,4 +1,4 @@
-// What any member can learn of the Redis server as a whole: its primary, its commands and its slow log.
+// What any member can learn of the Redis server as a whole: its primary, its voters, its commands and its slow log.
 
 import type { Peer } from "../../peer/peer.js";
 import { atomicName } from "../../store/core/model/atomic-stores.js";
@@ -15,15 +15,20 @@ export interface CommandCount {
   micros: number;
 }
 
-export function redisRolesOf(peer: Peer): { primary: string; backups: string[] } {
-  const directory = peer.runtime.usable.stores.table.viewOf(atomicName(REDIS_STORE));
+export function redisRolesOf(peer: Peer): { primary: string; backups: string[]; voters: string[] } {
+  const { stores, voters } = peer.runtime.usable;
+  const directory = stores.table.viewOf(atomicName(REDIS_STORE));
   const state = directory.stateOf(0);
   const primary = state === "closed" ? "" : (directory.holderOf(0) ?? "");
   const copies = state === "backed" ? [...directory.copiesOf(0)] : [];
   const backups = copies.filter(
     ([address, copy]) => address !== primary && copy.state === "current",
   );
-  return { primary, backups: backups.map(([address]) => address) };
+  return {
+    primary,
+    backups: backups.map(([address]) => address),
+    voters: voters.votersOf(directory.group).sort(),
+  };
 }
 
 export async function countRedisCommands(peer: Peer): Promise<CommandCount[]> {

@@ -1,6 +1,7 @@
 // Agents with `--redis-hold false`.
 
 import { expect, test } from "vitest";
+import { redisRolesOf } from "../../../src/redis/whole-keys/status.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
 import { startAgents } from "./agents.js";
 
@@ -45,6 +46,9 @@ test("a worker says why its port stays closed while no agent holds the keys", as
 test("workers do not vote: most holders go on without them, and they cannot save a single holder", async () => {
   const { sim, holders, workers, call, connect } = await start(3, 3);
   await call(workers[0], "SET a 1");
+  const addresses = holders.map(({ address }) => address).sort();
+  await sim.runForAsync(1_000);
+  expect(redisRolesOf(workers[0].peer).voters).toEqual(addresses);
   sim.partition(holders.slice(0, 2), [holders[2], ...workers]);
   await sim.runForAsync(15_000);
   let isAnswered = false;
