@@ -11,14 +11,16 @@ export async function startAgent(checkout: string, listen: string, ...flags: str
   return Object.assign(child, { address, admin });
 }
 
-/** Starts a cluster of this checkout's agents with `--redis`. Each agent's `redis` is the address of that port. */
+/** Starts an agent of this checkout with `--redis`, which joins the others. Its `redis` is the address of that port. */
+export async function startRedisAgent(others: readonly { address: string }[], ...flags: string[]) {
+  const seeds = others.map(({ address }) => `--seed=${address}`);
+  const agent = await startAgent(".", "127.0.0.1:0", "--redis=127.0.0.1:0", ...seeds, ...flags);
+  const { redis } = JSON.parse(await agent.lines.next((text) => text.includes("Redis protocol")));
+  return Object.assign(agent, { redis });
+}
+
 export async function startRedisAgents(count: number) {
   const agents = [];
-  while (agents.length < count) {
-    const seeds = agents.map(({ address }) => `--seed=${address}`);
-    const agent = await startAgent(".", "127.0.0.1:0", "--redis=127.0.0.1:0", ...seeds);
-    const { redis } = JSON.parse(await agent.lines.next((text) => text.includes("Redis protocol")));
-    agents.push(Object.assign(agent, { redis }));
-  }
+  while (agents.length < count) agents.push(await startRedisAgent(agents));
   return agents;
 }
