@@ -22,10 +22,11 @@ export class Founding {
     for (const voter of present) this.#applicants.set(voter.id, voter);
   }
 
-  /** The applicants that have fallen silent, and the silent seeds if they matter. Some may have ended since. */
+  /** The silent applicants and seeds, unless they are too few to matter. Some may have ended since. */
   awaited(ballot: Ballot, present: readonly Voter[], application: Application): Voter[] {
     const ids = idsOf(present);
-    const applicants = [...this.#applicants.values()].filter(({ id }) => !ids.has(id));
+    const silent = [...this.#applicants.values()].filter(({ id }) => !ids.has(id));
+    const applicants = silent.length < present.length ? [] : silent;
     if (application.ignoresSeeds?.() || haveAllDisks(ballot, present) || this.#outweighs(0))
       return applicants;
     const ended = membersOf(bindingLists(ballot)).filter(({ id }) => ballot.ends[id]);

@@ -57,7 +57,7 @@ export class Side {
   /** The voters and former voters that may be running on the other side of a split. */
   silent: readonly Voter[] = [];
   /** The data directories of the members that are gone for good. */
-  forgottenDirectories: ReadonlySet<number> = new Set();
+  readonly forgottenDirectories = new Set<number>();
   #facts: SideFacts;
   /** The results of {@link prevailsWith} for no or one other member, because each read asks for them. */
   readonly #prevailing = new Map<string | undefined, boolean>();
@@ -151,9 +151,9 @@ export class Side {
     this.#facts = facts;
     this.#prevailing.clear();
     this.silent = members.filter(({ id }) => !present.has(id) && !ends[id]);
-    this.forgottenDirectories = new Set(
-      members.filter(({ id }) => ends[id] === "forgotten").map(({ directory }) => directory),
-    );
+    for (const { id, directory } of [...members, ...facts.ballot.awaited])
+      if (ends[id] === "forgotten") this.forgottenDirectories.add(directory);
+    for (const { directory } of facts.present) this.forgottenDirectories.delete(directory);
     this.isAdmitted ||= list !== undefined && idsOf(votersOf(list)).has(voter.id);
     if (this.verdict === "outnumbered") this.#outnumberedAtMs = now;
     this.verdict = this.#verdictAt(present, now);

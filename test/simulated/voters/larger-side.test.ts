@@ -229,6 +229,15 @@ describe("a store", () => {
     }
   });
 
+  test("most of the first holders begin a store although one of them has vanished at the start", async () => {
+    const sim = new Simulator({ seed: 1, peers: 3 });
+    const [store] = sim.peers.map(({ peer }) => peer.store("s"));
+    await sim.runForAsync(500);
+    sim.killHost(sim.peer(2));
+    await sim.runForAsync(15_000);
+    await settle(sim, store.set("key", 1));
+  });
+
   test('with whenSplit: "continue", both sides go on', async () => {
     const { sim, each, splitOff } = await filled(3, { peerOptions: { whenSplit: "continue" } });
     splitOff(1);

@@ -4,6 +4,7 @@
 import { GossipError } from "../../../src/base/core/errors.js";
 import { randomIndex } from "../../../src/base/core/random.js";
 import type { MemberEvent } from "../../../src/membership/core/table/member.js";
+import { outagesOf } from "../../../src/peer/member-warnings.js";
 import { keyHashOf } from "../../../src/routing/core/owner-set.js";
 import type { FaultKind, StepObserver } from "../../../src/simulator/world/observers.js";
 import type { SimProcess } from "../../../src/simulator/world/processes.js";
@@ -138,8 +139,11 @@ export class StoreApplications implements StepObserver {
       if (isHolderLost) this.#acceptOldCopies();
       await sim.runForAsync(LOOK_MS);
     }
-    if (!isDone)
-      violate("store", `the store of ${reader?.sim.address} is not ready, or does not answer`);
+    if (!isDone) {
+      const { address, peer } = (reader as Application).sim;
+      const reasons = outagesOf(peer.runtime.features).join("; ");
+      violate("store", `the store of ${address} is not ready, or does not answer. ${reasons}`);
+    }
     for (const [key, history] of this.#histories) {
       const violation = history.violation();
       if (violation !== undefined) this.#report(`${key} ${violation}`);
@@ -243,7 +247,7 @@ export class StoreApplications implements StepObserver {
   #acceptOldCopies(): void {
     const closed = this.#applications
       .values()
-      .find(({ member }) => (member.core.holder?.oldCopies.count ?? 0) > 0);
+      .find(({ member }) => member.outage?.includes("accept-old"));
     if (closed === undefined) return;
     this.#excuseUntil(this.#nowMs);
     closed.store.acceptOldCopies().catch(() => {});
