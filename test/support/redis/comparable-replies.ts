@@ -42,7 +42,12 @@ function comparable([given, ...args], reply) {
   if (name === "hgetall") return sorted(plain, 2);
   if (!name.endsWith("scan") || !Array.isArray(plain)) return plain;
   const hasPairs = /^[hz]/.test(name) && !/^no/i.test(args.at(-1));
-  return [plain[1], sorted(plain[2], hasPairs ? 2 : 1)];
+  // The digits of a score depend on the encoding, which in Valkey stays when a sorted set shrinks.
+  const isScore = (at) => name === "zscan" && hasPairs && at > 0 && at % 2 === 0;
+  const items = plain[2].map((item, at) =>
+    isScore(at) ? Number(item.slice(1).replace("inf", "Infinity")) + 0 : item,
+  );
+  return [plain[1], sorted(items, hasPairs ? 2 : 1)];
 }
 
 export function isAboutLifetimes([name]) {
