@@ -10,6 +10,8 @@ import { findWholeCommands, KINDS, wordsOf } from "../../support/redis/whole-com
 /** For each command, one of these sizes is not far below the size at which it is refused. */
 const SIZES = [140_000, 280_000, 560_000];
 const STEP = 5_000;
+/** The last is Valkey's own refusal of LCS. */
+const REFUSAL = /gossip refuses|^OOM|^ERR Insufficient memory/;
 
 async function startSmallAgents() {
   const setup = { env: { NODE_OPTIONS: "--max-old-space-size=256" } };
@@ -37,7 +39,7 @@ test.each(Object.keys(KINDS))(
     const run = ([name, ...args]) =>
       redis.callBuffer(name, ...args).then(
         () => true,
-        ({ message }) => !expect(message, `${name} ${args}`).toMatch(/gossip refuses|^OOM/),
+        ({ message }) => !expect(message, `${name} ${args}`).toMatch(REFUSAL),
       );
     const fill = async (size) => {
       await redis.del("large");
