@@ -24,7 +24,11 @@ async function openKeys(fill: (redis: Redis) => Promise<unknown>, options = {}) 
   const redis = new Redis(`redis://${(await agent.says(/^Redis protocol on/))["redis"]}`);
   onTestFinished(() => redis.disconnect());
   await fill(redis);
-  return { redis, page: await openPage(`http://${agent.admin}/#/stores?store=redis`, options) };
+  return {
+    agent,
+    redis,
+    page: await openPage(`http://${agent.admin}/#/stores?store=redis`, options),
+  };
 }
 
 /** Returns the texts of the cells in the body of a region's table. */
@@ -223,4 +227,24 @@ test("the dashboard names the primary and the busiest commands, and a view start
   await page.evaluate(() => location.assign("#/charts"));
   await page.getByRole("heading", { level: 1, name: "Charts" }).waitFor();
   await expect.poll(() => page.evaluate(() => window.scrollY)).toBe(0);
+});
+
+test("a chart above 100 kB/s draws the whole labels of its axis", async () => {
+  const { agent, redis, page } = await openKeys(async () => {}, PHONE);
+  await start("bert", "--seed", agent.address);
+  await page.evaluate(() => {
+    const { fillText } = CanvasRenderingContext2D.prototype;
+    globalThis.labels = [];
+    CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {
+      globalThis.labels.push({ text, left: x - this.measureText(text).actualBoundingBoxLeft });
+      fillText.call(this, text, x, y);
+    };
+    location.assign("#/charts");
+  });
+  const writing = setInterval(() => redis.set("a", "x".repeat(30_000)).catch(() => {}), 100);
+  onTestFinished(() => clearInterval(writing));
+  const longLabels = async () =>
+    (await page.evaluate(() => globalThis.labels)).filter(({ text }) => /^\d{3}.* kB/.test(text));
+  await expect.poll(longLabels, { timeout: 45_000 }).not.toEqual([]);
+  expect((await longLabels()).filter(({ left }) => left < 0)).toEqual([]);
 });
