@@ -214,7 +214,10 @@ test("deploy/kubernetes-stores.yaml keeps the example shop's stores on a volume,
   // Use forward slashes in a Windows path, because a backslash would be an escape character in YAML.
   const folder = testFolder().replaceAll("\\", "/");
   const text = read("deploy/kubernetes-stores.yaml").replace(/\/etc\/gossip[\w-]*|\/data/g, folder);
-  const [service, , { data }, { spec }] = parseAllDocuments(text).map((each) => each.toJS());
+  const objects = parseAllDocuments(text).map((each) => each.toJS());
+  const [service, { data }, { spec }] = ["Service", "ConfigMap", "StatefulSet"].map((wanted) =>
+    objects.find(({ kind }) => kind === wanted),
+  );
   const {
     containers: [container],
     terminationGracePeriodSeconds,
@@ -230,6 +233,7 @@ test("deploy/kubernetes-stores.yaml keeps the example shop's stores on a volume,
     keysFile: { value: `${folder}/keys` },
     seeds: { value: [`${service.metadata.name}:7946`] },
     dataDir: { value: `${folder}/gossip` },
+    arbiter: { value: "kubernetes" },
     gracePeriod: { value: terminationGracePeriodSeconds * 1_000 },
     stores: { value: { sessions: { maxBytes: 2 ** 28 }, "rate-limits": {}, cache: {} } },
   });

@@ -4,8 +4,8 @@ import { DISRUPTIVE_SCENARIOS, SCENARIOS } from "./scenarios.js";
 import { SET_UPS } from "./set-ups.js";
 
 export const RELEASE_PLANS: readonly string[] = [
-  // After `drain-each`, the last node is empty, so two of the three pods share a machine until `replace`.
-  "dns: check, pipeline, bad-release, scale 5, scale 2, check, scale 3, drain-each, check one-machine, crash, replace, check",
+  // After `drain-each`, the last node is empty, so two of the three pods share a machine, which the arbiter allows.
+  "dns: check, pipeline, bad-release, scale 5, scale 2, check, scale 3, drain-each, check, crash, replace, check",
   // The next two plans order their steps differently, because two clusters that replace all their pods at the same time
   // would starve each other of CPU. After `vanish`, a new pod beside the survivor has no keys for three minutes. The
   // first plan deletes all pods in that time, and the second plan waits first.

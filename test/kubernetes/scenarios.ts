@@ -85,7 +85,7 @@ export const SCENARIOS = {
     await settled();
   },
 
-  /** `gossip check` must pass, or fail with the given finding. */
+  /** `gossip check` must pass. */
   check,
 
   /** A pipeline restarts the pods, and checks as soon as the rollout is reported, while old pods still terminate. */
@@ -110,12 +110,12 @@ export const SCENARIOS = {
   },
 };
 
-async function check(finding?: string): Promise<void> {
-  const command = ["npx", "--no", "gossip", "check", ...(finding ? ["--timeout", "1s"] : [])];
-  const { code, output } = await ownPods().at(-1).container.exec(command);
+async function check(): Promise<void> {
+  const { code, output } = await ownPods()
+    .at(-1)
+    .container.exec(["npx", "--no", "gossip", "check"]);
   log(output);
-  const isRight = finding ? code === 1 && output.includes(`  ${finding}  `) : code === 0;
-  if (!isRight) problems.push(`gossip check exited with ${code}`);
+  if (code !== 0) problems.push(`gossip check exited with ${code}`);
 }
 
 function fullestNode(): string {

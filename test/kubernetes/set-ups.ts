@@ -5,21 +5,21 @@ import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { ROOT } from "../files/packages.js";
 
-const RBAC_KINDS = ["ServiceAccount", "Role", "RoleBinding"];
-
 /** The scenarios act on the first Deployment or StatefulSet of a set-up. */
 export const SET_UPS = {
   /** The shop, whose seed is a headless Service. */
   dns: () => shop({}),
 
-  /** The shop, which lists its pods through the API, with the Role of the agents' manifest. */
-  k8s: () => [
-    ...read("deploy/kubernetes.yaml").filter(({ kind }) => RBAC_KINDS.includes(kind)),
-    ...shop({ GOSSIP_SEEDS: "k8s://app=shop" }, { serviceAccountName: "gossip" }),
-  ],
+  /** The shop, which lists its pods through the API, with the rule of the agents' manifest. */
+  k8s() {
+    const objects = shop({ GOSSIP_SEEDS: "k8s://app=shop" });
+    const rulesOf = (each) => each.find(({ kind }) => kind === "Role").rules;
+    rulesOf(objects).push(...rulesOf(read("deploy/kubernetes.yaml")));
+    return objects;
+  },
 
   /** The shop that was written for Redis, under `gossip run`. Only its image differs. */
-  run: () => shop({}, {}, "shop-on-redis"),
+  run: () => shop({}, "shop-on-redis"),
 
   /** Three agents that hold the shop's stores. */
   stores: () => [
@@ -36,7 +36,7 @@ function read(manifest: string) {
   return documents.map((document) => document.toJS());
 }
 
-function shop(variables: Record<string, string>, podFields = {}, image = "shop") {
+function shop(variables: Record<string, string>, image = "shop") {
   const objects = read("examples/shop/kubernetes.yaml");
   const pod = objects.find(({ kind }) => kind === "Deployment").spec.template.spec;
   const [container] = pod.containers;
@@ -45,6 +45,5 @@ function shop(variables: Record<string, string>, podFields = {}, image = "shop")
     ...container.env.filter(({ name }) => !(name in variables)),
     ...Object.entries(variables).map(([name, value]) => ({ name, value })),
   ];
-  Object.assign(pod, podFields);
   return objects;
 }
