@@ -54,6 +54,17 @@ test("`gossip check` fails for a store that nobody holds", async () => {
   expect([code, stdout]).toEqual([1, expect.stringContaining('"carts": no member holds it')]);
 });
 
+test("`gossip check` fails for an arbiter that cannot be reached, and does not show its password", async () => {
+  const [port] = await freePorts(1);
+  const GOSSIP_ARBITER = `postgres://shop:open-sesame@127.0.0.1:${port}/shop`;
+  const { env } = await replicas(["a", "b"], { GOSSIP_ARBITER });
+  const { code, stdout, stderr } = await gossip(["check", "--timeout", "1s"], { env });
+  expect([code, stdout]).toEqual([1, expect.stringContaining("the arbiter cannot be used")]);
+  const settings = await gossip(["agent", "--check"], { env });
+  expect(settings.stdout).toContain("arbiter");
+  expect(stdout + stderr + settings.stdout).not.toContain("open-sesame");
+});
+
 test("`gossip check` waits for a store's backups", async () => {
   const { peers, env } = await replicas(["a", "b"]);
   await peers[0].store("late").set("ada", 1);

@@ -302,3 +302,18 @@ describe.each([
     }
   });
 });
+
+test("members that restart from their disks on the smaller side do not start a singleton again", async () => {
+  const sim = new Simulator({ seed: 1, peers: 5, options: { dataDir: "data" } });
+  const start = ({ peer }) => peer.singleton("job", () => {});
+  const [smaller, larger] = [sim.peers.slice(0, 2), sim.peers.slice(2)];
+  const singletons = sim.peers.map(start);
+  await sim.runForAsync(10_000);
+  sim.partition(smaller, larger);
+  for (const member of smaller) sim.crash(member);
+  for (const member of smaller) sim.restart(member, { seeds: [smaller[0].address] });
+  const restarted = smaller.map(start);
+  await sim.runForAsync(40_000);
+  const runnerCountOf = (all) => all.filter(({ isRunning }) => isRunning).length;
+  expect([runnerCountOf(restarted), runnerCountOf(singletons.slice(2))]).toEqual([0, 1]);
+});
