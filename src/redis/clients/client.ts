@@ -273,8 +273,8 @@ export class Client {
 }
 
 function effectOf({ access, flags }: PrimaryCommand): Effect {
-  if (access === "read") return "read";
-  return flags.has("blocking") ? "blocking pop" : "write";
+  if (flags.has("blocking")) return access === "read" ? "blocking read" : "blocking pop";
+  return access === "read" ? "read" : "write";
 }
 
 /**

@@ -1,14 +1,15 @@
-// One connection's commands on their way to the primary, and their replies in order. At most one batch is in flight,
-// so the connection's order holds across keys. A blocked command waits here, and is sent again when it is woken.
+// One connection's commands on their way to the primary, and their replies in order. Several batches may be in flight,
+// and the primary runs them in order. A blocked command waits here, and is sent again when it is woken.
 
 import { MAX_TIMER_MS } from "../../base/platform-timers.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { SharedFrame } from "../cluster/channels.js";
 import type { EventFollower } from "../cluster/event-follower.js";
-import type { Lane, Order, PrimaryLink } from "../cluster/primary-link.js";
-import { BLOCKED, decodeUnit, encodeUnit, HELD, UNIT } from "../core/batch-format.js";
+import { type Lane, NOT_RUN, type Outcome, type PrimaryLink } from "../cluster/primary-link.js";
+import { BLOCKED, decodeUnit, encodeUnit, followerOf, HELD, UNIT } from "../core/batch-format.js";
 import { detached, packOne, unpack, unpackOne } from "../core/packing.js";
 import { type ErrorReply, encodeReply, NOTHING, NULL_ARRAY, type Reply } from "../core/replies.js";
+import { Flights } from "./flights.js";
 import { MessageOrder } from "./message-order.js";
 
 /** The queue accepts no further command at this many entries or bytes, which also limits the size of a batch. */
@@ -18,16 +19,16 @@ const HELD_RETRY_MS = 1;
 interface Entry {
   /** The encoded unit, or an empty text if the agent has answered the command itself. */
   unit: string;
-  /** The reply, if the agent has answered. */
-  readonly reply: string;
-  /** Whether the command may wait for an item and take it, as BLPOP does. */
-  readonly isBlockingPop: boolean;
+  reply: string | undefined;
+  /** The primary's time at the command, if the batch has asked for the order. */
+  micros: number | undefined;
+  readonly effect: Effect;
   /** Converts the primary's reply. */
   readonly finish: ((reply: string) => string) | undefined;
 }
 
-/** What a unit may do. */
-export type Effect = "read" | "write" | "blocking pop";
+/** What a unit may do. A `blocking pop` may wait for an item and take it, as BLPOP does. */
+export type Effect = "read" | "write" | "blocking read" | "blocking pop";
 
 export interface QueueOwner {
   onReply(text: string): void;
@@ -58,10 +59,12 @@ export class CommandQueue implements Lane {
   #entries: Entry[] = [];
   #bytes = 0;
   #repliedAtMs = Number.NEGATIVE_INFINITY;
-  /** The position of the last entry that may write, plus one. */
-  #writeCount = 0;
-  /** The number of entries in the batch that is in flight. */
-  #sentCount = 0;
+  readonly #flights = new Flights<Entry>();
+  /** The number of commands that have been answered, which is the position of the first entry. */
+  #start = 0;
+  /** The position after the last entry that may write, and after the last that may block. */
+  #writeEnd = 0;
+  #blockingEnd = 0;
   #waitCount = 0;
   /** Set while the first command is blocked, also during its retries. */
   #wait: { cancelTimer: (() => void) | undefined; end: Reply | undefined } | undefined;
@@ -96,8 +99,12 @@ export class CommandQueue implements Lane {
     return this.#wait?.cancelTimer !== undefined;
   }
 
+  get hasWrite(): boolean {
+    return this.#writeEnd > this.#start;
+  }
+
   get isWrite(): boolean {
-    return this.#writeCount > 0;
+    return this.#writeEnd > this.#start + this.#sentCount;
   }
 
   /** Identifies the connection's current or next blocking wait to the primary. It begins with the connection's id. */
@@ -106,26 +113,27 @@ export class CommandQueue implements Lane {
   }
 
   add(unit: string, effect: Effect, finish?: (reply: string) => string): void {
-    const isBlockingPop = effect === "blocking pop";
-    const count = this.#entries.push({ unit, reply: "", isBlockingPop, finish });
-    if (effect !== "read") this.#writeCount = count;
+    const count = this.#entries.push({ unit, reply: undefined, micros: undefined, effect, finish });
+    if (effect === "write" || effect === "blocking pop") this.#writeEnd = this.#start + count;
+    if (effect === "blocking read" || effect === "blocking pop")
+      this.#blockingEnd = this.#start + count;
     this.#bytes += unit.length;
     const { link } = this.#services;
     if (this.isFull) link.linger.end();
     else link.linger.onCommand(count === 1 ? this.#repliedAtMs : undefined);
-    if (count === 1) link.schedule(this);
+    if (this.#maySend && !this.isBlocked) link.schedule(this);
   }
 
   /** Sends a reply after those of the earlier commands. */
   addReply(reply: string): void {
     if (this.isEmpty) return this.#owner.onReply(reply);
-    this.#entries.push({ unit: "", reply, isBlockingPop: false, finish: undefined });
+    this.#entries.push({ unit: "", reply, micros: undefined, effect: "read", finish: undefined });
     this.#bytes += reply.length;
   }
 
   /** Sends a message that was published at this time at the primary, after the replies to the commands that ran earlier. */
   addMessage(frame: string | SharedFrame, micros: number): void {
-    if (this.#sentCount > 0) this.#messages.hold(frame, micros);
+    if (this.#flights.size > 0) this.#messages.hold(frame, micros);
     else this.#owner.onMessage(frame);
   }
 
@@ -140,7 +148,9 @@ export class CommandQueue implements Lane {
    * item. Returns whether there is such a command. Call it again after each progress.
    */
   dropFromBlocking(): boolean {
-    const index = this.isBlocked ? 0 : this.#entries.findIndex((entry) => entry.isBlockingPop);
+    const index = this.isBlocked
+      ? 0
+      : this.#entries.findIndex(({ effect }) => effect === "blocking pop");
     if (index >= 0) this.#dropFrom(index);
     return index >= 0;
   }
@@ -156,7 +166,7 @@ export class CommandQueue implements Lane {
    * remembered while a batch is in flight.
    */
   wake(): void {
-    if (this.#sentCount > 0) this.#isWoken = true;
+    if (this.#flights.size > 0) this.#isWoken = true;
     else if (this.isBlocked) this.#services.link.schedule(this);
   }
 
@@ -167,51 +177,95 @@ export class CommandQueue implements Lane {
   unblock(reply: Reply = NULL_ARRAY): void {
     if (this.#wait === undefined) return;
     this.#wait.end ??= reply;
-    if (this.#sentCount > 0) return;
-    const { protocol } = decodeUnit(unpackOne((this.#entries[0] as Entry).unit, 0));
+    if (this.#flights.size > 0) return;
+    const entry = this.#entries[0] as Entry;
+    const { protocol } = decodeUnit(unpackOne(entry.unit, 0));
     this.#services.link.ask(UNIT.unblock, [this.ticket]).catch(() => {});
-    this.#complete([encodeReply(this.#wait.end, protocol)]);
+    this.#complete([entry], [encodeReply(this.#wait.end, protocol)]);
     if (!this.isEmpty) this.#services.link.schedule(this);
     this.#owner.onProgress();
   }
 
-  take(): string {
-    if (this.isEmpty || this.#sentCount > 0) return "";
+  take(call: number): string {
+    const [flights, isWrite] = [this.#flights, this.isWrite];
+    const count = this.#entries.findLastIndex(({ reply }) => reply === undefined) + 1;
+    if (count <= this.#sentCount || !this.#maySend) return "";
     this.#isPaused = this.#owner.isCongested();
     if (this.#isPaused) return "";
-    this.#sentCount = this.#entries.length;
     this.#isWoken = false;
     this.needsOrder = this.#owner.isSubscribed();
-    let batch = packOne(this.ticket);
-    for (const { unit } of this.#entries) batch += unit;
-    return batch;
+    const before = flights.before(isWrite);
+    const start = Math.max(this.#start, before?.end ?? 0);
+    const entries = this.#entries
+      .slice(start - this.#start, count)
+      .filter(({ reply }) => reply === undefined);
+    let lane = packOne(this.ticket);
+    for (const { unit } of entries) lane += unit;
+    if (flights.size > 0) lane = followerOf(lane, before?.call ?? 0);
+    flights.add({ call, isWrite, start, end: this.#start + count, entries });
+    return lane;
   }
 
-  onReplies(replies: readonly string[], order?: Order): void {
+  onReplies(call: number, outcome: Outcome): void {
     const { follower } = this.#services;
+    const { order } = outcome;
     if (order === undefined || follower.hasReached(order.lastEntry))
-      return this.#onReplies(replies, order?.micros);
-    void follower.catchUp().then(() => this.#onReplies(replies, order.micros));
+      return this.#onReplies(call, outcome);
+    void follower.catchUp().then(() => this.#onReplies(call, outcome));
   }
 
   onUnknown(): void {
-    this.#sentCount = 0;
+    this.#flights.clear();
     this.abandon();
     this.#owner.onUnknown();
   }
 
-  onRefused(failure: ErrorReply): void {
+  /** A batch that is not alone in flight is sent again, and is refused then. */
+  onRefused(failure: ErrorReply, call?: number): void {
+    const flights = this.#flights;
+    if (flights.size > Number(call !== undefined)) return this.#onReplies(call ?? 0, NOT_RUN);
     const refused = this.#entries.slice(0, this.#sentCount || undefined);
+    const entries = refused.filter(({ reply }) => reply === undefined);
     const reply = encodeReply(failure, 2);
-    this.#onReplies(refused.filter(({ unit }) => unit !== "").map(() => reply));
+    flights.clear();
+    this.#settle(
+      entries,
+      entries.map(() => reply),
+    );
   }
 
-  #onReplies(replies: readonly string[], micros?: readonly number[]): void {
+  /** The number of entries that are in flight. */
+  get #sentCount(): number {
+    return Math.max(0, this.#flights.end - this.#start);
+  }
+
+  /** A batch that may block, or whose replies have messages between them, is alone in flight. */
+  get #maySend(): boolean {
+    const flights = this.#flights;
+    if (flights.size === 0) return true;
+    if (flights.isBroken || this.#blockingEnd > this.#start) return false;
+    return this.#services.link.allowsFollowers && !this.#owner.isSubscribed();
+  }
+
+  #onReplies(call: number, { replies, order, isFromSuccessor }: Outcome): void {
+    const flights = this.#flights;
+    const flight = flights.take(call);
+    if (flight === undefined) return;
+    const isInOrder = flight.start <= this.#start;
+    // Only the loss of both copies lets a write run without the commands before it.
+    if (flight.isWrite && !isInOrder && replies.length > 0) return this.onUnknown();
+    const isUsable =
+      flight.isWrite || (isInOrder && !(isFromSuccessor && flights.hasWriteAfter(call)));
+    this.#settle(flight.entries, isUsable ? replies : [], order?.micros);
+  }
+
+  /** Ends a batch, of which the primary has answered a prefix. */
+  #settle(sent: readonly Entry[], replies: readonly string[], micros?: readonly number[]): void {
     const last = replies.at(-1);
     const [isHeld, isBlocked] = [last === HELD, last?.[0] === BLOCKED];
     const { ticket } = this;
-    this.#sentCount = 0;
-    this.#complete(isHeld || isBlocked ? replies.slice(0, -1) : replies, micros);
+    this.#flights.isBroken ||= isHeld || replies.length < sent.length;
+    this.#complete(sent, isHeld || isBlocked ? replies.slice(0, -1) : replies, micros);
     this.#messages.release();
     if (isBlocked) {
       // If an earlier wait has ended in this batch, the primary knows the new wait under the old ticket.
@@ -221,38 +275,53 @@ export class CommandQueue implements Lane {
     if (this.#isAbandoned) this.#dropFrom(0);
     if (this.#wait?.end !== undefined) this.unblock();
     const { environment, link } = this.#services;
+    const hasUnsent = this.#entries.length > this.#sentCount;
     if (isHeld) environment.setTimer(() => link.schedule(this), HELD_RETRY_MS);
-    else if (!this.isEmpty && (!isBlocked || this.#isWoken)) link.schedule(this);
+    else if (hasUnsent && this.#maySend && (!isBlocked || this.#isWoken)) link.schedule(this);
     this.#owner.onProgress();
   }
 
-  /** Passes on the primary's replies, and those of the agent between and after them. */
-  #complete(replies: readonly string[], micros?: readonly number[]): void {
+  #complete(sent: readonly Entry[], replies: readonly string[], micros?: readonly number[]): void {
     if (replies.length === 0) return;
     if (this.#wait !== undefined) this.#endWait();
-    this.#repliedAtMs = this.#services.link.linger.onReplies(replies.length);
+    let count = 0;
+    for (const [index, reply] of replies.entries()) {
+      const entry = sent[index] as Entry;
+      if (entry.reply !== undefined) continue;
+      entry.reply = reply;
+      entry.micros = micros?.[index];
+      count += 1;
+    }
+    this.#repliedAtMs = this.#services.link.linger.onReplies(count);
+    this.#passOn();
+  }
+
+  /** Passes on the replies up to the first command that has none. */
+  #passOn(): void {
     const entries = this.#entries;
     let count = 0;
-    for (let next = 0; count < entries.length; count += 1) {
-      const { unit, reply, finish } = entries[count] as Entry;
-      if (unit !== "" && next === replies.length) break;
-      if (unit !== "" && micros !== undefined) this.#messages.release(micros[next]);
-      const text = unit === "" ? reply : (replies[next++] as string);
-      this.#owner.onReply(finish === undefined ? text : finish(text));
+    for (; count < entries.length; count += 1) {
+      const { reply, micros, finish } = entries[count] as Entry;
+      if (reply === undefined) break;
+      if (micros !== undefined) this.#messages.release(micros);
+      this.#owner.onReply(finish === undefined ? reply : finish(reply));
     }
-    this.#setEntries(this.#entries.slice(count), this.#writeCount - count);
+    this.#start += count;
+    this.#setEntries(this.#entries.slice(count));
   }
 
   #dropFrom(index: number): void {
     const keptCount = Math.max(index, this.#sentCount, Number(this.isBlocked));
-    this.#setEntries(this.#entries.slice(0, keptCount), Math.min(this.#writeCount, keptCount));
+    this.#setEntries(this.#entries.slice(0, keptCount));
     this.unblock(NOTHING);
   }
 
-  #setEntries(entries: Entry[], writeCount: number): void {
+  #setEntries(entries: Entry[]): void {
+    const end = this.#start + entries.length;
     this.#entries = entries;
-    this.#writeCount = Math.max(0, writeCount);
-    this.#bytes = entries.reduce((sum, { unit, reply }) => sum + unit.length + reply.length, 0);
+    this.#writeEnd = Math.min(this.#writeEnd, end);
+    this.#blockingEnd = Math.min(this.#blockingEnd, end);
+    this.#bytes = entries.reduce((sum, { unit, reply }) => sum + (unit || reply || "").length, 0);
   }
 
   #block(reply: string): void {

@@ -190,7 +190,7 @@ export class Connection implements ClientOutput {
     if (client.isIdle || !client.services.link.outage.isRunning) return;
     // Clients reconnect again and again during an outage, and their old sockets would use up the file descriptors.
     this.#socket.destroy();
-    if (!client.queue.isWrite && this.#parser.bytes === 0) client.abandon();
+    if (!client.queue.hasWrite && this.#parser.bytes === 0) client.abandon();
   }
 
   #resume(): void {

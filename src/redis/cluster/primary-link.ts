@@ -30,21 +30,39 @@ export interface Order {
   readonly micros: readonly number[];
 }
 
-/** A source of batches, which has at most one in flight. */
+/** What the primary has done with a lane's batch. */
+export interface Outcome {
+  /** The replies to a prefix of the units. The others have not run. */
+  readonly replies: readonly string[];
+  readonly order?: Order | undefined;
+  /** Whether a new primary has answered. It may have repeated the batch's reads after a later call's writes. */
+  readonly isFromSuccessor?: boolean;
+}
+
+/** A source of batches. Each batch is known by the number of its call. */
 export interface Lane {
   /** Whether the batch that {@link take} would return may write. */
   readonly isWrite: boolean;
   /** Whether {@link onReplies} should get the order. A primary of release 0.12.0 tells none. */
   readonly needsOrder: boolean;
   /** Returns the packed ticket and units, or an empty text if nothing is left to send. */
-  take(): string;
-  /** Gets the replies to a prefix of the units. The others have not run. */
-  onReplies(replies: readonly string[], order?: Order): void;
+  take(call: number): string;
+  onReplies(call: number, outcome: Outcome): void;
   /** The batch may have run, or may still run. */
   onUnknown(): void;
-  /** The lane's units have not run, and will not. */
-  onRefused(failure: ErrorReply): void;
+  /** The units of this call, or else those that wait to be sent, have not run, and will not. */
+  onRefused(failure: ErrorReply, call?: number): void;
 }
+
+interface Call {
+  readonly number: number;
+  readonly lanes: readonly Lane[];
+  readonly isWrite: boolean;
+  /** The primary's token when the call was made. */
+  readonly token: string | undefined;
+}
+
+export const NOT_RUN: Outcome = { replies: [] };
 
 export interface LinkListener {
   /** Called when the primary may have forgotten this agent's waiters, and that it follows the log. */
@@ -57,6 +75,10 @@ export class PrimaryLink {
   readonly store: AtomicStore;
   readonly linger: Linger;
   readonly outage: Outage;
+  /** Whether a lane may have several batches in flight. A primary of release 0.12.0 would skip all but the first. */
+  allowsFollowers = false;
+  /** It is empty for an operator's link, which may share an agent's address, and has no followers. */
+  readonly #startId: string;
   readonly #environment: Environment;
   readonly #listener: LinkListener | undefined;
   #due = new Set<Lane>();
@@ -66,6 +88,7 @@ export class PrimaryLink {
   readonly #impatient = new Set<Lane>();
   #isScheduled = false;
   #callCount = 0;
+  #lastNumber = 0;
   #token: string | undefined;
 
   constructor(store: AtomicStore, environment: Environment, listener?: LinkListener) {
@@ -81,6 +104,7 @@ export class PrimaryLink {
         listener?.onOutage(undefined);
       },
     });
+    this.#startId = listener === undefined ? "" : environment.uniqueId().toString(36);
     this.#environment = environment;
     this.#listener = listener;
   }
@@ -126,7 +150,7 @@ export class PrimaryLink {
       needsOrder: false,
       take: () =>
         isRefused ? "" : packOne("") + encodeUnit(kind, { database, protocol: 2 }, words),
-      onReplies: ([reply]) => {
+      onReplies: (_, { replies: [reply] }) => {
         if (reply === undefined) this.schedule(lane);
         else if (reply[0] === "+") resolve(reply.slice(1));
         else reject(new Failure(reply.slice(1, -2)));
@@ -168,38 +192,45 @@ export class PrimaryLink {
       if (request.length >= CALL_BYTES) break;
       if (lane.isWrite !== isWrite) continue;
       this.#due.delete(lane);
-      const batch = lane.take();
+      const batch = lane.take(this.#lastNumber + 1);
       if (batch === "") continue;
       lanes.push(lane);
       request += packOne(batch);
     }
     // A set that is emptied by many deletes keeps its old table alive.
     if (this.#due.size === 0) this.#due = new Set();
-    if (lanes.some(({ needsOrder }) => needsOrder)) request += markOf(MARK.order);
     if (lanes.length > 0) this.#call(lanes, request, isWrite);
   }
 
-  #call(lanes: readonly Lane[], request: string, isWrite: boolean): void {
+  #call(lanes: readonly Lane[], batches: string, isWrite: boolean): void {
+    const call = { number: ++this.#lastNumber, lanes, isWrite, token: this.#token };
+    let request = batches + markOf(MARK.call, [this.#startId, String(call.number)]);
+    if (lanes.some(({ needsOrder }) => needsOrder)) request += markOf(MARK.order);
     this.#callCount += 1;
     this.outage.onCall();
     this.store.call(request, isWrite, request + markOf(MARK.afterFailure)).then(
-      (answer) => this.#onAnswer(lanes, answer),
-      (error) => this.#onFailed(lanes, error, isWrite),
+      (answer) => this.#onAnswer(call, answer),
+      (error) => this.#onFailed(call, error),
     );
   }
 
-  #onAnswer(lanes: readonly Lane[], answer: string): void {
+  #onAnswer(call: Call, answer: string): void {
+    const { number, lanes } = call;
     const [token, ...replies] = unpack(answer);
     this.#callCount -= 1;
     this.outage.onAnswer();
     if (token === undefined)
-      return this.#refuse(lanes, new Failure("ERR the holder of the keys runs no Redis server"));
-    const orders = replies[lanes.length];
+      return this.#refuse(call, new Failure("ERR the holder of the keys runs no Redis server"));
+    const [ofCall, orders] = replies.slice(lanes.length);
+    const isFromSuccessor = token === "" || token !== call.token;
+    this.allowsFollowers = Boolean(ofCall);
     // Notify the lanes without replies first, so that they are first in the next call and do not starve.
-    for (const [index, lane] of lanes.entries()) if (!replies[index]) lane.onReplies([]);
+    for (const [index, lane] of lanes.entries())
+      if (!replies[index]) lane.onReplies(number, NOT_RUN);
     for (const [index, lane] of lanes.entries()) {
+      if (!replies[index]) continue;
       const order = orders && lane.needsOrder ? orderIn(orders, index) : undefined;
-      if (replies[index]) lane.onReplies(unpack(replies[index]), order);
+      lane.onReplies(number, { replies: unpack(replies[index]), order, isFromSuccessor });
     }
     const isNew = token !== (this.#token ?? token);
     this.#token = token;
@@ -207,21 +238,21 @@ export class PrimaryLink {
     this.#flushSoon();
   }
 
-  #onFailed(lanes: readonly Lane[], error: unknown, isWrite: boolean): void {
+  #onFailed(call: Call, error: unknown): void {
     const { code, reason } = error instanceof GossipError ? error : ({} as Partial<GossipError>);
     this.#callCount -= 1;
-    if (code === "STORE_FULL") return this.#refuse(lanes, failureOf(error));
+    if (code === "STORE_FULL") return this.#refuse(call, failureOf(error));
     this.outage.onFailure();
-    for (const lane of lanes) {
+    for (const lane of call.lanes) {
       if (this.#impatient.has(lane)) lane.onRefused(unavailable(thrownText(error)));
-      else if (code === "STOPPED" || (isWrite && reason !== "not-sent")) lane.onUnknown();
-      else lane.onReplies([]);
+      else if (code === "STOPPED" || (call.isWrite && reason !== "not-sent")) lane.onUnknown();
+      else lane.onReplies(call.number, NOT_RUN);
     }
     this.#flushSoon();
   }
 
-  #refuse(lanes: readonly Lane[], failure: ErrorReply): void {
-    for (const lane of lanes) lane.onRefused(failure);
+  #refuse({ number, lanes }: Call, failure: ErrorReply): void {
+    for (const lane of lanes) lane.onRefused(failure, number);
     this.#flushSoon();
   }
 
@@ -235,8 +266,8 @@ export class PrimaryLink {
       this.#due.delete(lane);
       lane.onRefused(unavailable(cause));
     }
-    // A lane without units finds out when the primary answers again.
-    if (this.#callCount === 0) this.#call([], packOne(packOne("")), false);
+    // A call without lanes finds out when the primary answers again.
+    if (this.#callCount === 0) this.#call([], "", false);
   }
 }
 

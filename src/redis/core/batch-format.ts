@@ -1,7 +1,8 @@
 // What an agent and the primary send each other. Everything is built from the packed texts of `packing.ts`.
 //
 // A request is a list of lanes, one for each connection. A lane is a ticket, which names the connection's next wait,
-// and then units. The primary runs a prefix of each lane's units.
+// and then units. The primary runs a prefix of each lane's units. A connection may have lanes in several calls at once,
+// and `primary/call-chain.ts` keeps them in order.
 //
 // An answer is the agent's token, and then for each lane the replies to the units that ran. The token changes whenever
 // the primary may have forgotten the agent's waiting clients.
@@ -19,12 +20,28 @@ export const MARK = {
    * the log's last entry, and for each lane the packed times of its units, in microseconds.
    */
   order: "order",
+  /**
+   * Followed by the packed id of the agent's start, and the call's number. In place of this lane's replies, the answer
+   * has `+`. A primary of release 0.12.0 omits that.
+   */
+  call: "#",
   /** The request was first sent to a primary that has failed since, perhaps because of it. */
   afterFailure: "after failure",
 } as const;
 
-export function markOf(ticket: (typeof MARK)[keyof typeof MARK]): string {
-  return packOne(packOne(ticket));
+export function markOf(ticket: (typeof MARK)[keyof typeof MARK], fields: string[] = []): string {
+  return packOne(packOne(ticket + pack(fields)));
+}
+
+/** Begins the ticket that wraps a lane whose connection has an earlier lane in flight. */
+export const FOLLOWER = ">";
+
+/**
+ * Wraps a lane that may run only if the connection's lane in the call `after` has run whole. With 0, it depends on no
+ * call. A primary of release 0.12.0 sees a lane without units, and so runs nothing.
+ */
+export function followerOf(lane: string, after: number): string {
+  return packOne(FOLLOWER + packOne(String(after)) + lane);
 }
 
 /** The first character of a unit's header. The second has the database and the protocol. */

@@ -18,6 +18,9 @@ function connect(services) {
   const connection = {
     pushed,
     isClosed: false,
+    get unansweredCount() {
+      return waiting.length;
+    },
     call(...commands) {
       const replies = commands.map(() => new Promise((resolve) => waiting.push(resolve)));
       unsent.push(...commands.map((each) => each.split?.(" ") ?? each.map(String)));
@@ -79,6 +82,13 @@ export async function startAgents(
     },
     servicesOf: (member) => agents.get(member),
     primary: () => sim.running.find((member) => shareOf(member)?.heldShards === 1),
+    /** Resolves with a member that is neither the primary nor its backup. */
+    async withoutCopy() {
+      await run(connect(agents.get(sim.running[0])).call("SET copied 1"));
+      const member = sim.running.find((each) => shareOf(each).bytes === 0);
+      await run(connect(agents.get(member)).call("DEL copied"));
+      return member;
+    },
     bytes: () => Math.max(...sim.running.map((member) => shareOf(member).bytes)),
   };
 }

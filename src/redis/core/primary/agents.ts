@@ -1,10 +1,11 @@
 // The agents that the primary has heard from lately, and the signals to them.
 //
-// Invariant: the primary forgets an agent's waiters, or that it follows the log, only together with its token.
+// Invariant: the primary forgets an agent's waiters, its calls, or that it follows the log, only together with its token.
 
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { SIGNAL } from "../batch-format.js";
-import { packOne } from "../packing.js";
+import { detached, packOne } from "../packing.js";
+import { CallChain } from "./call-chain.js";
 import type { Waiter } from "./waiter.js";
 import type { Waiters } from "./waiters.js";
 
@@ -13,6 +14,7 @@ export const SILENT_AGENT_MS = 15_000;
 
 interface Agent {
   readonly token: string;
+  readonly chain: CallChain;
   heardAtMs: number;
   isFollowing: boolean;
 }
@@ -38,13 +40,13 @@ export class Agents {
     return this.#byAddress.get(address)?.token ?? "";
   }
 
-  onHeard(address: string, nowMs: number): void {
-    const agent = this.#byAddress.get(address);
-    if (agent !== undefined) agent.heardAtMs = nowMs;
-    else {
-      const token = `${this.#id} ${++this.#count}`;
-      this.#byAddress.set(address, { token, heardAtMs: nowMs, isFollowing: false });
-    }
+  /** Returns the agent's earlier calls. A call without a `startId` belongs to no chain. */
+  onHeard(address: string, startId: string, nowMs: number): CallChain {
+    const known = this.#byAddress.get(address);
+    if (known && startId !== "" && startId !== known.chain.startId) this.#forget(address);
+    const agent = this.#byAddress.get(address) ?? this.#add(address, startId);
+    agent.heardAtMs = nowMs;
+    return startId === "" ? new CallChain("") : agent.chain;
   }
 
   setFollowing(address: string, isFollowing: boolean): void {
@@ -82,6 +84,14 @@ export class Agents {
     for (const address of this.#forgotten) signals.set(address, SIGNAL.follow);
     this.#forgotten.clear();
     for (const [address, text] of signals) this.#view.signal(address, text);
+  }
+
+  #add(address: string, startId: string): Agent {
+    const token = `${this.#id} ${++this.#count}`;
+    const chain = new CallChain(detached(startId));
+    const agent = { token, chain, heardAtMs: 0, isFollowing: false };
+    this.#byAddress.set(address, agent);
+    return agent;
   }
 
   #forget(address: string): void {

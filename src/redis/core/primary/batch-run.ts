@@ -1,9 +1,10 @@
 // One batch at the primary: its units in their order, the replies so far, and what earlier attempts have shown.
 
-import { MARK } from "../batch-format.js";
-import { pack, packOne, unpack } from "../packing.js";
+import { FOLLOWER, MARK } from "../batch-format.js";
+import { detached, pack, packOne, unpack } from "../packing.js";
 import { type ErrorReply, encodeReply } from "../replies.js";
 import type { Postponed } from "../steps.js";
+import type { CallChain, RunCall } from "./call-chain.js";
 
 export class BatchRun {
   readonly from: string;
@@ -11,6 +12,9 @@ export class BatchRun {
   /** The time from the agent's call until the batch began. */
   readonly ageMs: number;
   readonly isAfterFailure: boolean;
+  /** The id of the agent's start, and the call's number. An agent of release 0.12.0 sends neither. */
+  readonly startId: string;
+  readonly number: number;
   /** The number of units that this attempt has answered. */
   index = 0;
   replyBytes = 0;
@@ -21,7 +25,13 @@ export class BatchRun {
   /** Whether no attempt can succeed. */
   hasFailed = false;
   /** Each lane's ticket and units. */
-  readonly #lanes: readonly (readonly string[])[];
+  readonly #lanes: (readonly string[])[];
+  /** The number of each lane's units that this attempt has run. */
+  #runCounts: number[] = [];
+  /** The tickets of the lanes that have been left out. */
+  readonly #skipped: string[] = [];
+  /** The index of the mark with the call's number, or -1. */
+  readonly #callLane: number;
   /** The packed replies of each lane. */
   #replies: string[] = [];
   /** The index of the mark that asks for the order, or -1. */
@@ -40,6 +50,32 @@ export class BatchRun {
     this.#lanes = unpack(request).map((lane) => unpack(lane));
     this.isAfterFailure = this.#lanes.at(-1)?.[0] === MARK.afterFailure;
     this.#orderLane = this.#lanes.findLastIndex(([ticket]) => ticket === MARK.order);
+    this.#callLane = this.#lanes.findLastIndex(([ticket]) => ticket?.[0] === MARK.call);
+    const [startId = "", number = 0] = unpack(this.#lanes[this.#callLane]?.[0] ?? "", 1);
+    this.startId = startId;
+    this.number = Number(number);
+  }
+
+  /** Unwraps the followers, and leaves out the lanes that would run out of their connection's order. */
+  admit(chain: CallChain, isWrite: boolean): void {
+    const isOvertaken = !isWrite && chain.isOvertaken(this.number);
+    for (const [index, lane] of this.#lanes.entries()) {
+      const [after, ...own] = lane[0]?.[0] === FOLLOWER ? unpack(lane[0], 1) : [];
+      if (after === undefined && !isOvertaken) continue;
+      const [ticket = ""] = after === undefined ? lane : own;
+      const mayRun = !isOvertaken && chain.mayFollow(Number(after), ticket);
+      this.#lanes[index] = mayRun ? own : [ticket];
+      if (!mayRun) this.#skipped.push(ticket);
+    }
+  }
+
+  /** With `isLarge`, no lane may be followed, because a connection's replies in flight must stay bounded. */
+  outcome(isLarge: boolean): RunCall {
+    const stopped = new Set(this.#skipped.map(detached));
+    for (const [index, lane] of this.#lanes.entries())
+      if (isLarge || (this.#runCounts[index] as number) < lane.length - 1)
+        stopped.add(detached(lane[0] ?? ""));
+    return { number: this.number, stopped };
   }
 
   /** The ticket of the next unit's lane. */
@@ -59,6 +95,7 @@ export class BatchRun {
     this.replyBytes = 0;
     this.isInUnit = false;
     this.#replies = this.#lanes.map(() => "");
+    this.#runCounts = this.#lanes.map(() => 0);
     if (this.#orderLane >= 0) this.#times = this.#lanes.map(() => "");
     this.#lane = 0;
     this.#position = 1;
@@ -71,10 +108,11 @@ export class BatchRun {
     return this.#lanes[this.#lane]?.[this.#position];
   }
 
-  /** With `endsLane`, the lane's later units do not run. */
-  add(reply: string, endsLane: boolean, micros: number): void {
+  /** With `mustWait`, the reply says that the unit has not run, and the lane's later units do not run either. */
+  add(reply: string, mustWait: boolean, micros: number): void {
     if (this.#times !== undefined) this.#times[this.#lane] += packOne(String(micros));
-    const isLast = endsLane || this.failure !== undefined;
+    const isLast = mustWait || this.failure !== undefined;
+    if (!mustWait) this.#runCounts[this.#lane] = this.#position;
     this.#replies[this.#lane] += packOne(reply);
     this.replyBytes += reply.length;
     this.index += 1;
@@ -97,12 +135,14 @@ export class BatchRun {
   failAll(failure: ErrorReply): void {
     const reply = packOne(encodeReply(failure, 2));
     this.#replies = this.#lanes.map((lane) => (lane.length > 1 ? reply : ""));
+    this.#runCounts.fill(0);
     this.hasFailed = true;
   }
 
   answer(log: { readonly lastNumber: number }): string {
     if (this.#times !== undefined)
       this.#replies[this.#orderLane] = pack([String(log.lastNumber), ...this.#times]);
+    if (this.#callLane >= 0) this.#replies[this.#callLane] = "+";
     return pack(this.#replies);
   }
 

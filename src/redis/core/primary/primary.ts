@@ -74,6 +74,8 @@ export class Primary {
   *run(request: string, from: string, ageMs: number): Generator<void, string> {
     const batch = new BatchRun(request, from, ageMs);
     const startMicros = this.#host.nowMicros();
+    let chain = this.#agents.onHeard(from, batch.startId, Math.floor(startMicros / 1_000));
+    batch.admit(chain, this.#view.isWrite);
     for (;;) {
       try {
         yield* this.#attempt(batch);
@@ -83,11 +85,13 @@ export class Primary {
         this.#watches.endBatch(true);
         // The discarded batch may have woken or dropped waiters, so all agents send theirs again.
         this.#agents.forgetAll();
+        chain = this.#agents.onHeard(from, batch.startId, this.#runner.keyspace.nowMs);
         this.#runner = this.#newRunner(this.#runner.sweepCursor);
         if (!this.#prepareRetry(batch, error)) break;
       }
     }
     this.#watches.endBatch(false);
+    chain.add(batch.outcome(batch.replyBytes > BATCH.bytes));
     const { dueAtMs, limits } = this.#runner;
     this.#host.wakeAt(limits.isSaved ? Math.min(dueAtMs, this.#waiters.dueAtMs) : 0);
     if (this.#host.nowMicros() - startMicros > BATCH.micros) this.#view.yieldTurn();
@@ -104,7 +108,6 @@ export class Primary {
     const runner = this.#runner;
     const { keyspace } = runner;
     runner.readClock();
-    this.#agents.onHeard(batch.from, keyspace.nowMs);
     batch.restart(runner.nowMicros + BATCH.micros);
     runner.limits.update();
     if (this.#view.isWrite && batch.mayMaintain) runner.maintain();

@@ -1,0 +1,65 @@
+// A connection that sends commands while its earlier ones are in flight.
+
+import { expect, test } from "vitest";
+import { range, startAgents } from "./agents.js";
+
+/** A client at an agent without a copy of the keys, which has already had an answer. */
+async function distantClient(options?) {
+  const agents = await startAgents(3, options);
+  const member = await agents.withoutCopy();
+  const client = agents.connect(member);
+  await agents.run(client.call("SET k 0"));
+  /** Sends each command in a call of its own. */
+  const stagger = async (...commands) => {
+    const replies = [];
+    for (const command of commands) {
+      replies.push(client.call(command).then(([reply]) => reply));
+      await agents.sim.runForAsync(0.05);
+    }
+    return { replies: Promise.all(replies) };
+  };
+  return { ...agents, member, client, stagger };
+}
+
+test("a command does not wait for the round trip of its connection's earlier command", async () => {
+  const { sim, run, member, primary, connect, stagger } = await distantClient();
+  sim.cut([primary()], [member]);
+  const { replies } = await stagger("INCR k", "GET k", "INCR k");
+  await sim.runForAsync(20);
+  const seen = connect(primary()).call("GET k");
+  sim.heal();
+  expect(await run(seen)).toEqual(["$2"]);
+  expect(await run(replies)).toEqual([":1", "$1", ":2"]);
+});
+
+test.each(["crash", "resetConnections"].flatMap((fault) => range(3).map((ms) => [fault, 2 * ms])))(
+  "a read does not see its connection's later write, if a %s of the primary loses the answers after %i ms",
+  async (fault, delayMs) => {
+    const { sim, run, member, primary, stagger } = await distantClient();
+    const holder = primary();
+    sim.cut([holder], [member]);
+    const { replies } = await stagger("MGET k k", "INCR k", "MGET k k", "INCR k");
+    await sim.runForAsync(delayMs);
+    sim[fault](holder);
+    sim.heal();
+    expect(await run(replies)).toEqual([["*", "$0", "$0"], ":1", ["*", "$1", "$1"], ":2"]);
+  },
+);
+
+test("the batches that follow one that the primary has cut short wait for its rest", async () => {
+  const { run, client, stagger } = await distantClient();
+  const large = "x".repeat(700_000);
+  await run(client.call(["SET", "large", large]));
+  const first = client.call("GETEX large", "GETEX large", "APPEND k a", "APPEND k b");
+  const { replies } = await stagger("PING", "APPEND k c", "GET k");
+  expect((await run(first)).slice(2)).toEqual([":2", ":3"]);
+  expect(await run(replies)).toEqual(["+PONG", ":4", "$0abc"]);
+});
+
+test("a command that is sent behind a blocked one runs after it", async () => {
+  const { sim, run, connect, stagger } = await distantClient();
+  const { replies } = await stagger("INCR k", "BLPOP jobs 0", "INCR k");
+  await sim.runForAsync(100);
+  expect(await run(connect().call("GET k", "RPUSH jobs a"))).toEqual(["$1", ":1"]);
+  expect(await run(replies)).toEqual([":1", ["*", "$jobs", "$a"], ":2"]);
+});
