@@ -13,8 +13,9 @@ import { ClusterFigures } from "./cluster/cluster-figures.js";
 import { EventFollower } from "./cluster/event-follower.js";
 import { Figures } from "./cluster/figures.js";
 import { Monitors } from "./cluster/monitors.js";
-import { microsecondClock, WakeTimer } from "./cluster/primary-clocks.js";
+import { microsecondClock, stepDetector, WakeTimer } from "./cluster/primary-clocks.js";
 import { PrimaryLink } from "./cluster/primary-link.js";
+import { ReadCache } from "./cluster/read-cache.js";
 import { SLOW_LOG, SlowLog } from "./cluster/slow-log.js";
 import { bytesOf } from "./cluster/text-bytes.js";
 import type { Services } from "./commands/agent-command.js";
@@ -56,6 +57,7 @@ export class AgentServices implements Services {
   readonly monitors: Monitors;
   readonly scripts: LuaRunner;
   readonly link: PrimaryLink;
+  readonly cache: ReadCache;
   readonly roster: AgentRoster;
   readonly settings: AgentSettings;
   readonly clusterFigures: ClusterFigures;
@@ -93,6 +95,7 @@ export class AgentServices implements Services {
       this.follower.stop();
     });
     this.#wakeTimer = new WakeTimer(environment, () => this.link.ask(UNIT.unblock, [], true));
+    this.cache = this.#newCache();
     const host = this.#primaryHostOf(peer, options, nowMicros);
     this.#store = AtomicStore.open(
       peer.runtime.usable.stores.table,
@@ -106,11 +109,13 @@ export class AgentServices implements Services {
         countKeys: (counts) => totalsIn(counts).keys,
         shareOf: (whenFull) => this.figures.shareOf(this.settings.chosen.whenFull ?? whenFull),
         onSignal: (text) => this.#onSignal(text),
+        onRevoked: (hashes) => this.cache.revoke(hashes),
         onRouteChanged: () => this.follower.catchUpSoon(),
       },
     );
     this.settings = new AgentSettings(peer, this.roster, this.#store);
     this.link = new PrimaryLink(this.#store, environment, {
+      cache: this.cache,
       onNewToken: () => {
         for (const queue of this.blocked) queue.wake();
         if (this.follower.isFollowing) this.follower.catchUpSoon();
@@ -151,6 +156,17 @@ export class AgentServices implements Services {
     return this.#lastId;
   }
 
+  #newCache(): ReadCache {
+    return new ReadCache({
+      clock: this.environment,
+      limits: this.limits,
+      counts: this.traffic,
+      mayUse: (permit, now) => this.#store.mayUse(permit, now),
+      mayEvict: () => (this.settings.chosen.whenFull ?? this.#store.rules.whenFull) !== "refuse",
+      reportUses: (headKeys) => void this.link.ask(UNIT.uses, headKeys).catch(() => {}),
+    });
+  }
+
   #primaryHostOf(peer: Peer, options: ServiceOptions, nowMicros: () => number): PrimaryHost {
     const { environment } = peer;
     return {
@@ -160,6 +176,7 @@ export class AgentServices implements Services {
       counts: this.traffic,
       notificationFlags: expandedFlags(options.notifications ?? "") ?? "",
       nowMicros,
+      hasClockStepped: stepDetector(environment),
       sha256: (key) => createHash("sha256").update(key, "latin1").digest("base64url"),
       audienceOf: (channel, isSharded) =>
         this.channels.countOf(channel, isSharded ? "sharded" : "channels", true),

@@ -1,6 +1,8 @@
 // An atomic store at a member that has opened it: sends batches to the program at the holder.
 
 import type { WaitOptions } from "../base/time/waits.js";
+import type { GrantRequest } from "./core/cache/near-cache.js";
+import type { GrantedAnswer } from "./core/client/calls.js";
 import type { StoreRules } from "./core/context/store-context.js";
 import { atomicName } from "./core/model/atomic-stores.js";
 import type { Operation } from "./core/model/operation.js";
@@ -14,6 +16,9 @@ import type { StoreOptions } from "./store-types.js";
 export type AtomicOptions = {
   readonly [Name in keyof StoreRules]?: StoreRules[Name] | undefined;
 } & Pick<StoreOptions, "hold" | "onError">;
+
+/** Lets a member cache what the program has granted in one answer. */
+export type Permit = GrantRequest;
 
 export class AtomicStore {
   readonly #member: StoreMember;
@@ -124,15 +129,32 @@ export class AtomicStore {
    * Runs a batch once, and resolves with its answer when its writes are safe. Each character stands for one byte. If a
    * holder fails before it has answered, its successor gets `afterFailure` in place of the request.
    */
-  call(request: string, isWrite: boolean, afterFailure: string): Promise<string> {
+  call(
+    request: string,
+    isWrite: boolean,
+    afterFailure: string,
+    wantsGrants: boolean,
+  ): Promise<GrantedAnswer> {
     return this.#member.caller.call(
-      () => batchOf(request, isWrite, afterFailure),
-      ({ value = "" }) => value,
+      () => batchOf(request, isWrite, afterFailure, wantsGrants),
+      (answer) => answer,
     );
+  }
+
+  /** Whether a read may be answered now with what was granted under this permit, and has not been revoked. */
+  mayUse(permit: Permit, now: number): boolean {
+    const { cache, holder } = this.#member.core;
+    if (this.isStopped || !cache.mayUse(permit, 0, now)) return false;
+    return !permit.lease.channel.isOwn || holder?.mayRead(0, now) === true;
   }
 }
 
-function batchOf(value: string, isWrite: boolean, valueAfterFailure?: string): Operation {
+function batchOf(
+  value: string,
+  isWrite: boolean,
+  valueAfterFailure?: string,
+  wantsGrants?: boolean,
+): Operation {
   return {
     name: isWrite ? "run" : "query",
     shard: 0,
@@ -145,5 +167,6 @@ function batchOf(value: string, isWrite: boolean, valueAfterFailure?: string): O
     updateAgeMs: undefined,
     partOf: undefined,
     valueAfterFailure,
+    wantsGrants,
   };
 }

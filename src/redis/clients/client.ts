@@ -4,6 +4,7 @@
 import { isPromise } from "node:util/types";
 import { failureOf } from "../cluster/primary-link.js";
 import { encodeUnit, UNIT, type UnitKind } from "../core/batch-format.js";
+import { isCacheable } from "../core/cached-reads.js";
 import { CONTAINERS, nameOf, RECORDS } from "../core/command-records.js";
 import type { PrimaryCommand } from "../core/commands/command-table.js";
 import { isNewCommand, olderAgentRefusal } from "../core/new-commands.js";
@@ -249,8 +250,7 @@ export class Client {
       transaction.add(command, words);
       return this.queue.addReply("+QUEUED\r\n");
     }
-    if (command.isAtPrimary)
-      return this.queue.add(encodeUnit(UNIT.command, this, words), effectOf(command));
+    if (command.isAtPrimary) return this.#forward(words, command);
     const args = words.slice(command.nameLength);
     if (command.waits(this)) return this.runAlone(() => command.run(this, args));
     try {
@@ -258,6 +258,14 @@ export class Client {
     } catch (error) {
       this.reply(failureOf(error));
     }
+  }
+
+  #forward(words: Words, command: PrimaryCommand): void {
+    const unit = encodeUnit(UNIT.command, this, words);
+    const mayBeCached = isCacheable(command, words) && !this.isSubscribed;
+    const cached = mayBeCached ? this.services.cache.find(unit) : undefined;
+    if (cached === undefined) this.queue.add(unit, effectOf(command));
+    else this.queue.addCached(unit, cached);
   }
 
   /** Answers a request that could not even be queued. As in Redis, that makes a transaction fail. */

@@ -6,7 +6,9 @@ import type { Environment } from "../../transport/host/environment.js";
 import type { SharedFrame } from "../cluster/channels.js";
 import type { EventFollower } from "../cluster/event-follower.js";
 import { type Lane, NOT_RUN, type Outcome, type PrimaryLink } from "../cluster/primary-link.js";
+import type { CachedRead, ReadCache } from "../cluster/read-cache.js";
 import { BLOCKED, decodeUnit, encodeUnit, followerOf, HELD, UNIT } from "../core/batch-format.js";
+import { GRANTED } from "../core/cached-reads.js";
 import { detached, packOne, unpack, unpackOne } from "../core/packing.js";
 import { type ErrorReply, encodeReply, NOTHING, NULL_ARRAY, type Reply } from "../core/replies.js";
 import { Flights } from "./flights.js";
@@ -23,6 +25,11 @@ interface Entry {
   /** The primary's time at the command, if the batch has asked for the order. */
   micros: number | undefined;
   readonly effect: Effect;
+  /**
+   * What the cache had when the read arrived. If that is still current at the read's turn, the key has not changed in
+   * between, so it answers the read even if later commands have been sent.
+   */
+  cached: CachedRead | undefined;
   /** Converts the primary's reply. */
   readonly finish: ((reply: string) => string) | undefined;
 }
@@ -44,6 +51,7 @@ export interface QueueOwner {
 
 export interface QueueServices {
   readonly link: PrimaryLink;
+  readonly cache: ReadCache;
   readonly follower: EventFollower;
   readonly environment: Environment;
   /** The queues whose first command is blocked, in their order of arrival. */
@@ -113,21 +121,27 @@ export class CommandQueue implements Lane {
   }
 
   add(unit: string, effect: Effect, finish?: (reply: string) => string): void {
-    const count = this.#entries.push({ unit, reply: undefined, micros: undefined, effect, finish });
+    const count = this.#push(unit, effect, finish, undefined);
     if (effect === "write" || effect === "blocking pop") this.#writeEnd = this.#start + count;
     if (effect === "blocking read" || effect === "blocking pop")
       this.#blockingEnd = this.#start + count;
-    this.#bytes += unit.length;
     const { link } = this.#services;
     if (this.isFull) link.linger.end();
     else link.linger.onCommand(count === 1 ? this.#repliedAtMs : undefined);
     if (this.#maySend && !this.isBlocked) link.schedule(this);
   }
 
+  /** Adds a read that the agent can answer itself, unless its key changes before its turn. */
+  addCached(unit: string, cached: CachedRead): void {
+    if (!this.isEmpty) return void this.#push(unit, "read", undefined, cached);
+    this.#services.cache.onHit(cached);
+    this.#owner.onReply(cached.reply);
+  }
+
   /** Sends a reply after those of the earlier commands. */
   addReply(reply: string): void {
     if (this.isEmpty) return this.#owner.onReply(reply);
-    this.#entries.push({ unit: "", reply, micros: undefined, effect: "read", finish: undefined });
+    this.#push("", "read", undefined, undefined, reply);
     this.#bytes += reply.length;
   }
 
@@ -181,14 +195,14 @@ export class CommandQueue implements Lane {
     const entry = this.#entries[0] as Entry;
     const { protocol } = decodeUnit(unpackOne(entry.unit, 0));
     this.#services.link.ask(UNIT.unblock, [this.ticket]).catch(() => {});
-    this.#complete([entry], [encodeReply(this.#wait.end, protocol)]);
+    this.#complete([entry], { replies: [encodeReply(this.#wait.end, protocol)] });
     if (!this.isEmpty) this.#services.link.schedule(this);
     this.#owner.onProgress();
   }
 
   take(call: number): string {
     const [flights, isWrite] = [this.#flights, this.isWrite];
-    const count = this.#entries.findLastIndex(({ reply }) => reply === undefined) + 1;
+    const count = this.#neededCount;
     if (count <= this.#sentCount || !this.#maySend) return "";
     this.#isPaused = this.#owner.isCongested();
     if (this.#isPaused) return "";
@@ -228,15 +242,17 @@ export class CommandQueue implements Lane {
     const entries = refused.filter(({ reply }) => reply === undefined);
     const reply = encodeReply(failure, 2);
     flights.clear();
-    this.#settle(
-      entries,
-      entries.map(() => reply),
-    );
+    this.#settle(entries, { replies: entries.map(() => reply) });
   }
 
   /** The number of entries that are in flight. */
   get #sentCount(): number {
     return Math.max(0, this.#flights.end - this.#start);
+  }
+
+  /** The number of entries up to the last one that only the primary can answer. */
+  get #neededCount(): number {
+    return this.#entries.findLastIndex(({ reply, cached }) => reply === undefined && !cached) + 1;
   }
 
   /** A batch that may block, or whose replies have messages between them, is alone in flight. */
@@ -247,7 +263,8 @@ export class CommandQueue implements Lane {
     return this.#services.link.allowsFollowers && !this.#owner.isSubscribed();
   }
 
-  #onReplies(call: number, { replies, order, isFromSuccessor }: Outcome): void {
+  #onReplies(call: number, outcome: Outcome): void {
+    const { replies, isFromSuccessor } = outcome;
     const flights = this.#flights;
     const flight = flights.take(call);
     if (flight === undefined) return;
@@ -256,16 +273,20 @@ export class CommandQueue implements Lane {
     if (flight.isWrite && !isInOrder && replies.length > 0) return this.onUnknown();
     const isUsable =
       flight.isWrite || (isInOrder && !(isFromSuccessor && flights.hasWriteAfter(call)));
-    this.#settle(flight.entries, isUsable ? replies : [], order?.micros);
+    this.#settle(flight.entries, isUsable ? outcome : NOT_RUN);
   }
 
   /** Ends a batch, of which the primary has answered a prefix. */
-  #settle(sent: readonly Entry[], replies: readonly string[], micros?: readonly number[]): void {
+  #settle(sent: readonly Entry[], outcome: Outcome): void {
+    const { replies } = outcome;
     const last = replies.at(-1);
     const [isHeld, isBlocked] = [last === HELD, last?.[0] === BLOCKED];
     const { ticket } = this;
     this.#flights.isBroken ||= isHeld || replies.length < sent.length;
-    this.#complete(sent, isHeld || isBlocked ? replies.slice(0, -1) : replies, micros);
+    this.#complete(
+      sent,
+      isHeld || isBlocked ? { ...outcome, replies: replies.slice(0, -1) } : outcome,
+    );
     this.#messages.release();
     if (isBlocked) {
       // If an earlier wait has ended in this batch, the primary knows the new wait under the old ticket.
@@ -275,24 +296,25 @@ export class CommandQueue implements Lane {
     if (this.#isAbandoned) this.#dropFrom(0);
     if (this.#wait?.end !== undefined) this.unblock();
     const { environment, link } = this.#services;
-    const hasUnsent = this.#entries.length > this.#sentCount;
+    const hasUnsent = this.#neededCount > this.#sentCount;
     if (isHeld) environment.setTimer(() => link.schedule(this), HELD_RETRY_MS);
     else if (hasUnsent && this.#maySend && (!isBlocked || this.#isWoken)) link.schedule(this);
     this.#owner.onProgress();
   }
 
-  #complete(sent: readonly Entry[], replies: readonly string[], micros?: readonly number[]): void {
+  #complete(sent: readonly Entry[], { replies, order, filling }: Outcome): void {
     if (replies.length === 0) return;
     if (this.#wait !== undefined) this.#endWait();
+    const { cache, link } = this.#services;
     let count = 0;
     for (const [index, reply] of replies.entries()) {
       const entry = sent[index] as Entry;
       if (entry.reply !== undefined) continue;
-      entry.reply = reply;
-      entry.micros = micros?.[index];
+      entry.reply = reply[0] === GRANTED ? cache.add(entry.unit, reply, filling) : reply;
+      entry.micros = order?.micros[index];
       count += 1;
     }
-    this.#repliedAtMs = this.#services.link.linger.onReplies(count);
+    this.#repliedAtMs = link.linger.onReplies(count);
     this.#passOn();
   }
 
@@ -301,13 +323,38 @@ export class CommandQueue implements Lane {
     const entries = this.#entries;
     let count = 0;
     for (; count < entries.length; count += 1) {
-      const { reply, micros, finish } = entries[count] as Entry;
+      const { reply = this.#replyFromCache(count), micros, finish } = entries[count] as Entry;
       if (reply === undefined) break;
       if (micros !== undefined) this.#messages.release(micros);
       this.#owner.onReply(finish === undefined ? reply : finish(reply));
     }
     this.#start += count;
     this.#setEntries(this.#entries.slice(count));
+  }
+
+  #replyFromCache(index: number): string | undefined {
+    const { cache } = this.#services;
+    const entry = this.#entries[index] as Entry;
+    if (entry.cached === undefined) return undefined;
+    if (this.#owner.isCongested() || !cache.isCurrent(entry.cached)) {
+      // The later reads go along to the primary, or each could take a round trip of its own.
+      for (const each of this.#entries) each.cached = undefined;
+      return undefined;
+    }
+    if (index >= this.#sentCount) cache.onHit(entry.cached);
+    entry.reply = entry.cached.reply;
+    return entry.reply;
+  }
+
+  #push(
+    unit: string,
+    effect: Effect,
+    finish: Entry["finish"],
+    cached: CachedRead | undefined,
+    reply?: string,
+  ): number {
+    this.#bytes += unit.length;
+    return this.#entries.push({ unit, reply, micros: undefined, effect, cached, finish });
   }
 
   #dropFrom(index: number): void {

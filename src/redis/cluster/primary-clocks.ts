@@ -3,6 +3,8 @@
 import type { Clock } from "../../base/time/clock.js";
 
 const RETRY_MS = 1_000;
+/** A smaller step of the wall clock goes unnoticed. */
+export const CLOCK_STEP_MS = 5;
 
 /** Returns the wall clock in microseconds. The wall clock has only milliseconds, so the monotonic clock adds the rest. */
 export function microsecondClock(clock: Clock): () => number {
@@ -15,6 +17,19 @@ export function microsecondClock(clock: Clock): () => number {
     const wasSetBack = micros < last - 1e6;
     last = micros > last || wasSetBack ? micros : last + 1;
     return last;
+  };
+}
+
+/** Returns a function that says whether the wall clock has moved against the monotonic clock since it last said so. */
+export function stepDetector(clock: Clock): () => boolean {
+  let knownMs = clock.wallClockMs() - clock.now();
+  return () => {
+    // The process may be interrupted between two readings, so the offset is known only within bounds.
+    const [beforeMs, wallMs, afterMs] = [clock.now(), clock.wallClockMs(), clock.now()];
+    const [leastMs, mostMs] = [wallMs - afterMs, wallMs - beforeMs];
+    if (leastMs < knownMs + CLOCK_STEP_MS && mostMs > knownMs - CLOCK_STEP_MS) return false;
+    knownMs = mostMs;
+    return true;
   };
 }
 

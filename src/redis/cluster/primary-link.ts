@@ -8,6 +8,7 @@ import { GossipError } from "../../base/core/errors.js";
 import { thrownText } from "../../base/core/thrown.js";
 import { afterLoopIteration } from "../../base/time/clock.js";
 import type { AtomicStore } from "../../store/atomic-store.js";
+import type { GrantedAnswer } from "../../store/core/client/calls.js";
 import type { Environment } from "../../transport/host/environment.js";
 import { encodeUnit, MARK, markOf, type UnitKind } from "../core/batch-format.js";
 import { LIMITS } from "../core/limits.js";
@@ -15,6 +16,7 @@ import { packOne, unpack } from "../core/packing.js";
 import { ErrorReply, Failure } from "../core/replies.js";
 import { Linger } from "./linger.js";
 import { Outage, TICK_MS } from "./outage.js";
+import type { Filling, ReadCache } from "./read-cache.js";
 import { bytesOf } from "./text-bytes.js";
 
 /** The maximum number of calls in flight. It bounds the replies that can arrive before backpressure takes effect. */
@@ -37,6 +39,7 @@ export interface Outcome {
   readonly order?: Order | undefined;
   /** Whether a new primary has answered. It may have repeated the batch's reads after a later call's writes. */
   readonly isFromSuccessor?: boolean;
+  readonly filling?: Filling | undefined;
 }
 
 /** A source of batches. Each batch is known by the number of its call. */
@@ -60,11 +63,13 @@ interface Call {
   readonly isWrite: boolean;
   /** The primary's token when the call was made. */
   readonly token: string | undefined;
+  readonly filling: Filling | undefined;
 }
 
 export const NOT_RUN: Outcome = { replies: [] };
 
 export interface LinkListener {
+  readonly cache: ReadCache;
   /** Called when the primary may have forgotten this agent's waiters, and that it follows the log. */
   onNewToken(): void;
   /** Called regularly during an outage, and without a cause at its end. */
@@ -203,20 +208,31 @@ export class PrimaryLink {
   }
 
   #call(lanes: readonly Lane[], batches: string, isWrite: boolean): void {
-    const call = { number: ++this.#lastNumber, lanes, isWrite, token: this.#token };
+    const cache = this.#listener?.cache;
+    const filling = cache?.isWanted && lanes.length > 0 ? cache.beginFilling() : undefined;
+    const call = { number: ++this.#lastNumber, lanes, isWrite, token: this.#token, filling };
     let request = batches + markOf(MARK.call, [this.#startId, String(call.number)]);
     if (lanes.some(({ needsOrder }) => needsOrder)) request += markOf(MARK.order);
     this.#callCount += 1;
     this.outage.onCall();
-    this.store.call(request, isWrite, request + markOf(MARK.afterFailure)).then(
-      (answer) => this.#onAnswer(call, answer),
-      (error) => this.#onFailed(call, error),
-    );
+    this.store
+      .call(request, isWrite, request + markOf(MARK.afterFailure), filling !== undefined)
+      .then(
+        (answer) => {
+          this.#onAnswer(call, answer);
+          filling?.end();
+        },
+        (error) => {
+          filling?.end();
+          this.#onFailed(call, error);
+        },
+      );
   }
 
-  #onAnswer(call: Call, answer: string): void {
-    const { number, lanes } = call;
-    const [token, ...replies] = unpack(answer);
+  #onAnswer(call: Call, { value = "", permit }: GrantedAnswer): void {
+    const { number, lanes, filling } = call;
+    const [token, ...replies] = unpack(value);
+    if (filling !== undefined) filling.permit = permit;
     this.#callCount -= 1;
     this.outage.onAnswer();
     if (token === undefined)
@@ -230,7 +246,7 @@ export class PrimaryLink {
     for (const [index, lane] of lanes.entries()) {
       if (!replies[index]) continue;
       const order = orders && lane.needsOrder ? orderIn(orders, index) : undefined;
-      lane.onReplies(number, { replies: unpack(replies[index]), order, isFromSuccessor });
+      lane.onReplies(number, { replies: unpack(replies[index]), order, isFromSuccessor, filling });
     }
     const isNew = token !== (this.#token ?? token);
     this.#token = token;

@@ -46,7 +46,7 @@ export function followerOf(lane: string, after: number): string {
 
 /** The first character of a unit's header. The second has the database and the protocol. */
 export const UNIT = {
-  /** The words of a command. Its reply is encoded for the client, or is a `BLOCKED` mark. */
+  /** The words of a command. Its reply is encoded for the client, or begins with `BLOCKED` or `GRANTED`. */
   command: "c",
   /** A command of a client that was blocked. */
   retry: "r",
@@ -66,6 +66,8 @@ export const UNIT = {
   limits: "l",
   /** The reply is `KeyspaceFigures` as JSON. */
   figures: "s",
+  /** The head keys of the keys whose reads the agent has answered itself. */
+  uses: "h",
   /** The name of an operation in `primary/whole-keys.ts`, and its words. The reply is its packed fields. */
   wholeKey: "k",
 } as const;

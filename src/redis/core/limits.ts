@@ -12,6 +12,8 @@ export const LIMITS = {
   replyBytes: 64 * MIB,
   /** Beyond this total of all connections' buffers, the connection with the most bytes is closed. */
   bufferedBytes: 128 * MIB,
+  /** The replies that an agent keeps for repeated reads. */
+  cacheBytes: 32 * MIB,
   /** The heap that one command, transaction or script may take. */
   unitBytes: 1_024 * MIB,
   /** The memory of the Lua engine, which is outside the heap. */
@@ -37,7 +39,7 @@ export const LIMITS = {
 
 /** The limits that are lower in a small heap. */
 export type MemoryLimits = Record<
-  "unitBytes" | "replyBytes" | "bufferedBytes" | "luaBytes" | "indexBytes",
+  "unitBytes" | "replyBytes" | "bufferedBytes" | "luaBytes" | "indexBytes" | "cacheBytes",
   number
 >;
 
@@ -49,6 +51,7 @@ export function memoryLimitsOf(heapBytes = Infinity): MemoryLimits {
     bufferedBytes: Math.min(LIMITS.bufferedBytes, heapBytes / 3),
     luaBytes: Math.min(LIMITS.luaBytes, heapBytes / 2),
     indexBytes: heapBytes / 16,
+    cacheBytes: Math.min(LIMITS.cacheBytes, heapBytes / 32),
   };
 }
 

@@ -4,7 +4,7 @@
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { MAX_TIMEOUT_MS } from "../core/copy/receipts.js";
 import type { Operation, OperationName } from "../core/model/operation.js";
-import { isCacheable, OPERATIONS } from "../core/model/operation.js";
+import { isBatch, isCacheable, OPERATIONS } from "../core/model/operation.js";
 import type {
   Answer,
   Call,
@@ -79,7 +79,8 @@ export function callOf(item: ItemFields, from: Caller): Call {
     ageMs: item.number(CALL.ageMs),
     oldestId: item.number(CALL.oldestId) || from.oldestId,
     readId: item.number(CALL.readId),
-    wantsGrant: isCacheable(operation) && item.number(CALL.wantsGrant) !== 0,
+    wantsGrant:
+      (isCacheable(operation) || isBatch(operation)) && item.number(CALL.wantsGrant) !== 0,
   };
 }
 

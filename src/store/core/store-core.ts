@@ -67,6 +67,8 @@ export interface AtomicUser {
   /** Returns the figures that only the user can count. `whenFull` is what the holders' settings allow. */
   shareOf(whenFull: string): UserShare;
   onSignal(text: string): void;
+  /** Must drop what it has cached from the records whose keys have these hashes. */
+  onRevoked(hashes: readonly number[]): void;
   /** Called when the holder or the link to it may have changed, so that signals may have been lost. */
   onRouteChanged(): void;
 }
@@ -343,6 +345,7 @@ export class StoreCore {
       this.holder?.resumeAll();
     } else if (notice.kind === "revoke") {
       for (const hash of notice.hashes) this.cache.drop(hash);
+      this.atomicUser?.onRevoked(notice.hashes);
       if (notice.id !== 0) channel.send({ kind: "revoked", id: notice.id });
     }
   }

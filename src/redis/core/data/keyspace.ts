@@ -120,6 +120,7 @@ export class Keyspace implements ValueHost {
     const value = this.stored(address);
     if (value === undefined || !this.#isPast(value.expiresAtMs)) return value;
     if (this.#view.isWrite) this.expire(value);
+    else this.#view.revoke(address.headKey);
     return undefined;
   }
 
@@ -277,6 +278,10 @@ export class Keyspace implements ValueHost {
   write(recordKey: string, text: string | undefined): void {
     const isUsers = (databaseIn(recordKey) ?? HIDDEN_DATABASE) < HIDDEN_DATABASE;
     this.#view.write(recordKey, text, isUsers);
+  }
+
+  onProlonged(): void {
+    this.#view.keepReaders();
   }
 
   discard(reference: string): void {

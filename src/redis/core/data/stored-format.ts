@@ -34,7 +34,7 @@ export type Type = (typeof TYPES)[number];
 export const DATABASE_COUNT = 16;
 /** The database of the server's own values. Clients cannot select it. */
 export const HIDDEN_DATABASE = 16;
-const MAX_PLAIN_KEY_BYTES = 500;
+export const MAX_PLAIN_KEY_BYTES = 500;
 const PAGE_MARK = "#";
 export const GROUPS_MARK = ".";
 export const ID_LENGTH = 11;
@@ -58,8 +58,12 @@ export function marksOf(database: number): readonly [plain: string, hashed: stri
   return [PLAIN_KEYS[database] as string, HASHED_KEYS[database] as string];
 }
 
+export function plainHeadKeyOf(database: number, key: string): string {
+  return PLAIN_KEYS[database] + key;
+}
+
 export function headKeyOf(database: number, key: string, sha256: (key: string) => string): string {
-  if (key.length <= MAX_PLAIN_KEY_BYTES) return PLAIN_KEYS[database] + key;
+  if (key.length <= MAX_PLAIN_KEY_BYTES) return plainHeadKeyOf(database, key);
   return HASHED_KEYS[database] + sha256(key);
 }
 

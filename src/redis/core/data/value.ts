@@ -9,6 +9,8 @@ import { expiryIn, headMarkOf, isHashed, type Type, typeIn } from "./stored-form
 export interface ValueHost extends PageStorage {
   /** Called at each change, before the value is marked as dirty. */
   onChanged(value: Value): void;
+  /** Called after the write of a head in which only the lifetime has changed, to a longer one. */
+  onProlonged(): void;
 }
 
 /** Where a value is kept. */
@@ -25,6 +27,8 @@ export class Value {
   isDirty = false;
   readonly #host: ValueHost;
   #expiresAtMs: Integer | undefined;
+  /** Whether the only unsaved change is a longer lifetime. */
+  #isOnlyProlonged = false;
   #text = "";
   #sequences: Sequence[] = [];
 
@@ -51,8 +55,11 @@ export class Value {
   }
 
   set expiresAtMs(atMs: Integer | undefined) {
+    const isLonger = (atMs ?? Infinity) >= (this.#expiresAtMs ?? Infinity);
+    const isOnlyProlonged = isLonger && (this.#isOnlyProlonged || !this.isDirty);
     this.#expiresAtMs = atMs;
     this.onChanged();
+    this.#isOnlyProlonged = isOnlyProlonged;
   }
 
   /** A text of at most 32 KiB in the head record. Its meaning depends on the type. */
@@ -91,6 +98,7 @@ export class Value {
   onChanged(): void {
     this.#host.onChanged(this);
     this.isDirty = true;
+    this.#isOnlyProlonged = false;
   }
 
   /** Writes the changed pages and the head record. */
@@ -103,6 +111,7 @@ export class Value {
     head += packOne(this.#text);
     for (const sequence of this.#sequences) head += packOne(sequence.save());
     this.#host.write(headKey, head);
+    if (this.#isOnlyProlonged) this.#host.onProlonged();
     this.isDirty = false;
   }
 

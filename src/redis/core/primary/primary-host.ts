@@ -24,6 +24,8 @@ export interface PrimaryHost extends LimitsHost {
   readonly notificationFlags: string;
   /** Whole microseconds since 1970. Each call returns more than the last, unless the clock is set back. */
   nowMicros(): number;
+  /** Whether the wall clock has been set since this last returned true. */
+  hasClockStepped(): boolean;
   sha256(key: string): string;
   /** Counts the subscriptions that a message would reach, at all members. */
   audienceOf(channel: string, isSharded: boolean): number;

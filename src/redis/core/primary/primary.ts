@@ -6,6 +6,7 @@
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { BLOCKED, decodeUnit, HELD, SIGNAL, UNIT, type Unit } from "../batch-format.js";
+import { isCacheable } from "../cached-reads.js";
 import { type CommandRecord, nameOf, RECORDS } from "../command-records.js";
 import { Blocked } from "../commands/command.js";
 import { PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
@@ -28,6 +29,7 @@ import { Agents } from "./agents.js";
 import { BatchRun } from "./batch-run.js";
 import { Capacity } from "./capacity.js";
 import { CommandRunner, type LastingState } from "./command-runner.js";
+import { granted } from "./grants.js";
 import { keyspaceFiguresOf } from "./keyspace-figures.js";
 import type { PrimaryHost } from "./primary-host.js";
 import { Snapshots } from "./snapshots.js";
@@ -92,7 +94,9 @@ export class Primary {
     }
     this.#watches.endBatch(false);
     chain.add(batch.outcome(batch.replyBytes > BATCH.bytes));
-    const { dueAtMs, limits } = this.#runner;
+    const { dueAtMs, limits, flushing } = this.#runner;
+    // A long flush has taken effect before it has deleted all keys, and a step of the clock changes which have expired.
+    if (this.#host.hasClockStepped() || flushing.isRunning) this.#view.revokeAll();
     this.#host.wakeAt(limits.isSaved ? Math.min(dueAtMs, this.#waiters.dueAtMs) : 0);
     if (this.#host.nowMicros() - startMicros > BATCH.micros) this.#view.yieldTurn();
     return packOne(this.#agents.tokenOf(from)) + batch.answer(this.#runner.log);
@@ -131,7 +135,7 @@ export class Primary {
       const bytes = batch.replyBytes + runner.events.length;
       const isSpent = bytes > BATCH.bytes || runner.nowMicros > batch.endMicros;
       if (runner.flushing.isRunning || (isSpent && batch.index > 0)) return;
-      const { unit, blocking } = unitIn(text);
+      const { unit, record } = unitIn(text);
       if (mayBeHeld(unit)) {
         this.#waiters.wake(runner.session, woken);
         if (this.#waiters.woken.holds(batch.ticket, unit, runner.nowMicros)) {
@@ -139,18 +143,20 @@ export class Primary {
           continue;
         }
       }
-      const isLate = this.#isLate(batch, blocking);
+      const isLate = this.#isLate(batch, record);
       batch.isInUnit = true;
-      const reply = isLate ? undefined : yield* this.#runUnit(batch, unit);
+      let reply = isLate ? undefined : yield* this.#runUnit(batch, unit);
       runner.endUnit();
+      if (reply && record && this.#view.mayGrant && isCacheable(record, unit.words))
+        reply = granted(this.#view, runner.keyspace, unit, reply);
       batch.isInUnit = false;
       if (reply === undefined) batch.postpone();
       else batch.add(reply, reply[0] === BLOCKED && isCommand(unit), runner.nowMicros);
     }
   }
 
-  #isLate({ ticket, ageMs }: BatchRun, blocking: CommandRecord | undefined): boolean {
-    if (blocking === undefined || blocking.access === "read") return false;
+  #isLate({ ticket, ageMs }: BatchRun, record: CommandRecord | undefined): boolean {
+    if (!record?.flags.has("blocking") || record.access === "read") return false;
     if (this.#lateTickets.delete(ticket) || ageMs <= LATE_MS) return false;
     setLatest(this.#lateTickets, detached(ticket), true, LIMITS.connections);
     return true;
@@ -232,6 +238,9 @@ export class Primary {
       case UNIT.limits:
         runner.limits.choose(JSON.parse(first ?? "{}"));
         return asText("");
+      case UNIT.uses:
+        for (const headKey of words) this.#view.use(headKey);
+        return asText("");
       case UNIT.wholeKey: {
         const parts = { view: this.#view, snapshots: this.#snapshots };
         const fields = caught(() => operateOnKeys(runner.session, words, parts));
@@ -306,11 +315,10 @@ function isTooLong(error: unknown): boolean {
 }
 
 /** A waiter keeps its command's words, so those of a blocking command must not keep the whole request alive. */
-function unitIn(text: string): { unit: Unit; blocking: CommandRecord | undefined } {
+function unitIn(text: string): { unit: Unit; record: CommandRecord | undefined } {
   const unit = decodeUnit(text);
   const record = isCommand(unit) ? RECORDS.get(nameOf(unit.words)) : undefined;
-  if (record?.flags.has("blocking")) return { unit: decodeUnit(detached(text)), blocking: record };
-  return { unit, blocking: undefined };
+  return { unit: record?.flags.has("blocking") ? decodeUnit(detached(text)) : unit, record };
 }
 
 function isRequest(unit: Unit): boolean {

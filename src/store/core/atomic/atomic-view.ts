@@ -9,6 +9,7 @@ import { GUESS } from "../copy/unrelated-copies.js";
 import { classOf } from "../memory/record-classes.js";
 import { clockAt } from "../model/store-frames.js";
 import { type StoreRecord, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
+import type { BatchReaders } from "./batch-readers.js";
 
 /**
  * Runs one batch, and returns its answer. `from` is the caller's address, and `ageMs` the time since its call. It must
@@ -27,6 +28,7 @@ export interface AtomicParts {
     pendingKeys(): Iterable<string>;
   };
   readonly rules: { readonly maxBytes: number };
+  readonly readers: BatchReaders;
   /** The `whenFull` that the holders agree on, which is the one that evicts least. */
   whenFull(): string;
   /** Whether the holder or a backup is too short of memory to take more. */
@@ -41,6 +43,8 @@ export interface BatchEffect {
   readonly records: readonly StoreRecord[];
   /** Call it when the records, and those of all earlier batches, are safe. */
   onCommit(): void;
+  /** Call it after that, when no member has a changed record in its cache. */
+  afterCommit(): void;
 }
 
 export class AtomicView {
@@ -56,6 +60,9 @@ export class AtomicView {
   #buffer = new Map<string, StoreRecord>();
   #used: string[] = [];
   #joint: string[] = [];
+  /** The keys whose readers must drop them. */
+  #stale: string[] = [];
+  #isChecked = false;
   #afterCommit: (() => void)[] = [];
   /**
    * The bytes that the running batch adds to the store. `#pendingGrowth` is the same for the batches that await the
@@ -105,9 +112,7 @@ export class AtomicView {
   }
 
   onChecked(): void {
-    this.afterCommit(() => {
-      this.#parts.copy.hasForeignRecords = false;
-    });
+    this.#isChecked = true;
   }
 
   read(key: string): string | undefined {
@@ -130,6 +135,7 @@ export class AtomicView {
    */
   write(key: string, value: string | undefined, isUsers = false): void {
     const { shard } = this.#parts;
+    this.revoke(key);
     const own = this.#buffer.get(key);
     const old = own ?? shard.read(key, 0);
     if (own !== undefined) this.#buffer.delete(key);
@@ -150,6 +156,31 @@ export class AtomicView {
     };
     if (value !== undefined) this.#growth += sizeOf(record);
     this.#buffer.set(key, record);
+  }
+
+  /** Whether the batch's caller would cache what it reads. */
+  get mayGrant(): boolean {
+    return this.#parts.readers.caller !== undefined;
+  }
+
+  /** Returns whether the batch's caller may cache what it has read of a record, or its absence, until it is revoked. */
+  grant(key: string): boolean {
+    return this.#parts.readers.grant(key, this.#now);
+  }
+
+  /** Makes the members drop what they have cached from a record, before this batch or a later one is answered. */
+  revoke(key: string): void {
+    this.#stale.push(key);
+  }
+
+  /** Like {@link revoke}, for all that has been granted so far. */
+  revokeAll(): void {
+    this.#parts.readers.revokeAll(this.#now);
+  }
+
+  /** Takes back the revocation of the latest {@link write}, because what members have cached is still true. */
+  keepReaders(): void {
+    this.#stale.pop();
   }
 
   /** Notes that a transaction of the running batch changes this record together with others. */
@@ -246,6 +277,8 @@ export class AtomicView {
     this.#buffer = new Map();
     this.#used = [];
     this.#joint = [];
+    this.#stale = [];
+    this.#isChecked = false;
     this.#afterCommit = [];
     this.#growth = 0;
   }
@@ -271,16 +304,21 @@ export class AtomicView {
         this.#buffer.set(key, { ...record, guessedSince: GUESS.joint });
     }
     const [records, calls, growth] = [[...this.#buffer.values()], this.#afterCommit, this.#growth];
-    const { copy, shard } = this.#parts;
+    const { copy, shard, readers } = this.#parts;
+    const isChecked = this.#isChecked;
+    readers.revoke(this.#stale, this.#now);
     this.onReplaced?.(records.flatMap(({ key }) => shard.read(key, 0) ?? []));
     for (const key of this.#used) copy.records.use(key, copy.highestStamp);
     this.#pendingGrowth += growth;
     this.discard();
     const onCommit = (): void => {
       this.#pendingGrowth -= growth;
+      if (isChecked) copy.hasForeignRecords = false;
+    };
+    const afterCommit = (): void => {
       for (const call of calls) call();
     };
-    return { records, onCommit };
+    return { records, onCommit, afterCommit };
   }
 
   recordOf(key: string): StoreRecord | undefined {

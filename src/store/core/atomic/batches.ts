@@ -3,18 +3,35 @@
 // Invariant: a program runs on one view only while nothing but its own batches has changed the records. So it may keep
 // whatever it has derived from them.
 
+import type { Channel } from "../channels/channel.js";
 import { NO_TERM } from "../copy/floor.js";
 import { answerOf, type Effect, unchanged } from "../copy/operations.js";
 import { MAX_PENDING_BYTES } from "../copy/recent-writes.js";
-import type { Call } from "../model/store-frames.js";
+import type { Answer, Call } from "../model/store-frames.js";
 import { sizeOf } from "../model/store-record.js";
 import { type AtomicParts, AtomicView, type Program, type RunBatch } from "./atomic-view.js";
 
 /** A call at its holder. */
 interface Received {
   readonly call: Call;
-  readonly channel: { readonly address: string };
+  readonly channel: Channel;
   readonly endsAtMs: number;
+}
+
+/** What is left to do when a batch has run. None of it happens if the batch is rolled back. */
+export interface BatchEnding {
+  /** The answer waits for the revocations up to this one. */
+  readonly lastRevocation: number;
+  /** Whether the caller may cache what the program has granted. */
+  readonly isGranted: boolean;
+  /** Called when the backup has the batch's records, and those of all earlier batches. */
+  onCommit(): void;
+  /** Called just before the answer is sent. */
+  onAnswer(): void;
+}
+
+interface BatchResult extends Effect {
+  readonly ending: BatchEnding;
 }
 
 interface Running {
@@ -45,16 +62,18 @@ export class Batches {
    * Runs a batch. Returns undefined if the batch must wait or has paused: passing the same call again resumes it. If
    * another call is executed first, the paused batch starts from the beginning.
    */
-  execute({ call, channel, endsAtMs }: Received, now: number): Effect | undefined {
+  execute({ call, channel, endsAtMs }: Received, now: number): BatchResult | undefined {
     const { id, operation } = call;
-    if (this.#program === undefined) return unchanged(answerOf(id, "absent"));
+    if (this.#program === undefined) return this.repeat(answerOf(id, "absent"));
     if (this.#running?.paused !== undefined && this.#running.paused.call !== call)
       this.#running = undefined;
-    const running = this.#current(this.#program);
+    const running = this.#current(this.#program, now);
     const { view, run, paused, term } = running;
     if (this.#pending.term !== term) this.#pending = { term, bytes: 0 };
     const pending = this.#pending;
     if (paused === undefined && pending.bytes > MAX_PENDING_BYTES) return undefined;
+    const { readers } = this.#parts;
+    readers.caller = call.wantsGrant ? channel : undefined;
     view.begin(operation.name === "run", now);
     const ageMs = call.ageMs + now - (endsAtMs - call.timeoutMs);
     const steps = paused?.steps ?? run(operation.value ?? "", channel.address, ageMs);
@@ -62,16 +81,25 @@ export class Batches {
     running.paused = done ? undefined : { call, steps };
     if (!done) return void view.yieldTurn();
     if (paused !== undefined) view.renewStamps();
-    const { records, onCommit: afterCommit } = view.end();
+    const { records, onCommit, afterCommit } = view.end();
     const bytes = records.reduce((sum, record) => sum + sizeOf(record), value.length);
     pending.bytes += bytes;
-    const onCommit = (): void => {
+    const onAnswer = (): void => {
       // The holder retries the calls that wait once its turn has ended.
       if (pending.bytes > MAX_PENDING_BYTES) view.yieldTurn();
       pending.bytes -= bytes;
       afterCommit();
     };
-    return { answer: { ...answerOf(id, "done"), value }, records, onCommit };
+    const { lastRevocation } = readers;
+    const ending = { lastRevocation, isGranted: call.wantsGrant, onCommit, onAnswer };
+    return { answer: { ...answerOf(id, "done"), value }, records, ending };
+  }
+
+  /** Answers a batch without running it. Its first attempt may still wait for revocations. */
+  repeat(answer: Answer): BatchResult {
+    const { lastRevocation } = this.#parts.readers;
+    const ending = { lastRevocation, isGranted: false, onCommit() {}, onAnswer() {} };
+    return { ...unchanged(answer), ending };
   }
 
   get #valid(): Running | undefined {
@@ -80,8 +108,9 @@ export class Batches {
     return running?.term === shard.term && running.revision === copy.revision ? running : undefined;
   }
 
-  #current(program: Program): Running {
+  #current(program: Program, now: number): Running {
     if (this.#valid !== undefined) return this.#valid;
+    this.#parts.readers.revokeAll(now);
     const { term } = this.#parts.shard;
     const { revision } = this.#parts.copy;
     const view = new AtomicView(this.#parts);

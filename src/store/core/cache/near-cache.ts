@@ -8,7 +8,7 @@
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../channels/channel.js";
 import type { StoreContext } from "../context/store-context.js";
-import type { Operation } from "../model/operation.js";
+import { isCacheable, type Operation } from "../model/operation.js";
 import type { Answer } from "../model/store-frames.js";
 import { clockAt, MAX_USES } from "../model/store-frames.js";
 import type { Lease, Leases } from "./leases.js";
@@ -73,18 +73,22 @@ export class NearCache {
 
   read({ key, hash, shard, expiryLagMs = Infinity }: Operation, now: number): Answer | undefined {
     const entry = this.#recent.get(hash) ?? this.#promote(hash);
-    if (
-      entry?.key !== key ||
-      entry.claimVersion !== this.#claimVersions[shard] ||
-      now >= entry.endsAtMs
-    )
-      return undefined;
+    if (entry?.key !== key || now >= entry.endsAtMs) return undefined;
     if (expiryLagMs !== Infinity && mayLagTooMuch(entry, expiryLagMs, now)) return undefined;
-    if (entry.lease.channel.isOver || this.#mayBeSkipped) return undefined;
-    if (!this.#leases.use(entry.lease, now)) return undefined;
+    if (!this.mayUse(entry, shard, now)) return undefined;
     if (this.#context.shortage.evicts && !this.#hits.has(entry)) this.#noteHit(entry, now);
     this.hitCount += 1;
     return entry.answer;
+  }
+
+  /**
+   * Whether what a request was granted may be used now, unless it has been revoked. A holder's grant to itself also
+   * needs that holder's permission to read.
+   */
+  mayUse({ lease, claimVersion }: GrantRequest, shard: number, now: number): boolean {
+    const { channel } = lease;
+    if (claimVersion !== this.#claimVersions[shard] || channel.isOver) return false;
+    return channel.isOwn || (!this.#mayBeSkipped && this.#leases.use(lease, now));
   }
 
   /**
@@ -93,17 +97,16 @@ export class NearCache {
    */
   request(operation: Operation, channel: Channel, now: number): GrantRequest | undefined {
     const { hash, shard, expiryLagMs = Infinity } = operation;
-    const { rules, directory, guard } = this.#context;
-    if (rules.nearCacheBytes === 0 || guard.isHeapShort) return undefined;
+    const { rules, guard } = this.#context;
+    if (guard.isHeapShort) return undefined;
+    if (operation.wantsGrants) return this.#requestAt(channel, shard, now);
+    if (!isCacheable(operation) || channel.isOwn || rules.nearCacheBytes === 0) return undefined;
     this.#reads ??= new RecentReads();
     // Do not cache a rarely read key. A cache entry is usable for only `expiryLagMs`, so it would expire before the
     // next read, and would only cost an invalidation. The threshold is twice `expiryLagMs`, because this code sees only
     // cache misses, and even a hot key misses only once per `expiryLagMs`.
     if (this.#reads.note(hash, now) >= 2 * expiryLagMs) return undefined;
-    if (directory.claimsOf(shard).size !== 1) return undefined;
-    const lease = this.#leases.of(channel);
-    this.#leases.use(lease, now);
-    return { lease, claimVersion: this.#claimVersions[shard] ?? 0, askedAtMs: now };
+    return this.#requestAt(channel, shard, now);
   }
 
   onGranted({ key, hash }: Operation, answer: Answer, request: GrantRequest, now: number): void {
@@ -152,6 +155,14 @@ export class NearCache {
   get #mayBeSkipped(): boolean {
     const { blocked, membership } = this.#context.mesh;
     return blocked.size > 0 && blocked.has(membership.address);
+  }
+
+  #requestAt(channel: Channel, shard: number, now: number): GrantRequest | undefined {
+    if (this.#context.directory.claimsOf(shard).size !== 1) return undefined;
+    const lease = this.#leases.of(channel);
+    if (channel.isOwn) this.#leases.useOwn(now, now);
+    else this.#leases.use(lease, now);
+    return { lease, claimVersion: this.#claimVersions[shard] ?? 0, askedAtMs: now };
   }
 
   #promote(hash: number): Entry | undefined {

@@ -6,6 +6,7 @@
 // invalidations before its next lease.
 
 import { assert } from "../../../base/core/assert.js";
+import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
 import type { Channel } from "../channels/channel.js";
 import type { StoreContext } from "../context/store-context.js";
 import { shardOf } from "../model/store-frames.js";
@@ -14,9 +15,9 @@ import { LEASE_WAIT_MS } from "./leases.js";
 
 /**
  * The maximum number of one shard's entries in all members' near caches together. When it is reached, the holder
- * invalidates the older half.
+ * invalidates the older half. An atomic store has only one shard.
  */
-const MAX_GRANTS = 4_096;
+const MAX_GRANTS = { sharded: 4_096, atomic: 131_072 };
 /**
  * The maximum number of invalidations that are queued for one member's near cache. While that member has no cache
  * lease, its invalidations are sent only with its next lease, or when this limit is reached.
@@ -63,7 +64,7 @@ interface ShardGrants {
   readonly revoking: Map<number, number>;
 }
 
-type Context = Pick<StoreContext, "directory" | "shardCount" | "guard" | "timers">;
+type Context = Pick<StoreContext, "directory" | "shardCount" | "guard" | "timers" | "usage">;
 
 /** Tracks, at one holder, which members have cached which keys, their leases, and the pending cache invalidations. */
 export class Readers {
@@ -80,6 +81,8 @@ export class Readers {
    * covers the time since the last `sweep`, and the second set the interval before it.
    */
   #written = [new Set<number>(), new Set<number>()] as const;
+  /** What waits for the revocations up to an id, in its order. */
+  readonly #waiting = new LinkedQueue<{ readonly lastId: number; run(): void }>();
   #lastId = 0;
 
   constructor(context: Context, onRevoked: (shard: number) => void) {
@@ -92,6 +95,21 @@ export class Readers {
   hasAny(shard: number): boolean {
     const grants = this.#shards[shard];
     return grants !== undefined && grants.count + grants.revoking.size > 0;
+  }
+
+  countIn(shard: number): number {
+    return this.#shards[shard]?.count ?? 0;
+  }
+
+  /** The id of the latest revocation that has begun. */
+  get lastRevocation(): number {
+    return this.#lastId;
+  }
+
+  /** Calls `run` once the revocations up to this id have ended, and after the functions that were passed earlier. */
+  afterRevocations(lastId: number, run: () => void): void {
+    if (this.#waiting.size === 0 && this.#haveEnded(lastId)) run();
+    else this.#waiting.push({ lastId, run });
   }
 
   isRevoking(hash: number): boolean {
@@ -117,13 +135,14 @@ export class Readers {
    * the key and returns true.
    */
   grant(channel: Channel, hash: number, now: number): boolean {
-    const { directory, guard, shardCount } = this.#context;
+    const { directory, guard, shardCount, usage } = this.#context;
     const [reader, shard] = [this.#readerOf(channel), shardOf(hash, shardCount)];
     if (this.#written[0].has(hash) || this.#written[1].has(hash) || guard.isHeapShort) return false;
     if (!this.#mayCache(reader, now) || directory.claimsOf(shard).size !== 1) return false;
     this.#shards[shard] ??= { readers: new Map(), count: 0, revoking: new Map() };
     const grants = this.#shards[shard];
-    if (grants.count >= MAX_GRANTS) this.revokeShard(shard, now, MAX_GRANTS / 2);
+    const maxCount = MAX_GRANTS[usage.isAtomic ? "atomic" : "sharded"];
+    if (grants.count >= maxCount) this.revokeShard(shard, now, maxCount / 2);
     const readers = grants.readers.get(hash) ?? [];
     if (readers.includes(reader)) return true;
     grants.readers.set(hash, readers.concat(reader));
@@ -170,9 +189,11 @@ export class Readers {
   #onTimeout(now: number): void {
     this.flush();
     const late = new Set<Reader>();
+    // A batch goes to the backup while its keys are revoked, so a reader delays it only from its commit on.
+    const lastAwaited = this.#context.usage.isAtomic ? (this.#waiting.first?.lastId ?? 0) : Infinity;
     for (const revocation of this.#revocations.values()) {
       if (revocation.hasSeenTick) late.add(revocation.reader);
-      revocation.hasSeenTick = true;
+      revocation.hasSeenTick = revocation.id <= lastAwaited;
       if (now < revocation.endsAtMs) this.#scheduleTick(revocation, now);
       else this.#end(revocation);
     }
@@ -194,7 +215,8 @@ export class Readers {
   #readerOf(channel: Channel): Reader {
     const reader = this.#readers.get(channel) ?? {
       channel,
-      leaseEndsAtMs: Number.NEGATIVE_INFINITY,
+      // The holder's own cache needs no lease from it.
+      leaseEndsAtMs: channel.isOwn ? Infinity : Number.NEGATIVE_INFINITY,
       lateness: new Lateness(),
       unsent: [],
       open: undefined,
@@ -245,5 +267,11 @@ export class Readers {
       else revoking.delete(hash);
       this.#onRevoked(shardOf(hash, this.#context.shardCount));
     }
+    while (this.#waiting.first !== undefined && this.#haveEnded(this.#waiting.first.lastId))
+      this.#waiting.shift()?.run();
+  }
+
+  #haveEnded(lastId: number): boolean {
+    return this.#revocations.size === 0 || (this.#revocations.keys().next().value ?? 0) > lastId;
   }
 }

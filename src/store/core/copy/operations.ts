@@ -32,8 +32,6 @@ export interface ShardView {
 export interface Effect {
   readonly answer: Answer;
   readonly records: readonly StoreRecord[];
-  /** Called just before the answer is sent, unless the call is rolled back. */
-  readonly onCommit?: (() => void) | undefined;
 }
 
 /**

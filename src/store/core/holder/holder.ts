@@ -214,6 +214,13 @@ export class Holder implements Waiter {
       : undefined;
   }
 
+  /** Whether no other holder can have changed the shard. */
+  mayRead(shard: number, now: number): boolean {
+    const held = this.#open.get(shard);
+    if (held === undefined || this.#dirty.has(shard)) return false;
+    return this.#waitReason(held, now) === undefined && this.#leases.useOwn(now, now);
+  }
+
   /** Returns what an unanswered call from `channel` is waiting for. */
   waitReasonOf({ shard, hash }: Operation, channel: Channel, now: number): WaitReason {
     const held = this.#held.get(shard);

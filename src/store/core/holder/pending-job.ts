@@ -1,5 +1,6 @@
 // A call that its holder has executed and not yet answered, and the steps that replicate it or roll it back.
 
+import type { BatchEnding } from "../atomic/batches.js";
 import type { Batch, Channel } from "../channels/channel.js";
 import type { Effect } from "../copy/operations.js";
 import type { Answer, Receipt } from "../model/store-frames.js";
@@ -21,6 +22,8 @@ export interface PendingJob extends Effect {
    * unanswered. If those reads are retried, they get this value, and so do not see a write that was issued after them.
    */
   readonly otherReceipts: readonly Receipt[];
+  /** Set for a batch of an atomic store. */
+  readonly ending: BatchEnding | undefined;
   /** For each backup, the frame that replicates this write's result. */
   batches: readonly Batch[];
 }

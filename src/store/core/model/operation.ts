@@ -73,6 +73,8 @@ export interface Operation {
   readonly partOf?: Operation | undefined;
   /** What a batch sends in place of `value` to the successor of a holder that has failed with it. */
   readonly valueAfterFailure?: string | undefined;
+  /** Set on a batch whose caller would cache what it reads. */
+  readonly wantsGrants?: boolean | undefined;
   /** Set on an operator's `get`, which counts neither as a hit or a miss, nor as a use in the eviction order. */
   readonly isPeek?: boolean | undefined;
 }

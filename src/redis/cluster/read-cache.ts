@@ -1,0 +1,173 @@
+// The replies with which an agent answers repeated reads itself.
+//
+// Invariant: a reply is used only while the store vouches for its permit, and until its key is revoked or may have
+// expired. The primary answers nobody from a key's change on until every agent has dropped the key or lost its lease.
+
+import type { Clock } from "../../base/time/clock.js";
+import type { Permit } from "../../store/atomic-store.js";
+import { hashOf } from "../../store/core/model/store-frames.js";
+import { decodeUnit } from "../core/batch-format.js";
+import { decodeGrant } from "../core/cached-reads.js";
+import { plainHeadKeyOf } from "../core/data/stored-format.js";
+import { detached, unpackOne } from "../core/packing.js";
+import { CLOCK_STEP_MS } from "./primary-clocks.js";
+
+/** The heap that an entry takes in addition to its texts. */
+const ENTRY_BYTES = 400;
+/** A key's entries are dropped at this number, because some reads, such as a range up to now, never repeat. */
+const MAX_ENTRIES_OF_KEY = 1_024;
+/** An entry is used for only this share of its key's lifetime, because the primary's clock may run faster. */
+const LIFETIME_SHARE = 0.9;
+/** The primary learns this much later of the reads that it must count for eviction. */
+const REPORT_MS = 20;
+
+/** The entries of the keys that have one hash. */
+interface Group {
+  readonly units: string[];
+  /** Whether it has answered a read since the cache was last trimmed. */
+  isUsed: boolean;
+}
+
+export interface CachedRead {
+  readonly reply: string;
+  readonly headKey: string;
+  readonly keyExists: boolean;
+  readonly endsAtMs: number;
+  readonly permit: Permit;
+  readonly group: Group;
+  isDropped: boolean;
+}
+
+/** What a call in flight needs to add its replies. */
+export interface Filling {
+  permit: Permit | undefined;
+  /** A revocation can overtake the answer that it concerns. */
+  readonly revoked: Set<number>;
+  end(): void;
+}
+
+export interface CacheHost {
+  readonly clock: Clock;
+  readonly limits: { readonly cacheBytes: number };
+  readonly counts: { hits: number; misses: number };
+  mayUse(permit: Permit, now: number): boolean;
+  mayEvict(): boolean;
+  reportUses(headKeys: string[]): void;
+}
+
+export class ReadCache {
+  /** Whether a client has sent a read that could be cached. Until then, the agent needs no lease. */
+  isWanted = false;
+  bytes = 0;
+  readonly #host: CacheHost;
+  readonly #byUnit = new Map<string, CachedRead>();
+  /** The oldest comes first. */
+  readonly #groups = new Map<number, Group>();
+  readonly #fillings = new Set<Filling>();
+  readonly #unreported = new Set<string>();
+
+  constructor(host: CacheHost) {
+    this.#host = host;
+  }
+
+  /** Returns the entry that could answer an encoded unit now. */
+  find(unit: string): CachedRead | undefined {
+    this.isWanted = true;
+    const entry = this.#byUnit.get(unit);
+    return entry !== undefined && this.isCurrent(entry) ? entry : undefined;
+  }
+
+  isCurrent({ isDropped, endsAtMs, permit }: CachedRead): boolean {
+    const now = this.#host.clock.now();
+    return !isDropped && now < endsAtMs && this.#host.mayUse(permit, now);
+  }
+
+  /** Counts a read that the primary has not seen. */
+  onHit({ keyExists, headKey, group }: CachedRead): void {
+    const { counts, clock } = this.#host;
+    group.isUsed = true;
+    if (keyExists) counts.hits += 1;
+    else counts.misses += 1;
+    if (!keyExists || !this.#host.mayEvict()) return;
+    if (this.#unreported.size === 0) clock.setTimer(() => this.#report(), REPORT_MS);
+    this.#unreported.add(headKey);
+  }
+
+  beginFilling(): Filling {
+    const end = (): void => void this.#fillings.delete(filling);
+    const filling: Filling = { permit: undefined, revoked: new Set(), end };
+    this.#fillings.add(filling);
+    return filling;
+  }
+
+  /** Keeps a granted reply, if it may, and returns it as the client gets it. */
+  add(unit: string, granted: string, filling: Filling | undefined): string {
+    const { reply, keyExists, lifetimeMs } = decodeGrant(granted);
+    if (filling?.permit === undefined || !this.#fillings.has(filling)) return reply;
+    const { database, words } = decodeUnit(unpackOne(unit, 0));
+    const headKey = detached(plainHeadKeyOf(database, words[1] as string));
+    const hash = hashOf(headKey);
+    if (filling.revoked.has(hash)) return reply;
+    const { permit } = filling;
+    const endsAtMs = permit.askedAtMs + LIFETIME_SHARE * lifetimeMs - 2 * CLOCK_STEP_MS;
+    const group = this.#groupOf(hash);
+    const kept = detached(reply);
+    const entry = { reply: kept, headKey, keyExists, endsAtMs, permit, group, isDropped: false };
+    this.#put(detached(unit), entry);
+    if (this.bytes > this.#host.limits.cacheBytes) this.#trim();
+    return reply;
+  }
+
+  revoke(hashes: readonly number[]): void {
+    for (const hash of hashes) {
+      this.#drop(hash);
+      for (const { revoked } of this.#fillings) revoked.add(hash);
+    }
+  }
+
+  #groupOf(hash: number): Group {
+    if (this.#groups.get(hash)?.units.length === MAX_ENTRIES_OF_KEY) this.#drop(hash);
+    return this.#groups.getOrInsertComputed(hash, () => ({ units: [], isUsed: false }));
+  }
+
+  #put(unit: string, entry: CachedRead): void {
+    if (!this.#remove(unit)) entry.group.units.push(unit);
+    this.#byUnit.set(unit, entry);
+    this.bytes += bytesOf(unit, entry);
+  }
+
+  #remove(unit: string): boolean {
+    const entry = this.#byUnit.get(unit);
+    if (entry === undefined) return false;
+    entry.isDropped = true;
+    this.bytes -= bytesOf(unit, entry);
+    return this.#byUnit.delete(unit);
+  }
+
+  #drop(hash: number): void {
+    for (const unit of this.#groups.get(hash)?.units ?? []) this.#remove(unit);
+    this.#groups.delete(hash);
+  }
+
+  /** Frees an eighth of the cache. A key that has been used gets a second chance. */
+  #trim(): void {
+    for (const [hash, group] of this.#groups) {
+      if (this.bytes <= 0.875 * this.#host.limits.cacheBytes) return;
+      if (!group.isUsed) this.#drop(hash);
+      else {
+        group.isUsed = false;
+        this.#groups.delete(hash);
+        this.#groups.set(hash, group);
+      }
+    }
+  }
+
+  #report(): void {
+    this.#host.reportUses([...this.#unreported]);
+    this.#unreported.clear();
+  }
+}
+
+function bytesOf(unit: string, { reply, headKey }: CachedRead): number {
+  return ENTRY_BYTES + 2 * unit.length + headKey.length + reply.length;
+}
