@@ -137,12 +137,11 @@ test.each(["pause", "sleep"])(
     const { sim, run, member, reader, writer, warm } = await readerAndWriter();
     await warm("GET k");
     sim[fault](member);
-    const written = writer.call("SET k a");
+    void writer.call("SET k a");
     await sim.runForAsync(100);
     expect(writer.unansweredCount).toBe(1);
     await sim.runForAsync(200);
     expect(writer.unansweredCount).toBe(0);
-    await written;
     sim[fault === "pause" ? "resume" : "wake"](member);
     expect(await run(reader.call("GET k"))).toEqual(["$a"]);
   },

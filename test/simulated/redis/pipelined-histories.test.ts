@@ -87,7 +87,9 @@ async function randomRun(seed) {
         return call.isOptional || reply === call.reply ? [sorted(next)] : [];
       });
     history.push(call);
-    void caller.call(command).then(([reply]) => {
+    const replies = caller.call(command);
+    call.isCached = caller.unansweredCount === 0;
+    void replies.then(([reply]) => {
       clock += 1;
       if (reply[0] === "-") return;
       Object.assign(call, { end: clock, isOptional: false, reply: String(reply).slice(0, 99) });
@@ -160,6 +162,7 @@ test.each(range(Number(process.env["REDIS_RUNS"] ?? 12)))(
     const history = await randomRun(seed);
     const stuck = findDeadEnd({}, history)?.stuck;
     expect(stuck?.map(({ command, reply, start }) => [start, command, reply])).toBeUndefined();
+    expect(history.filter(({ isCached }) => isCached).length).toBeGreaterThan(history.length / 20);
     expect(history.filter(({ isOptional }) => isOptional).length).toBeLessThan(history.length / 20);
   },
 );

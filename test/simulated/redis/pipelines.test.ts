@@ -63,3 +63,20 @@ test("a command that is sent behind a blocked one runs after it", async () => {
   expect(await run(connect().call("GET k", "RPUSH jobs a"))).toEqual(["$1", ":1"]);
   expect(await run(replies)).toEqual([":1", ["*", "$jobs", "$a"], ":2"]);
 });
+
+test("a read waits for the backup only if a write that awaits it has changed its key", async () => {
+  const { sim, run, member, primary, connect } = await distantClient();
+  const backup = sim.running.find((each) => each !== member && each !== primary());
+  await run(connect(member).call("RPUSH list a", "MGET k k"));
+  sim.cut([primary()], [backup]);
+  const calls = ["RPUSH list b", "MGET k k", "LLEN list", "DBSIZE"];
+  const clients = calls.map(() => connect(member));
+  const replies = [];
+  for (const [index, command] of calls.entries()) {
+    replies.push(clients[index].call(command));
+    await sim.runForAsync(5);
+  }
+  expect(clients.map(({ unansweredCount }) => unansweredCount)).toEqual([1, 0, 1, 1]);
+  sim.heal();
+  expect((await run(Promise.all(replies))).flat()).toEqual([":2", ["*", "$0", "$0"], ":2", ":2"]);
+});

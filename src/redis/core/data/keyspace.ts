@@ -133,6 +133,7 @@ export class Keyspace implements ValueHost {
   /** Returns the value even if it has expired. */
   stored(address: Address): Value | undefined {
     const { headKey } = address;
+    this.#view.noteRead(headKey);
     const known = this.#values.get(headKey);
     const head = known === undefined ? this.read(headKey) : undefined;
     if (head === undefined) return known;

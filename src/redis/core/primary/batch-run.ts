@@ -22,6 +22,8 @@ export class BatchRun {
   /** Whether a unit is running. After an exception, it shows whether a unit or other work was interrupted. */
   isInUnit = false;
   mayMaintain = true;
+  /** Whether the units so far only read keys that they name, and follow no batch that may be unanswered. */
+  mayOvertake = true;
   /** Whether no attempt can succeed. */
   hasFailed = false;
   /** Each lane's ticket and units. */
@@ -58,24 +60,25 @@ export class BatchRun {
 
   /** Unwraps the followers, and leaves out the lanes that would run out of their connection's order. */
   admit(chain: CallChain, isWrite: boolean): void {
-    const isOvertaken = !isWrite && chain.isOvertaken(this.number);
+    const isOutdated = !isWrite && chain.isOutdated(this.number);
     for (const [index, lane] of this.#lanes.entries()) {
       const [after, ...own] = lane[0]?.[0] === FOLLOWER ? unpack(lane[0], 1) : [];
-      if (after === undefined && !isOvertaken) continue;
+      if (after === undefined && !isOutdated) continue;
       const [ticket = ""] = after === undefined ? lane : own;
-      const mayRun = !isOvertaken && chain.mayFollow(Number(after), ticket);
+      const mayRun = !isOutdated && chain.mayFollow(Number(after), ticket);
       this.#lanes[index] = mayRun ? own : [ticket];
+      this.mayOvertake &&= chain.hasOvertaken(Number(after));
       if (!mayRun) this.#skipped.push(ticket);
     }
   }
 
   /** With `isLarge`, no lane may be followed, because a connection's replies in flight must stay bounded. */
-  outcome(isLarge: boolean): RunCall {
+  outcome(isLarge: boolean, overtakes: boolean): RunCall {
     const stopped = new Set(this.#skipped.map(detached));
     for (const [index, lane] of this.#lanes.entries())
       if (isLarge || (this.#runCounts[index] as number) < lane.length - 1)
         stopped.add(detached(lane[0] ?? ""));
-    return { number: this.number, stopped };
+    return { number: this.number, stopped, overtakes };
   }
 
   /** The ticket of the next unit's lane. */

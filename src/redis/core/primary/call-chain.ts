@@ -10,6 +10,8 @@ export interface RunCall {
   readonly number: number;
   /** The tickets of the lanes that must not be followed. */
   readonly stopped: ReadonlySet<string>;
+  /** Whether it was answered without waiting for earlier writes. Only then may a follower be answered so too. */
+  readonly overtakes: boolean;
 }
 
 export class CallChain {
@@ -23,13 +25,18 @@ export class CallChain {
   }
 
   /** Whether a later call has run. After a broken link, a repeated read could otherwise see its connection's next write. */
-  isOvertaken(number: number): boolean {
+  isOutdated(number: number): boolean {
     return number < this.#lastNumber;
   }
 
   mayFollow(number: number, ticket: string): boolean {
     const call = this.#calls[number % KEPT_CALLS];
     return number === 0 || (call?.number === number && !call.stopped.has(ticket));
+  }
+
+  hasOvertaken(number: number): boolean {
+    const call = this.#calls[number % KEPT_CALLS];
+    return call?.number === number && call.overtakes;
   }
 
   add(call: RunCall): void {

@@ -93,13 +93,15 @@ export class Primary {
       }
     }
     this.#watches.endBatch(false);
-    chain.add(batch.outcome(batch.replyBytes > BATCH.bytes));
     const { dueAtMs, limits, flushing } = this.#runner;
     // A long flush has taken effect before it has deleted all keys, and a step of the clock changes which have expired.
     if (this.#host.hasClockStepped() || flushing.isRunning) this.#view.revokeAll();
     this.#host.wakeAt(limits.isSaved ? Math.min(dueAtMs, this.#waiters.dueAtMs) : 0);
     if (this.#host.nowMicros() - startMicros > BATCH.micros) this.#view.yieldTurn();
-    return packOne(this.#agents.tokenOf(from)) + batch.answer(this.#runner.log);
+    const answer = packOne(this.#agents.tokenOf(from)) + batch.answer(this.#runner.log);
+    const overtakes = batch.mayOvertake && this.#view.overtake();
+    chain.add(batch.outcome(batch.replyBytes > BATCH.bytes, overtakes));
+    return answer;
   }
 
   #newRunner(sweepCursor?: number): CommandRunner {
@@ -136,6 +138,7 @@ export class Primary {
       const isSpent = bytes > BATCH.bytes || runner.nowMicros > batch.endMicros;
       if (runner.flushing.isRunning || (isSpent && batch.index > 0)) return;
       const { unit, record } = unitIn(text);
+      batch.mayOvertake &&= readsOnlyItsKeys(record);
       if (mayBeHeld(unit)) {
         this.#waiters.wake(runner.session, woken);
         if (this.#waiters.woken.holds(batch.ticket, unit, runner.nowMicros)) {
@@ -319,6 +322,11 @@ function unitIn(text: string): { unit: Unit; record: CommandRecord | undefined }
   const unit = decodeUnit(text);
   const record = isCommand(unit) ? RECORDS.get(nameOf(unit.words)) : undefined;
   return { unit: record?.flags.has("blocking") ? decodeUnit(detached(text)) : unit, record };
+}
+
+/** Every change of a key rewrites its head, and such a command looks up the head of each key that it reads. */
+function readsOnlyItsKeys(record: CommandRecord | undefined): boolean {
+  return record?.access === "read" && record.keySpecs.length > 0 && !record.flags.has("blocking");
 }
 
 function isRequest(unit: Unit): boolean {

@@ -26,6 +26,7 @@ export interface AtomicParts {
   readonly shard: ShardView & {
     readonly backups: readonly unknown[];
     pendingKeys(): Iterable<string>;
+    isPending(key: string): boolean;
   };
   readonly rules: { readonly maxBytes: number };
   readonly readers: BatchReaders;
@@ -41,6 +42,8 @@ export interface AtomicParts {
 /** What a batch has done. */
 export interface BatchEffect {
   readonly records: readonly StoreRecord[];
+  /** Whether it may be answered before the earlier batches. */
+  readonly overtakes: boolean;
   /** Call it when the records, and those of all earlier batches, are safe. */
   onCommit(): void;
   /** Call it after that, when no member has a changed record in its cache. */
@@ -63,6 +66,8 @@ export class AtomicView {
   /** The keys whose readers must drop them. */
   #stale: string[] = [];
   #isChecked = false;
+  #hasReadPending = false;
+  #overtakes = false;
   #afterCommit: (() => void)[] = [];
   /**
    * The bytes that the running batch adds to the store. `#pendingGrowth` is the same for the batches that await the
@@ -113,6 +118,21 @@ export class AtomicView {
 
   onChecked(): void {
     this.#isChecked = true;
+  }
+
+  /** Notes that the batch's answer depends on a record, for example on what the program has decoded from it. */
+  noteRead(key: string): void {
+    this.#hasReadPending ||= this.isWrite || this.#parts.shard.isPending(key);
+  }
+
+  /**
+   * Lets the batch be answered before the writes that await the backup, if it has changed nothing and read none of
+   * them. Returns whether it has. Call it last, and only if {@link noteRead} knows all that the answer depends on.
+   */
+  overtake(): boolean {
+    const hasEffect = this.isWrite || this.#stale.length + this.#afterCommit.length > 0;
+    this.#overtakes = !hasEffect && !this.#hasReadPending;
+    return this.#overtakes;
   }
 
   read(key: string): string | undefined {
@@ -279,6 +299,8 @@ export class AtomicView {
     this.#joint = [];
     this.#stale = [];
     this.#isChecked = false;
+    this.#hasReadPending = false;
+    this.#overtakes = false;
     this.#afterCommit = [];
     this.#growth = 0;
   }
@@ -305,7 +327,7 @@ export class AtomicView {
     }
     const [records, calls, growth] = [[...this.#buffer.values()], this.#afterCommit, this.#growth];
     const { copy, shard, readers } = this.#parts;
-    const isChecked = this.#isChecked;
+    const [isChecked, overtakes] = [this.#isChecked, this.#overtakes];
     readers.revoke(this.#stale, this.#now);
     this.onReplaced?.(records.flatMap(({ key }) => shard.read(key, 0) ?? []));
     for (const key of this.#used) copy.records.use(key, copy.highestStamp);
@@ -318,7 +340,7 @@ export class AtomicView {
     const afterCommit = (): void => {
       for (const call of calls) call();
     };
-    return { records, onCommit, afterCommit };
+    return { records, overtakes, onCommit, afterCommit };
   }
 
   recordOf(key: string): StoreRecord | undefined {

@@ -20,6 +20,8 @@ interface Received {
 
 /** What is left to do when a batch has run. None of it happens if the batch is rolled back. */
 export interface BatchEnding {
+  /** Whether the batch need not wait for the earlier ones, because it has read none of their writes. */
+  readonly overtakes: boolean;
   /** The answer waits for the revocations up to this one. */
   readonly lastRevocation: number;
   /** Whether the caller may cache what the program has granted. */
@@ -81,7 +83,7 @@ export class Batches {
     running.paused = done ? undefined : { call, steps };
     if (!done) return void view.yieldTurn();
     if (paused !== undefined) view.renewStamps();
-    const { records, onCommit, afterCommit } = view.end();
+    const { records, overtakes, onCommit, afterCommit } = view.end();
     const bytes = records.reduce((sum, record) => sum + sizeOf(record), value.length);
     pending.bytes += bytes;
     const onAnswer = (): void => {
@@ -91,14 +93,20 @@ export class Batches {
       afterCommit();
     };
     const { lastRevocation } = readers;
-    const ending = { lastRevocation, isGranted: call.wantsGrant, onCommit, onAnswer };
+    const ending = { overtakes, lastRevocation, isGranted: call.wantsGrant, onCommit, onAnswer };
     return { answer: { ...answerOf(id, "done"), value }, records, ending };
   }
 
   /** Answers a batch without running it. Its first attempt may still wait for revocations. */
   repeat(answer: Answer): BatchResult {
     const { lastRevocation } = this.#parts.readers;
-    const ending = { lastRevocation, isGranted: false, onCommit() {}, onAnswer() {} };
+    const ending = {
+      overtakes: false,
+      lastRevocation,
+      isGranted: false,
+      onCommit() {},
+      onAnswer() {},
+    };
     return { ...unchanged(answer), ending };
   }
 
