@@ -18,6 +18,7 @@ import { PrimaryLink } from "./cluster/primary-link.js";
 import { ReadCache } from "./cluster/read-cache.js";
 import { SLOW_LOG, SlowLog } from "./cluster/slow-log.js";
 import { bytesOf } from "./cluster/text-bytes.js";
+import { Trackers } from "./cluster/trackers.js";
 import type { Services } from "./commands/agent-command.js";
 import { answerClientQuestions } from "./commands/clients.js";
 import { COMMANDS } from "./commands/command-table.js";
@@ -63,6 +64,7 @@ export class AgentServices implements Services {
   readonly clusterFigures: ClusterFigures;
   readonly channels: Channels;
   readonly follower: EventFollower;
+  readonly trackers: Trackers = new Trackers(this);
   readonly clients: Services["clients"] = new Map();
   readonly blocked: Services["blocked"] = new Set();
   readonly commands = COMMANDS;
@@ -118,9 +120,14 @@ export class AgentServices implements Services {
       cache: this.cache,
       onNewToken: () => {
         for (const queue of this.blocked) queue.wake();
+        // A merge of two copies changes keys without an event, and starts a new primary.
+        this.trackers.invalidateAll();
         if (this.follower.isFollowing) this.follower.catchUpSoon();
       },
-      onOutage: (cause) => this.figures.onOutage(cause),
+      onOutage: (cause) => {
+        this.figures.onOutage(cause);
+        this.trackers.onOutage(cause !== undefined);
+      },
     });
     this.clusterFigures = new ClusterFigures(this.link, this.roster, environment, () =>
       countNames(this),
@@ -128,10 +135,13 @@ export class AgentServices implements Services {
     this.follower = new EventFollower({
       link: this.link,
       environment,
-      hasSubscribers: () => this.channels.hasSubscribers,
+      hasSubscribers: () => this.channels.hasSubscribers || this.trackers.needsLog,
       hasWaiters: () => this.blocked.size > 0,
-      onEntry: (entry) => this.channels.deliver(entry),
-      onLost: () => this.channels.onLost(),
+      onEntry: (entry) => this.channels.deliver(entry, (...event) => this.trackers.onEvent(...event)),
+      onLost: () => {
+        this.channels.onLost();
+        this.trackers.closeAll();
+      },
     });
     for (const answer of [answerClientQuestions, answerMessageQuestions, answerInfoQuestions])
       answer(this);

@@ -16,7 +16,7 @@ const SEED = Number(process.env["REDIS_SEED"] ?? 1);
 const INCIDENT_COMMANDS = Math.min(10_000, COUNT / 5);
 /** The commands that the random test need not cover. Later tests compare them, or their replies describe the server. */
 const NOT_RANDOM =
-  /subscribe|^(info|auth|command.*|client.(capa|id|info|list|kill|reply|unblock)|config.*|slowlog.*|latency.*|function.*|.*help|module.*|monitor|read(only|write)|role|wait|quit|reset)$/;
+  /subscribe|^(info|auth|command.*|client.(capa|caching|getredir|tracking.*|id|info|list|kill|reply|unblock)|config.*|slowlog.*|latency.*|function.*|.*help|module.*|monitor|read(only|write)|role|wait|quit|reset)$/;
 
 async function startRedis() {
   const { server, address } = await startBroker("valkey");

@@ -23,6 +23,7 @@ import {
 import { CommandQueue, type Effect } from "./command-queue.js";
 import type { ClientOutput, CommandOf, SharedServices, Words } from "./services.js";
 import { Subscriptions } from "./subscriptions.js";
+import type { Tracking } from "./tracking.js";
 import type { Transaction } from "./transaction.js";
 
 /** The maximum number of a client's subscription changes that may be unconfirmed at once. */
@@ -50,6 +51,7 @@ export class Client {
   database = 0;
   isAuthenticated: boolean;
   transaction: Transaction<Client> | undefined;
+  tracking: Tracking | undefined;
   /** What WATCH has seen of each key, as the primary has packed it. */
   watches = "";
   /** Infinity after CLIENT REPLY OFF. */
@@ -78,7 +80,7 @@ export class Client {
       onMessage: (frame) => output.push(frame),
       onUnknown: () => output.destroy(),
       onProgress: () => this.#onProgress(),
-      isSubscribed: () => this.isSubscribed,
+      getsMessages: () => this.getsMessages,
       isCongested: () => output.isCongested,
     });
     services.clients.set(this.id, this);
@@ -110,6 +112,11 @@ export class Client {
     return this.#subscriptions?.isEmpty === false;
   }
 
+  /** Whether messages or invalidations must keep their order with the replies. */
+  get getsMessages(): boolean {
+    return this.tracking !== undefined || this.isSubscribed;
+  }
+
   /** RESP2 cannot tell messages from replies, so it allows few commands while there are subscriptions. */
   get isOnlyListening(): boolean {
     return this.protocol === 2 && this.isSubscribed;
@@ -128,6 +135,8 @@ export class Client {
     } catch (error) {
       this.#reject(failureOf(error));
     }
+    if (this.tracking && this.transaction === undefined && !this.lastCommand.startsWith("client|"))
+      this.tracking.isReversed = false;
   }
 
   /** Sends a reply after those of the earlier commands. */
@@ -140,6 +149,7 @@ export class Client {
   send(kind: UnitKind, words: Words, isWrite: boolean, finish?: (reply: string) => string): void {
     const unit = encodeUnit(kind, this, words);
     const effect = isWrite ? "write" : "read";
+    if (kind === UNIT.transaction) this.tracking?.onTransaction(words.slice(1));
     if (finish === undefined) return this.queue.add(unit, effect);
     this.#isHeld = true;
     this.queue.add(unit, effect, (reply) => {
@@ -155,11 +165,17 @@ export class Client {
     if (this.queue.isEmpty) void this.#runNext(run);
   }
 
+  stopTracking(): void {
+    if (this.tracking !== undefined) this.services.trackers.remove(this.tracking);
+    this.tracking = undefined;
+  }
+
   /** Returns to the state of a new connection. */
   async reset(): Promise<void> {
     this.watches = "";
     this.repliesToDrop = 0;
     this.transaction = undefined;
+    this.stopTracking();
     this.services.monitors.remove(this.output);
     await this.#subscriptions?.close();
     this.name = undefined;
@@ -262,7 +278,8 @@ export class Client {
 
   #forward(words: Words, command: PrimaryCommand): void {
     const unit = encodeUnit(UNIT.command, this, words);
-    const mayBeCached = isCacheable(command, words) && !this.isSubscribed;
+    const mayBeCached = isCacheable(command, words) && !this.getsMessages;
+    this.tracking?.onCommand(command, words);
     const cached = mayBeCached ? this.services.cache.find(unit) : undefined;
     if (cached === undefined) this.queue.add(unit, effectOf(command));
     else this.queue.addCached(unit, cached);

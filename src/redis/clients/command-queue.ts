@@ -42,7 +42,7 @@ export interface QueueOwner {
   onMessage(frame: string | SharedFrame): void;
   /** Called if nobody knows whether a write has run. Only a lost connection can tell a client that. */
   onUnknown(): void;
-  isSubscribed(): boolean;
+  getsMessages(): boolean;
   /** Called after some replies, when the queue may have room again. */
   onProgress(): void;
   /** Whether the client is behind with reading its replies. The queue then sends nothing until {@link CommandQueue.resume}. */
@@ -93,6 +93,15 @@ export class CommandQueue implements Lane {
 
   get isEmpty(): boolean {
     return this.#entries.length === 0;
+  }
+
+  /** These two count the commands that have had to wait in the queue. */
+  get answeredCount(): number {
+    return this.#start;
+  }
+
+  get acceptedCount(): number {
+    return this.#start + this.#entries.length;
   }
 
   get isFull(): boolean {
@@ -207,7 +216,7 @@ export class CommandQueue implements Lane {
     this.#isPaused = this.#owner.isCongested();
     if (this.#isPaused) return "";
     this.#isWoken = false;
-    this.needsOrder = this.#owner.isSubscribed();
+    this.needsOrder = this.#owner.getsMessages();
     const before = flights.before(isWrite);
     const start = Math.max(this.#start, before?.end ?? 0);
     const entries = this.#entries
@@ -260,7 +269,7 @@ export class CommandQueue implements Lane {
     const flights = this.#flights;
     if (flights.size === 0) return true;
     if (flights.isBroken || this.#blockingEnd > this.#start) return false;
-    return this.#services.link.allowsFollowers && !this.#owner.isSubscribed();
+    return this.#services.link.allowsFollowers && !this.#owner.getsMessages();
   }
 
   #onReplies(call: number, outcome: Outcome): void {

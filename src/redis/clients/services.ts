@@ -8,6 +8,7 @@ import type { ClusterFigures } from "../cluster/cluster-figures.js";
 import type { Figures } from "../cluster/figures.js";
 import type { Monitors } from "../cluster/monitors.js";
 import type { SlowLog } from "../cluster/slow-log.js";
+import type { Trackers } from "../cluster/trackers.js";
 import type { Traffic } from "../cluster/traffic.js";
 import type { CommandRecord } from "../core/command-records.js";
 import type { PrimaryCommand } from "../core/commands/command-table.js";
@@ -27,6 +28,7 @@ export interface SharedServices<Client> extends QueueServices {
   readonly scripts: { readonly memoryBytes: number };
   readonly clusterFigures: ClusterFigures;
   readonly channels: Channels;
+  readonly trackers: Trackers;
   readonly limits: MemoryLimits;
   readonly roster: AgentRoster;
   readonly settings: AgentSettings;

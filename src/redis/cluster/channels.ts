@@ -155,10 +155,17 @@ export class Channels {
     });
   }
 
-  /** Delivers an entry of the primary's log. */
-  deliver(entry: string): void {
-    for (const [kind, channel = "", text = "", time = Infinity] of eventsIn(entry)) {
+  /** Delivers an entry of the primary's log. `onOther` gets the events that are no messages. */
+  deliver(
+    entry: string,
+    onOther: (kind: string, first: string, second: string, micros: number) => void,
+  ): void {
+    for (const [kind = "", channel = "", text = "", time = Infinity] of eventsIn(entry)) {
       const micros = Number(time);
+      if (kind !== EVENT.message && kind !== EVENT.sharded) {
+        onOther(kind, channel, text, micros);
+        continue;
+      }
       for (const listener of this.changing) listener.beforeMessage(micros);
       if (kind === EVENT.sharded) {
         this.#send("sharded", channel, ["smessage", channel, text], micros);

@@ -38,12 +38,12 @@ export function answerClientQuestions({ roster, clients }: Services): void {
 }
 
 function lineOf(client: Client): string {
-  const { output, transaction, queue, isSubscribed } = client;
+  const { output, transaction, queue, isSubscribed, tracking } = client;
   const secondsSince = (atMs: number): number =>
     Math.floor((client.services.environment.now() - atMs) / 1_000);
   const names = isSubscribed ? client.subscriptions.names : undefined;
   const isMonitor = client.services.monitors.has(output);
-  const flags = `${isMonitor ? "O" : ""}${isSubscribed ? "P" : ""}${transaction ? "x" : ""}${queue.isBlocked ? "b" : ""}`;
+  const flags = `${isMonitor ? "O" : ""}${isSubscribed ? "P" : ""}${transaction ? "x" : ""}${queue.isBlocked ? "b" : ""}${tracking?.flags ?? ""}`;
   const fields = {
     id: client.id,
     addr: output.address,
@@ -72,7 +72,7 @@ function lineOf(client: Client): string {
     events: output.unsentBytes > 0 ? "rw" : "r",
     cmd: client.lastCommand,
     user: "default",
-    redir: -1,
+    redir: tracking?.redirectId ?? -1,
     resp: client.protocol,
     ...client.library,
   };

@@ -21,6 +21,7 @@ import { CONNECTION_COMMANDS } from "./connection.js";
 import { descriptionOf, keysIn, statusSet } from "./descriptions.js";
 import { MESSAGE_COMMANDS } from "./messages.js";
 import { SERVER_COMMANDS } from "./server.js";
+import { TRACKING_COMMANDS } from "./tracking.js";
 import { TRANSACTION_COMMANDS } from "./transactions.js";
 
 function subcommandsOf(container: string): CommandRecord[] {
@@ -73,7 +74,7 @@ const DESCRIBING_COMMANDS: AgentCommands = {
 };
 
 const AGENT_GROUPS: Readonly<Record<string, AgentCommands>> = {
-  connection: { ...CONNECTION_COMMANDS, ...CLIENT_COMMANDS },
+  connection: { ...CONNECTION_COMMANDS, ...CLIENT_COMMANDS, ...TRACKING_COMMANDS },
   "transactions and scripts": TRANSACTION_COMMANDS,
   messages: MESSAGE_COMMANDS,
   server: { ...SERVER_COMMANDS, ...DESCRIBING_COMMANDS },

@@ -57,13 +57,13 @@ function hello(client: Client, [version, ...words]: Words): Reply {
   return { type: "map", items: [...server, "mode", "standalone", "role", "master", "modules", []] };
 }
 
-/** A subscriber's PING is answered after the messages that were published before it. */
+/** PING is answered after the messages and invalidations that were published before it. */
 function ping(client: Client, args: Words): Reply | Promise<Reply> {
   const pong = pongOf(args);
   // Health checks send PING, so it must fail where every other command would.
   const { cause } = client.services.link.outage;
   if (cause !== undefined) return unavailable(cause);
-  if (!client.isSubscribed) return pong;
+  if (!client.getsMessages) return pong;
   const reply = client.isOnlyListening ? ["pong", args[0] ?? ""] : pong;
   return client.services.follower.catchUp().then(() => reply);
 }
@@ -93,7 +93,7 @@ export const CONNECTION_COMMANDS: AgentCommands = {
     authenticate(client, args.at(-1) ?? "");
     return OK;
   }),
-  ping: { waits: (client) => client.isSubscribed, run: ping },
+  ping: { waits: (client) => client.getsMessages, run: ping },
   echo: atOnce((_, [text = ""]) => text),
   select: atOnce((client, [index = ""]) => {
     client.database = databaseOf(index);

@@ -20,7 +20,7 @@ export const UNUSED_FIELDS: Readonly<Record<string, Fields>> = {
     valkey_release_stage: "ga",
   },
   Clients: {
-    ...all(0, "cluster_connections tracking_clients paused_timeout_milliseconds"),
+    ...all(0, "cluster_connections paused_timeout_milliseconds"),
     ...all("none", "paused_reason paused_actions"),
   },
   Memory: {

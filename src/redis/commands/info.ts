@@ -55,6 +55,7 @@ export function answerInfoQuestions(services: Services): void {
       shares: {
         clients: clients.size,
         subscribers: all.filter(({ isSubscribed }) => isSubscribed).length,
+        trackers: services.trackers.all.size,
         watchers: all.filter(({ watches }) => watches !== "").length,
         journals: Number(journal !== undefined),
         failingJournals: Number(journal?.fault !== undefined),
@@ -104,6 +105,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     maxclients: LIMITS.connections,
     client_recent_max_input_buffer: counts["inputBuffer"],
     client_recent_max_output_buffer: counts["outputBuffer"],
+    tracking_clients: counts["trackers"] ?? 0,
     pubsub_clients: counts["subscribers"] ?? 0,
     watching_clients: counts["watchers"] ?? 0,
     blocked_clients: counts["blocked"],

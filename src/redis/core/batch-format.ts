@@ -68,6 +68,8 @@ export const UNIT = {
   figures: "s",
   /** The head keys of the keys whose reads the agent has answered itself. */
   uses: "h",
+  /** Makes the primary log the changed keys for a while. See `changed-keys.ts`. */
+  track: "i",
   /** The name of an operation in `primary/whole-keys.ts`, and its words. The reply is its packed fields. */
   wholeKey: "k",
 } as const;
@@ -94,7 +96,15 @@ export const SIGNAL = {
  * An entry of the log is a list of packed events. An event is one of these kinds, a channel, a message, and the time of
  * its unit in microseconds, which release 0.12.0 omits.
  */
-export const EVENT = { message: "m", sharded: "s" } as const;
+export const EVENT = {
+  message: "m",
+  sharded: "s",
+  /** It has the writer's ticket in place of the channel, and the packed keys in place of the message. */
+  changed: "c",
+  flushed: "f",
+  /** The primary no longer logs the changed keys. */
+  untracked: "u",
+} as const;
 
 export interface KeyspaceFigures {
   readonly databases: readonly {

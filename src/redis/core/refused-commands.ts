@@ -7,18 +7,13 @@ const SEE_GUIDE = "docs/guides/redis-protocol.md lists the commands";
 
 const EXPORT = "use gossip store export redis, and gossip store import redis";
 const REPLICATED = "the agents replicate the keys themselves";
-const NO_TRACKING = "there is no client-side caching";
 
 /** What to do in place of a missing command, or of all missing subcommands of a command. */
 const ADVICE: { readonly [Name in CommandName]?: string } = {
   acl: "there is one password",
   bgrewriteaof: EXPORT,
   bgsave: EXPORT,
-  "client|caching": NO_TRACKING,
-  "client|getredir": NO_TRACKING,
   "client|no-evict": "the memory of all connections is limited, so read replies promptly",
-  "client|tracking": NO_TRACKING,
-  "client|trackinginfo": NO_TRACKING,
   dump: EXPORT,
   failover: REPLICATED,
   fcall: "use EVAL",

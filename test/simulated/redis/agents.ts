@@ -33,7 +33,11 @@ function connect(services) {
       client.end();
     },
   };
-  const write = (text) => waiting.shift()?.(parseReply(text).reply);
+  const write = (text) => {
+    const { reply } = parseReply(text);
+    connection.onReply?.(reply);
+    waiting.shift()?.(reply);
+  };
   const client = new Client(services, {
     address: "client",
     localAddress: "agent",
@@ -43,7 +47,8 @@ function connect(services) {
     push(frame) {
       const text = frame.bytes?.toString("latin1") ?? frame;
       const [, kind, ...fields] = parseReply(text).reply;
-      if (kind.endsWith("message")) pushed.push(fields.map((field) => field.slice(1)).join(" "));
+      if (kind === "$invalidate") pushed.push(String(fields[0]));
+      else if (kind.endsWith("message")) pushed.push(fields.map((field) => field.slice(1)).join(" "));
       else write(text);
     },
     onProgress: () => void Promise.resolve().then(advance),

@@ -44,6 +44,8 @@ export interface KeyspaceHost {
   onAdded(address: Address): void;
   /** Called at a value's first change since it was saved, and when it is deleted. */
   onChanged(address: Address): void;
+  /** Called at every change. */
+  onModified(address: Address): void;
   /** Called before a value is saved, and before it leaves its key. */
   onSaving(value: Value): void;
   onLeaving(value: Value): void;
@@ -312,7 +314,9 @@ export class Keyspace implements ValueHost {
     this.#host.onChanged(value.address);
   }
 
-  #noteChange({ database, headKey }: Address): void {
+  #noteChange(address: Address): void {
+    const { database, headKey } = address;
+    this.#host.onModified(address);
     const earlier = this.#changedInUnit;
     this.changes += 1;
     if (database === HIDDEN_DATABASE || headKey === earlier) return;

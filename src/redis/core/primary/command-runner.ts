@@ -31,6 +31,7 @@ import type { ScriptEngine } from "../script-engine.js";
 import { Paused, Postponed, type Steps } from "../steps.js";
 import { DEFAULT_THRESHOLDS, type Thresholds } from "../thresholds.js";
 import type { Capacity, Room } from "./capacity.js";
+import { ChangedKeys } from "./changed-keys.js";
 import { ChosenLimits } from "./chosen-limits.js";
 import { EventLog } from "./event-log.js";
 import { Expiries } from "./expiries.js";
@@ -78,6 +79,7 @@ export class CommandRunner implements SessionHost {
   readonly log: EventLog;
   readonly flushing: Flushing;
   readonly limits: ChosenLimits;
+  readonly changedKeys = new ChangedKeys((kind, ticket, keys) => this.#addEvent(kind, ticket, keys));
   nowMicros = 0;
   /** The packed events of the running batch. */
   events = "";
@@ -129,14 +131,20 @@ export class CommandRunner implements SessionHost {
         waiters.onChanged(address);
         capacity.onChanged(address);
       },
+      onModified: (address) => {
+        // One event stands for all keys of a flush.
+        if (this.changedKeys.isOn && !this.flushing.isRunning) this.changedKeys.onChanged(address);
+      },
       onSaving: (value) => this.#timers.onSaving(value),
       onLeaving: (value) => this.#timers.onLeaving(value),
       onSaved: ({ address, expiresAtMs }) => {
         if (expiresAtMs !== undefined) this.#expiries.note(address.headKey, expiresAtMs);
       },
       onDeleted: ({ headKey }) => this.#expiries.forget(headKey),
-      onExpired: ({ database, key }) => {
-        host.counts.expiredKeys += 1;
+      onExpired: (address) => {
+        const { database, key } = address;
+        if (database !== HIDDEN_DATABASE) host.counts.expiredKeys += 1;
+        this.changedKeys.onRemoved(address);
         this.notify("expired", "expired", database, key);
       },
     });
@@ -179,6 +187,7 @@ export class CommandRunner implements SessionHost {
     if (this.flushing.isRunning) return this.flushing.step();
     this.#expiries.run((key, most) => this.#timers.ring(this.session, key, most));
     if (this.log.dueAtMs <= this.keyspace.nowMs) this.log.trim();
+    this.changedKeys.endUnit("");
   }
 
   beginUnit(ticket: string, isAfterFailure: boolean): void {
@@ -198,6 +207,8 @@ export class CommandRunner implements SessionHost {
 
   /** Only a unit can be refused or postponed. */
   endUnit(): void {
+    this.changedKeys.endUnit(this.#ticket);
+    this.#ticket = "";
     this.keyspace.meter.restart();
     this.keyspace.walks.mayPostpone = false;
     this.#capacity.forgetTrial();
@@ -286,6 +297,7 @@ export class CommandRunner implements SessionHost {
   }
 
   flush(databases: readonly number[]): void {
+    this.changedKeys.onFlush();
     this.flushing.begin(databases, this.#isNested);
   }
 
@@ -297,8 +309,7 @@ export class CommandRunner implements SessionHost {
     const count = this.#host.audienceOf(channel, isSharded);
     this.keyspace.changes += 1;
     this.keyspace.meter.keep(HEAP_BYTES.record + channel.length + message.length);
-    const kind = isSharded ? EVENT.sharded : EVENT.message;
-    this.events += packOne(pack([kind, channel, message, String(this.nowMicros)]));
+    this.#addEvent(isSharded ? EVENT.sharded : EVENT.message, channel, message);
     if (this.events.length > LIMITS.eventBytes)
       throw new Refusal(
         "over 48 MiB of messages at once",
@@ -327,6 +338,10 @@ export class CommandRunner implements SessionHost {
     this.#turnMicros = this.#host.nowMicros();
   }
 
+  #addEvent(kind: string, channel: string, message: string): void {
+    this.events += packOne(pack([kind, channel, message, String(this.nowMicros)]));
+  }
+
   #startCounting(): void {
     const { meter, changes } = this.keyspace;
     const { unitBytes } = this.#host.limits;
@@ -340,7 +355,9 @@ export class CommandRunner implements SessionHost {
   #makeRoom(): Room {
     if (this.#room !== undefined) return this.#room;
     this.keyspace.meter.restart();
-    this.#room = this.#capacity.makeRoom(this.keyspace, this.log.bytes, ({ database, key }) => {
+    this.#room = this.#capacity.makeRoom(this.keyspace, this.log.bytes, (address) => {
+      const { database, key } = address;
+      this.changedKeys.onRemoved(address);
       this.#host.counts.evictedKeys += 1;
       this.notify("evicted", "evicted", database, key);
     });

@@ -116,6 +116,7 @@ export class Primary {
     runner.readClock();
     batch.restart(runner.nowMicros + BATCH.micros);
     runner.limits.update();
+    if (this.#view.isWrite) runner.changedKeys.update(keyspace, !this.#host.hasOlderHolder());
     if (this.#view.isWrite && batch.mayMaintain) runner.maintain();
     const woken: Waiter[] = [];
     yield* this.#runUnits(batch, woken);
@@ -240,6 +241,9 @@ export class Primary {
         return asText(JSON.stringify(runner.thresholds));
       case UNIT.limits:
         runner.limits.choose(JSON.parse(first ?? "{}"));
+        return asText("");
+      case UNIT.track:
+        runner.changedKeys.renew(keyspace);
         return asText("");
       case UNIT.uses:
         for (const headKey of words) this.#view.use(headKey);
