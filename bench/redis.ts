@@ -1,17 +1,27 @@
 // Compares the commands per second of three agents with --redis and of one Redis, through ioredis. Needs redis-server.
 //   --rounds 5   measurements of each system, after two warm-up rounds
+//   --round-trip-ms 0   between the agents, and to Redis. The relay that adds the delay takes CPU time, so use it with
+//                --only "one at a time"
+//   --only TEXT  selects the rows whose name has that text
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Redis } from "ioredis";
 import { startBroker } from "./messages/brokers.js";
+import { Network } from "./pages/network.js";
 import { startRedisAgents } from "./support/agent.js";
 import { residentMbOf } from "./support/process-figures.js";
 import { printTable } from "./support/report.js";
 import { median } from "./support/statistics.js";
 import { inTurns, pairedRatio, rateOf } from "./support/turns.js";
 
-const { values: flags } = parseArgs({ options: { rounds: { type: "string", default: "5" } } });
+const { values: flags } = parseArgs({
+  options: {
+    rounds: { type: "string", default: "5" },
+    "round-trip-ms": { type: "string", default: "0" },
+    only: { type: "string", default: "" },
+  },
+});
 const TURN_MS = 1_000;
 const IDLE_MS = 20_000;
 const KEYS = 10_000;
@@ -28,6 +38,7 @@ const WORKLOADS = {
   "SET with a lifetime": [48, (redis) => redis.set(`text:${any()}`, VALUE, "EX", 600)],
   GET: [48, (redis) => redis.get(`text:${any()}`)],
   "GET, one at a time": [1, (redis) => redis.get(`text:${any()}`)],
+  "GET among 100 keys, one at a time": [1, (redis) => redis.get(`text:${any(100)}`)],
   "HSET among 10 fields": [48, (redis) => redis.hset(`hash:${any()}`, any(10), any())],
   "A limiter's script": [48, (redis) => redis.limit(`hits:${any()}`)],
   "The same for one key": [48, (redis) => redis.limit("hits")],
@@ -42,15 +53,27 @@ async function connect(addresses) {
   return clients;
 }
 
-const [broker, agents] = [await startBroker("redis"), await startRedisAgents(3)];
+const roundTripMs = Number(flags["round-trip-ms"]);
+await using network = new Network(roundTripMs > 0);
+const [broker, agents] = [await startBroker("redis"), await startRedisAgents(3, network)];
 await sleep(IDLE_MS);
 const idleMb = median(agents.map(({ process }) => residentMbOf([process.pid])));
-const teams = [await connect(agents.map(({ redis }) => redis)), await connect([broker.address])];
+const teams = [
+  await connect(agents.map(({ redis }) => redis)),
+  await connect([await network.wayTo(broker.address)]),
+];
+const tunedMs = await network.tune(roundTripMs);
+if (tunedMs !== undefined) console.log(`A round trip takes ${tunedMs.toFixed(2)} ms.\n`);
 const rows = [];
 for (const [name, [inFlight, command]] of Object.entries(WORKLOADS)) {
+  if (!name.includes(flags.only)) continue;
+  // A single command in flight visits the agents in turn, because only one of them is the primary.
+  let count = 0;
   const turns = (rounds) =>
     inTurns(teams, rounds, (team) =>
-      rateOf(TURN_MS, inFlight, (lane) => command(team[lane % team.length])),
+      rateOf(TURN_MS, inFlight, (lane) =>
+        command(team[(inFlight === 1 ? count++ : lane) % team.length]),
+      ),
     );
   await turns(2);
   const [ours, theirs] = await turns(Number(flags.rounds));

@@ -27,7 +27,7 @@ export async function startTeam(name: string, network: Network): Promise<Team> {
   const build = name.replace(/:(relaxed|callers)$/, "");
   const checkout = await checkoutOf(kind === "gossip" ? build : "gossip");
   const broker = await startBroker(name);
-  const agents = await startRedisAgents(kind === "protocol" ? REPLICAS : 0);
+  const agents = await startRedisAgents(kind === "protocol" ? REPLICAS : 0, network);
   const postgres = kind.startsWith("postgres") ? await PostgresServer.start() : undefined;
   await postgres?.createSessionTable();
   const databaseUrl = postgres && (await urlThrough(network, postgres.url));

@@ -1,6 +1,8 @@
 // Runs `gossip agent` from a built checkout.
 
 import { startNode } from "../../test/support/child.js";
+import { freePort } from "../messages/brokers.js";
+import type { Network } from "../pages/network.js";
 
 /** Resolves once the agent listens, with the addresses of its peer and its admin service. */
 export async function startAgent(checkout: string, listen: string, ...flags: string[]) {
@@ -19,8 +21,13 @@ export async function startRedisAgent(others: readonly { address: string }[], ..
   return Object.assign(agent, { redis });
 }
 
-export async function startRedisAgents(count: number) {
+/** The agents reach each other through `network`. */
+export async function startRedisAgents(count: number, network?: Network) {
   const agents = [];
-  while (agents.length < count) agents.push(await startRedisAgent(agents));
+  while (agents.length < count) {
+    const listen = `127.0.0.1:${await freePort()}`;
+    const advertise = (await network?.wayTo(listen)) ?? listen;
+    agents.push(await startRedisAgent(agents, `--listen=${listen}`, `--advertise=${advertise}`));
+  }
   return agents;
 }

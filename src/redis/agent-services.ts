@@ -116,19 +116,7 @@ export class AgentServices implements Services {
       },
     );
     this.settings = new AgentSettings(peer, this.roster, this.#store);
-    this.link = new PrimaryLink(this.#store, environment, {
-      cache: this.cache,
-      onNewToken: () => {
-        for (const queue of this.blocked) queue.wake();
-        // A merge of two copies changes keys without an event, and starts a new primary.
-        this.trackers.invalidateAll();
-        if (this.follower.isFollowing) this.follower.catchUpSoon();
-      },
-      onOutage: (cause) => {
-        this.figures.onOutage(cause);
-        this.trackers.onOutage(cause !== undefined);
-      },
-    });
+    this.link = this.#newLink();
     this.clusterFigures = new ClusterFigures(this.link, this.roster, environment, () =>
       countNames(this),
     );
@@ -137,7 +125,8 @@ export class AgentServices implements Services {
       environment,
       hasSubscribers: () => this.channels.hasSubscribers || this.trackers.needsLog,
       hasWaiters: () => this.blocked.size > 0,
-      onEntry: (entry) => this.channels.deliver(entry, (...event) => this.trackers.onEvent(...event)),
+      onEntry: (entry) =>
+        this.channels.deliver(entry, (...event) => this.trackers.onEvent(...event)),
       onLost: () => {
         this.channels.onLost();
         this.trackers.closeAll();
@@ -164,6 +153,22 @@ export class AgentServices implements Services {
   newClientId(): number {
     this.#lastId += 1;
     return this.#lastId;
+  }
+
+  #newLink(): PrimaryLink {
+    return new PrimaryLink(this.#store, this.environment, {
+      cache: this.cache,
+      onNewToken: () => {
+        for (const queue of this.blocked) queue.wake();
+        // A merge of two copies changes keys without an event, and starts a new primary.
+        this.trackers.invalidateAll();
+        if (this.follower.isFollowing) this.follower.catchUpSoon();
+      },
+      onOutage: (cause) => {
+        this.figures.onOutage(cause);
+        this.trackers.onOutage(cause !== undefined);
+      },
+    });
   }
 
   #newCache(): ReadCache {

@@ -49,9 +49,12 @@ async function play(scenario, [own, other]) {
     if (!isFenced) received.push(await clients[name].next());
     for (const client of isFenced ? [clients.a, clients.b] : []) {
       client.write(frameOf(["PING", "fence"]));
-      for (let reply; !String(reply).endsWith("fence"); received.push(reply)) reply = await client.next();
+      do received.push(await client.next());
+      while (!String(received.at(-1)).endsWith("fence"));
     }
-    const texts = received.map((reply) => String(reply).replaceAll(new RegExp(`:${id}\\b`, "g"), "ID"));
+    const texts = received.map((reply) =>
+      String(reply).replaceAll(new RegExp(`:${id}\\b`, "g"), "ID"),
+    );
     seen.push([step, words[0] === "HELLO" ? [] : texts]);
   }
   return seen;

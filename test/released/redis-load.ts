@@ -2,8 +2,8 @@
 // connection, and a lost or repeated write are all faults.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
-import { RespClient } from "../support/redis/resp-client.js";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
+import { frameOf, RespClient } from "../support/redis/resp-client.js";
 import { settle } from "./build.js";
 
 const SCRIPT = "return redis.call('INCR', KEYS[1])";
@@ -112,6 +112,11 @@ class User {
     deepEqual([transaction, read, pushed], [["*", `:${round}`, "+OK"], `$${round}`, ":1"]);
     deepEqual(await job, ["*", `$${jobs}`, `$${round}`]);
     deepEqual(await subscriber.next(), ["*", "$message", `$${news}`, `$${round}`]);
+    // These leave in two calls, and a primary of either release must run them in order.
+    const staggered = writer.call("SET", last, -round);
+    await setImmediate().then(setImmediate);
+    writer.write(frameOf(["GETSET", last, round]));
+    deepEqual([await staggered, await writer.next()], ["+OK", `$${-round}`]);
     // A repeated read, which an agent may answer by itself, must see the other agents' writes.
     const latest = this.#counts.at(-1);
     const seen = await worker.call("GET", "counter");

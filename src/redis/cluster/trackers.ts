@@ -150,15 +150,18 @@ export class Trackers {
   }
 
   #renewSoon(): void {
-    const { link, environment, settings } = this.#host;
+    const { link, environment } = this.#host;
     if (this.#isRenewing || this.all.size === 0 || link.store.isStopped) return;
     this.#isRenewing = true;
-    environment.setTimer(async () => {
-      // A primary of release 0.12.0 would log no key.
-      if (settings.hasOlderHolder) this.closeAll();
-      else if (this.all.size > 0) await link.ask(UNIT.track, [], true).catch(() => {});
-      this.#isRenewing = false;
-      this.#renewSoon();
-    }, TRACKING_MS / 10);
+    environment.setTimer(() => void this.#renew(), TRACKING_MS / 10);
+  }
+
+  async #renew(): Promise<void> {
+    const { link, settings } = this.#host;
+    // A primary of release 0.12.0 would log no key.
+    if (settings.hasOlderHolder) this.closeAll();
+    else if (this.all.size > 0) await link.ask(UNIT.track, [], true).catch(() => {});
+    this.#isRenewing = false;
+    this.#renewSoon();
   }
 }

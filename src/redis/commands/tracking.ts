@@ -49,7 +49,10 @@ function checkModes({ flags, prefixes }: Options, old: Tracking | undefined): vo
 }
 
 function checkPrefixes(given: readonly string[], old: readonly string[]): void {
-  if (given.length + old.length > PREFIXES.count || given.some(({ length }) => length > PREFIXES.bytes))
+  if (
+    given.length + old.length > PREFIXES.count ||
+    given.some(({ length }) => length > PREFIXES.bytes)
+  )
     throw new Refusal("over 1,024 tracked prefixes, or one of over 4 KiB", "use shorter prefixes");
   for (const [index, prefix] of given.entries()) {
     const check = (others: readonly string[], kind: string): void => {

@@ -48,7 +48,8 @@ function connect(services) {
       const text = frame.bytes?.toString("latin1") ?? frame;
       const [, kind, ...fields] = parseReply(text).reply;
       if (kind === "$invalidate") pushed.push(String(fields[0]));
-      else if (kind.endsWith("message")) pushed.push(fields.map((field) => field.slice(1)).join(" "));
+      else if (kind.endsWith("message"))
+        pushed.push(fields.map((field) => field.slice(1)).join(" "));
       else write(text);
     },
     onProgress: () => void Promise.resolve().then(advance),

@@ -60,9 +60,11 @@ async function randomRun(seed) {
   const pick = (items) => items[Math.floor(random() * items.length)];
   const evicts = seed % 3 === 2;
   const store = evicts ? { whenFull: "evict", maxBytes: 200_000 } : {};
+  // A fourth agent holds no keys, so a new primary does not wait for its confirmation.
+  const optionsAt = (index) => ({ store: { ...store, hold: index < 3 } });
   const { sim, run, connect, restart, primary } = await startAgents(3 + (seed % 2), {
     seed,
-    store,
+    optionsAt,
   });
   const serving = new Set(sim.peers);
   /** Two connections for each member. */
@@ -117,7 +119,7 @@ async function randomRun(seed) {
     return async () => {
       await sim.runForAsync(10_000);
       connections.delete(member);
-      await run(restart(member));
+      await run(restart(member, optionsAt(sim.peers.indexOf(member))));
     };
   };
   const freezing = (begin, end) => (member) => {

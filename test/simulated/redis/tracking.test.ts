@@ -10,7 +10,12 @@ async function trackingClient(options = "") {
   const backup = agents.sim.running.find((each) => each !== member && each !== agents.primary());
   const [client, writer] = [agents.connect(member), agents.connect(backup)];
   await agents.run(client.call("HELLO 3", `CLIENT TRACKING ON${options}`));
-  return { ...agents, member, client, write: (...commands) => agents.run(writer.call(...commands)) };
+  return {
+    ...agents,
+    member,
+    client,
+    write: (...commands) => agents.run(writer.call(...commands)),
+  };
 }
 
 test("a client is told once when a key that it has read is changed at another agent, or expires", async () => {
@@ -35,7 +40,10 @@ test("tracking lasts for as long as its client, and through a failover", async (
 test("a client whose agent is cut off is told to empty its cache, and is closed once changes have gone unlogged", async () => {
   const { sim, run, member, client } = await trackingClient();
   await run(client.call("GET k"));
-  sim.partition([member], sim.running.filter((each) => each !== member));
+  sim.partition(
+    [member],
+    sim.running.filter((each) => each !== member),
+  );
   await sim.runForAsync(10_000);
   expect([client.pushed, client.isClosed]).toEqual([["_"], false]);
   await sim.runForAsync(25_000);
@@ -79,7 +87,9 @@ test.each(range(Number(process.env["REDIS_RUNS"] ?? 6)))(
       }
       await sim.runForAsync(round % 5 === 0 ? 6_000 : 100);
       const kept = [...cache];
-      const replies = await run(connect(member).call("HELLO 3", ...kept.map(([key]) => `GET ${key}`)));
+      const replies = await run(
+        connect(member).call("HELLO 3", ...kept.map(([key]) => `GET ${key}`)),
+      );
       expect(kept.map(([, reply]) => reply)).toEqual(replies.slice(1));
       checkedCount += kept.length;
     }

@@ -292,9 +292,9 @@ test("a connection that is drained during the retry of its BLPOP gets the item a
     address.endsWith(`:${worker.socket.localPort}`),
   );
   const { take } = CommandQueue.prototype;
-  vi.spyOn(CommandQueue.prototype, "take").mockImplementation(function () {
+  vi.spyOn(CommandQueue.prototype, "take").mockImplementation(function (call) {
     if (this.isBlocked) connection.drain();
-    return take.call(this);
+    return take.call(this, call);
   });
   await client.call("RPUSH", "jobs", "a");
   expect(await worker.next()).toEqual(["*", "$jobs", "$a"]);

@@ -79,7 +79,9 @@ export class CommandRunner implements SessionHost {
   readonly log: EventLog;
   readonly flushing: Flushing;
   readonly limits: ChosenLimits;
-  readonly changedKeys = new ChangedKeys((kind, ticket, keys) => this.#addEvent(kind, ticket, keys));
+  readonly changedKeys = new ChangedKeys((kind, ticket, keys) =>
+    this.#addEvent(kind, ticket, keys),
+  );
   nowMicros = 0;
   /** The packed events of the running batch. */
   events = "";

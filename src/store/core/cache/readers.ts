@@ -190,7 +190,9 @@ export class Readers {
     this.flush();
     const late = new Set<Reader>();
     // A batch goes to the backup while its keys are revoked, so a reader delays it only from its commit on.
-    const lastAwaited = this.#context.usage.isAtomic ? (this.#waiting.first?.lastId ?? 0) : Infinity;
+    const lastAwaited = this.#context.usage.isAtomic
+      ? (this.#waiting.first?.lastId ?? 0)
+      : Infinity;
     for (const revocation of this.#revocations.values()) {
       if (revocation.hasSeenTick) late.add(revocation.reader);
       revocation.hasSeenTick = revocation.id <= lastAwaited;
