@@ -4,10 +4,10 @@
 import { isPromise } from "node:util/types";
 import { failureOf } from "../cluster/primary-link.js";
 import { encodeUnit, UNIT, type UnitKind } from "../core/batch-format.js";
-import { isCacheable } from "../core/cached-reads.js";
 import { CONTAINERS, nameOf, RECORDS } from "../core/command-records.js";
 import type { PrimaryCommand } from "../core/commands/command-table.js";
 import { isNewCommand, olderAgentRefusal } from "../core/new-commands.js";
+import { isCacheable } from "../core/primary/grants.js";
 import { refusalOf, shownName, unknownCommand } from "../core/refused-commands.js";
 import {
   checkArity,

@@ -25,7 +25,7 @@ const MAX_CALLS = 8;
 const CALL_BYTES = 512 * 1_024;
 
 /** Where a batch has run among the messages. */
-export interface Order {
+interface Order {
   /** The number of the log's last entry after the batch. */
   readonly lastEntry: number;
   /** The primary's time at each unit that has run. */

@@ -7,9 +7,9 @@ import type { Clock } from "../../base/time/clock.js";
 import type { Permit } from "../../store/atomic-store.js";
 import { hashOf } from "../../store/core/model/store-frames.js";
 import { decodeUnit } from "../core/batch-format.js";
-import { decodeGrant } from "../core/cached-reads.js";
 import { plainHeadKeyOf } from "../core/data/stored-format.js";
 import { detached, unpackOne } from "../core/packing.js";
+import { decodeGrant } from "../core/primary/grants.js";
 import { CLOCK_STEP_MS } from "./primary-clocks.js";
 
 /** The heap that an entry takes in addition to its texts. */

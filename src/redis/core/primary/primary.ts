@@ -6,7 +6,6 @@
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { BLOCKED, decodeUnit, HELD, SIGNAL, UNIT, type Unit } from "../batch-format.js";
-import { isCacheable } from "../cached-reads.js";
 import { type CommandRecord, nameOf, RECORDS } from "../command-records.js";
 import { Blocked } from "../commands/command.js";
 import { PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
@@ -29,7 +28,7 @@ import { Agents } from "./agents.js";
 import { BatchRun } from "./batch-run.js";
 import { Capacity } from "./capacity.js";
 import { CommandRunner, type LastingState } from "./command-runner.js";
-import { granted } from "./grants.js";
+import { granted, isCacheable } from "./grants.js";
 import { keyspaceFiguresOf } from "./keyspace-figures.js";
 import type { PrimaryHost } from "./primary-host.js";
 import { Snapshots } from "./snapshots.js";

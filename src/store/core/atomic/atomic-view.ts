@@ -9,7 +9,6 @@ import { GUESS } from "../copy/unrelated-copies.js";
 import { classOf } from "../memory/record-classes.js";
 import { clockAt } from "../model/store-frames.js";
 import { type StoreRecord, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
-import type { BatchReaders } from "./batch-readers.js";
 
 /**
  * Runs one batch, and returns its answer. `from` is the caller's address, and `ageMs` the time since its call. It must
@@ -21,6 +20,16 @@ export type RunBatch = (request: string, from: string, ageMs: number) => Generat
 /** Starts a program on a view. A new view replaces the old one whenever the records change other than by a batch. */
 export type Program = (view: AtomicView) => RunBatch;
 
+/** The members that cache what batches have read. */
+export interface CachingMembers {
+  readonly mayGrant: boolean;
+  /** The id of the latest revocation that has begun. */
+  readonly lastRevocation: number;
+  grant(key: string, now: number): boolean;
+  revoke(keys: readonly string[], now: number): void;
+  revokeAll(now: number): void;
+}
+
 export interface AtomicParts {
   readonly copy: Copy;
   readonly shard: ShardView & {
@@ -29,7 +38,7 @@ export interface AtomicParts {
     isPending(key: string): boolean;
   };
   readonly rules: { readonly maxBytes: number };
-  readonly readers: BatchReaders;
+  readonly readers: CachingMembers;
   /** The `whenFull` that the holders agree on, which is the one that evicts least. */
   whenFull(): string;
   /** Whether the holder or a backup is too short of memory to take more. */
@@ -180,7 +189,7 @@ export class AtomicView {
 
   /** Whether the batch's caller would cache what it reads. */
   get mayGrant(): boolean {
-    return this.#parts.readers.caller !== undefined;
+    return this.#parts.readers.mayGrant;
   }
 
   /** Returns whether the batch's caller may cache what it has read of a record, or its absence, until it is revoked. */

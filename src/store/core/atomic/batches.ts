@@ -3,7 +3,6 @@
 // Invariant: a program runs on one view only while nothing but its own batches has changed the records. So it may keep
 // whatever it has derived from them.
 
-import type { Channel } from "../channels/channel.js";
 import { NO_TERM } from "../copy/floor.js";
 import { answerOf, type Effect, unchanged } from "../copy/operations.js";
 import { MAX_PENDING_BYTES } from "../copy/recent-writes.js";
@@ -14,7 +13,7 @@ import { type AtomicParts, AtomicView, type Program, type RunBatch } from "./ato
 /** A call at its holder. */
 interface Received {
   readonly call: Call;
-  readonly channel: Channel;
+  readonly channel: { readonly address: string };
   readonly endsAtMs: number;
 }
 
@@ -74,8 +73,6 @@ export class Batches {
     if (this.#pending.term !== term) this.#pending = { term, bytes: 0 };
     const pending = this.#pending;
     if (paused === undefined && pending.bytes > MAX_PENDING_BYTES) return undefined;
-    const { readers } = this.#parts;
-    readers.caller = call.wantsGrant ? channel : undefined;
     view.begin(operation.name === "run", now);
     const ageMs = call.ageMs + now - (endsAtMs - call.timeoutMs);
     const steps = paused?.steps ?? run(operation.value ?? "", channel.address, ageMs);
@@ -92,7 +89,7 @@ export class Batches {
       pending.bytes -= bytes;
       afterCommit();
     };
-    const { lastRevocation } = readers;
+    const { lastRevocation } = this.#parts.readers;
     const ending = { overtakes, lastRevocation, isGranted: call.wantsGrant, onCommit, onAnswer };
     return { answer: { ...answerOf(id, "done"), value }, records, ending };
   }

@@ -3,15 +3,16 @@
 // Invariant: a batch is answered only when every revocation that began before its end is over. It runs and goes to the
 // backup meanwhile, so the two waits overlap.
 
-import type { Readers } from "../cache/readers.js";
-import { RecentReads } from "../cache/recent-reads.js";
+import type { CachingMembers } from "../atomic/atomic-view.js";
 import type { Channel } from "../channels/channel.js";
 import { hashOf } from "../model/store-frames.js";
+import type { Readers } from "./readers.js";
+import { RecentReads } from "./recent-reads.js";
 
 /** Beyond this many cached keys, a key must be read twice to be cached. A scan would otherwise displace them all. */
 const CROWDED_GRANTS = 65_536;
 
-export class BatchReaders {
+export class BatchReaders implements CachingMembers {
   /** The caller of the running batch, if it may cache what it reads. */
   caller: Channel | undefined;
   readonly #readers: Readers;
@@ -19,6 +20,10 @@ export class BatchReaders {
 
   constructor(readers: Readers) {
     this.#readers = readers;
+  }
+
+  get mayGrant(): boolean {
+    return this.caller !== undefined;
   }
 
   get lastRevocation(): number {
