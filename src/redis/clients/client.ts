@@ -280,6 +280,7 @@ export class Client {
     const unit = encodeUnit(UNIT.command, this, words);
     const mayBeCached = isCacheable(command, words) && !this.getsMessages;
     this.tracking?.onCommand(command, words);
+    if (command.access !== "read") this.services.cache.onWrite(command, this.database, words);
     const cached = mayBeCached ? this.services.cache.find(unit) : undefined;
     if (cached === undefined) this.queue.add(unit, effectOf(command));
     else this.queue.addCached(unit, cached);

@@ -7,6 +7,7 @@ import type { Clock } from "../../base/time/clock.js";
 import type { Permit } from "../../store/atomic-store.js";
 import { hashOf } from "../../store/core/model/store-frames.js";
 import { decodeUnit } from "../core/batch-format.js";
+import type { CommandRecord } from "../core/command-records.js";
 import { plainHeadKeyOf } from "../core/data/stored-format.js";
 import { detached, unpackOne } from "../core/packing.js";
 import { decodeGrant } from "../core/primary/grants.js";
@@ -20,6 +21,7 @@ const MAX_ENTRIES_OF_KEY = 1_024;
 const LIFETIME_SHARE = 0.9;
 /** The primary learns this much later of the reads that it must count for eviction. */
 const REPORT_MS = 20;
+const PROLONGING = new Set(["expire", "expireat", "pexpire", "pexpireat", "persist", "getex"]);
 
 /** The entries of the keys that have one hash. */
 interface Group {
@@ -116,6 +118,15 @@ export class ReadCache {
     this.#put(detached(unit), entry);
     if (this.bytes > this.#host.limits.cacheBytes) this.#trim();
     return reply;
+  }
+
+  /**
+   * Drops the first key of a write that is about to be sent. The revocation would come a round trip later, and a read
+   * on another connection would overtake the write until then.
+   */
+  onWrite({ name, keyRange }: CommandRecord, database: number, words: readonly string[]): void {
+    if (this.#groups.size === 0 || keyRange[0] !== 1 || PROLONGING.has(name)) return;
+    this.#drop(hashOf(plainHeadKeyOf(database, words[1] as string)));
   }
 
   revoke(hashes: readonly number[]): void {

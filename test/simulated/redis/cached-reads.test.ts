@@ -70,8 +70,16 @@ test("a read behind its connection's write sees that write, and not a later one"
   await write("MSET a 1 b 1");
   await warm("GET a");
   await warm("GET b");
-  const replies = await run(reader.call("INCR a", "GET a", "GET b", "INCR b", "GET b"));
-  expect(replies).toEqual([":2", "$2", "$1", ":2", "$2"]);
+  const replies = await run(reader.call("MSET c 1 a 2", "GET a", "GET b", "INCR b", "GET b"));
+  expect(replies).toEqual(["+OK", "$2", "$1", ":2", "$2"]);
+});
+
+test("a cached read does not overtake a write that another connection has sent to the same agent", async () => {
+  const { sim, run, member, connect, reader, warm } = await readerAndWriter();
+  await warm("GET k");
+  void connect(member).call("SET k a");
+  await sim.runForAsync(0.05);
+  expect(await run(reader.call("GET k"))).toEqual(["$a"]);
 });
 
 test("a value that exists only within a batch is not kept", async () => {
