@@ -58,6 +58,7 @@ export { readRegularFile, replaceRegularFile } from "../base/system/regular-file
 export type { StandardSchema } from "../base/values/standard-schema.js";
 export { checkKey } from "../base/values/state-values.js";
 export { VERSION } from "../gen/version.js";
+export { shownArbiter } from "../leases/arbiter-url.js";
 export type { LinkDetail } from "../membership/core/links/link-details.js";
 export { crashLoopText } from "../membership/core/table/crash-history.js";
 export type { HistoryStep } from "../membership/core/table/history.js";

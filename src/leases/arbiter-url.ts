@@ -14,7 +14,14 @@ const POOL = {
 };
 
 export function isArbiterName(text: string): boolean {
-  return text === "kubernetes" || POSTGRES_URL.test(text);
+  // Unlike a URL, a connection string may name a user and no host.
+  const isUrl = URL.canParse(text) || URL.canParse(text.replace("@/", "@host/"));
+  return text === "kubernetes" || (POSTGRES_URL.test(text) && isUrl);
+}
+
+/** The password may be in the user part or in the query, and may contain any character. */
+export function shownArbiter(name: string): string {
+  return name === "kubernetes" ? name : "postgres://[hidden]";
 }
 
 /** Connects at the first call, so that a command which only shares a replica's settings needs no access. */

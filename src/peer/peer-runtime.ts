@@ -354,7 +354,7 @@ export class PeerRuntime {
       waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
       refusalOf: (claim) => this.ownership.refusalOf(address, claim),
       hasMinMembersWithout: (addresses) => this.ownership.hasMinMembersWithout(addresses),
-      ...voterFactsOf(this),
+      ...voterFactsOf(this, () => this.#goingAlone.onSeedsForgotten()),
       hasBacking: (store) => this.checks.backedStores.has(store),
       noticeMs: () => this.noticeMs,
       isServiceEnding: () => this.isShuttingDown || this.setup.isProduction === true,

@@ -15,13 +15,18 @@ interface Parts {
   readonly seeds: Seeds;
 }
 
-export function voterFactsOf(parts: Parts): VoterFacts {
+export function voterFactsOf(parts: Parts, onSeedsForgotten: () => void): VoterFacts {
   const { setup, engine, members } = parts;
   return {
     whenSplit: setup.options.whenSplit ?? "stop",
     arbiter: setup.options.arbiter,
     seeds: seedFactsOf(parts),
+    onSeedsForgotten,
     memberCount: () => [...members.live().values()].filter(({ info }) => isWitness(info)).length,
+    takesWork(address) {
+      const { phase, health } = members.live().get(address) ?? {};
+      return phase === "ready" && health === "serving";
+    },
     isUnanswered: () => engine.isUnanswered,
     unlist: (address) => engine.unlist(address, "the arbiter lets this peer go on without it"),
   };

@@ -32,6 +32,8 @@ import { acceptOldCopies, warnOfExposure, whenReady } from "./store-readiness.js
 import type { StoreState } from "./store-state.js";
 import type { MemberContext } from "./stores-context.js";
 
+/** A deploy waits for each new holder, which gets its copies only once it has a vote. */
+const ADMISSION_MS = 3_000;
 /**
  * A backup that has not answered for this long is replaced. `silenceMsOf` raises the limit if the failure detector
  * tolerates a longer stall.
@@ -406,6 +408,7 @@ export class StoreMember implements StoreState {
           opensAlone: () => this.opening === "alone",
           ignoresSeeds: () => isCache() || this.opening === "alone" || core.gate.roster.length > 0,
           hasOwnFiles: true,
+          admissionMs: ADMISSION_MS,
           isWhole: () =>
             !isCache() && this.opening !== "alone" && directory.hasAllCopies(shardCount),
           excluded: () => directory.excluded,

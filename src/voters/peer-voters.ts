@@ -25,10 +25,11 @@ const MAX_GROUPS = 65_536;
 
 /** What the voters need from the peer's options and membership. */
 export interface VoterFacts
-  extends Pick<GroupContext, "whenSplit" | "seeds" | "memberCount" | "isUnanswered"> {
+  extends Pick<GroupContext, "whenSplit" | "seeds" | "memberCount" | "takesWork" | "isUnanswered"> {
   readonly arbiter: Lease | undefined;
   /** Stops listing a member that the arbiter has dropped, without waiting for the failure detector. */
   unlist(address: string): void;
+  onSeedsForgotten(): void;
 }
 
 interface VotersContext extends FeatureContext, VoterFacts {
@@ -262,10 +263,12 @@ export class PeerVoters implements Feature, Service {
       whenSplit,
       seeds,
       memberCount,
+      takesWork: this.#context.takesWork,
       arbiter: this.arbiter,
       crashes: this.crashes,
       uniqueId: environment.uniqueId,
       hasJoined: () => join.hasJoined(),
+      onSeedsForgotten: () => mesh.context.later(this.#context.onSeedsForgotten),
       isUnanswered: () => this.#isUnanswered,
       hasWorkingGroup: () =>
         this.#watches.values().some(({ voters }) => voters.showsWorkingCluster),

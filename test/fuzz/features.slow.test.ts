@@ -157,7 +157,7 @@ test("a store's backup member stays within its memory limit when the shard's hol
       core.holder.mover.update = () => {};
   }
   const { mesh } = members.find(({ peer }) => peer.storeStats()[0].own.heldShards > 0).peer.runtime;
-  const writes = frames.flat().find(({ kind }) => kind === "writes");
+  const writes = frames.flat().find(({ kind, records }) => kind === "writes" && records.length > 0);
   let most = 0;
   for (let step = 0; step < 200; step += 1) {
     const large = { shard: step % SHARDS, key: `k${step}`, value: "x".repeat(500_000) };

@@ -33,6 +33,17 @@ test("a peer starts alone after aloneAfterMs, warns of that, and joins the other
   expect(peer.health().warnings).toBeUndefined();
 });
 
+test("without aloneAfterMs, a peer stops waiting for a silent seed once that is forgotten", async () => {
+  const { sim, start } = twoHosts({ aloneAfterMs: undefined });
+  sim.killHost(sim.peer(1));
+  const peer = start(0);
+  const store = peer.store("sessions");
+  await sim.runForAsync(30_000);
+  peer.forget(sim.peer(1).address);
+  await sim.runForAsync(1_000);
+  await settle(sim, store.set("ada", 1));
+});
+
 test("a peer that has gone alone opens only caches while its seed is silent, until that seed is forgotten", async () => {
   const { sim, start } = twoHosts();
   const { address } = sim.peer(1);

@@ -1,5 +1,6 @@
 // Runs the checks of the set-up on a running peer, and warns once of each mistake. It changes nothing about the peer.
 
+import { shownStoreName } from "../../base/core/store-names.js";
 import { warnOnce } from "../../base/logger.js";
 import { printable } from "../../base/printable-text.js";
 import { machineId } from "../../base/system/machine-id.js";
@@ -133,7 +134,7 @@ export class SetupChecks {
     const { features, engine } = this.#peer;
     const held = [...features.stores.members.values()].filter(({ role }) => role === "holder");
     return held.map(({ name, core, rules, directory: { holders } }) => ({
-      name,
+      name: shownStoreName(name),
       hasKeys: (core.holder?.keyCount ?? 0) > 0,
       hasOtherHolder: holders.size > Number(holders.has(engine.address)),
       hasBacking: this.backedStores.has(name),

@@ -1,5 +1,5 @@
 // Implements the option `aloneAfterMs`: a joining peer that no seed or member has answered for that long stops waiting.
-// Without the option, it stops waiting only for failed members that its seeds no longer list.
+// Without the option, it stops waiting only for failed members that its seeds no longer list, or on an operator's word.
 
 import { warnOnce } from "../../base/logger.js";
 import { WakeUpTimer } from "../../base/time/wake-up-timer.js";
@@ -98,6 +98,15 @@ export class GoingAlone {
     if (!isJoining() || !seeds.listOnlyThisPeer) return;
     members.giveUpFailed();
     join.onFactsChanged();
+    onGoneAlone();
+  }
+
+  /** Ends the wait for the seeds, because an operator has declared the silent ones gone for good. */
+  onSeedsForgotten(): void {
+    const { options, join, members, onGoneAlone } = this.#context;
+    if (this.#isStopped || !join.isSeeking || options.minMembers > 1) return;
+    members.giveUpFailed();
+    join.goAlone();
     onGoneAlone();
   }
 

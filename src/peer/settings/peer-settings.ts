@@ -4,7 +4,7 @@ import { hostname } from "node:os";
 import { GossipError } from "../../base/core/errors.js";
 import { bracketsHint, parseAddress, parseListenAddress } from "../../base/core/members/address.js";
 import { DEFAULT_PORT, itemsOf, typedAddress } from "../../base/input/typed-text.js";
-import { arbiterAt, isArbiterName } from "../../leases/arbiter-url.js";
+import { arbiterAt, isArbiterName, shownArbiter } from "../../leases/arbiter-url.js";
 import { networkOf } from "../../transport/connections/address-filter.js";
 import { sourceAt } from "../discovery/source-urls.js";
 import type { PeerOptions } from "../options/options.js";
@@ -202,10 +202,13 @@ export const PEER_SETTINGS = {
         flag: "--arbiter <url>",
         description: "kubernetes, or a postgres:// URL: it decides which side of a split goes on",
       },
-      { isRight: isArbiterName, message: "must be kubernetes, or a URL like postgres://db/shop" },
+      {
+        isRight: isArbiterName,
+        message:
+          "must be kubernetes, or a URL like postgres://db/shop, with a percent-encoded password",
+      },
     ),
-    // The password may be in the user part or in the query, and may contain any character.
-    show: (name: string) => (name === "kubernetes" ? name : "postgres://[hidden]"),
+    show: shownArbiter,
   },
   ownsKeys: choice(
     {

@@ -75,17 +75,18 @@ export function ballotIn(field: unknown): BallotEntry | undefined {
   };
 }
 
-/** Replaces the names in a ballot by their lists. Returns undefined if one of the lists has not arrived. */
+/** Replaces the names in a ballot by their lists. Returns undefined if a list has not arrived, and still matters. */
 export function resolved(
   entry: BallotEntry,
   lists: ReadonlyMap<string, VoterList>,
+  isReplaced: (name: string) => boolean = () => false,
 ): Ballot | undefined {
-  const listOf = (each: VoterList | string) => (isText(each) ? lists.get(each) : each);
-  const list = entry.list === undefined ? undefined : listOf(entry.list);
+  const isLacking = (each: BallotEntry["list"]): boolean =>
+    isText(each) && !lists.has(each) && !isReplaced(each);
+  if ([entry.list, ...entry.proposals].some(isLacking)) return undefined;
+  const listOf = (each: BallotEntry["list"]) => (isText(each) ? lists.get(each) : each);
   const proposals = entry.proposals.flatMap((each) => listOf(each) ?? []);
-  const lacksList = entry.list !== undefined && list === undefined;
-  if (lacksList || proposals.length < entry.proposals.length) return undefined;
-  return { ...entry, list, proposals };
+  return { ...entry, list: listOf(entry.list), proposals };
 }
 
 /** The lists that a ballot has whole. */

@@ -4,7 +4,7 @@
 import { fieldsIn, fieldsText } from "../../base/core/json-fields.js";
 import { type Ballot, bindingLists } from "./agreement.js";
 import { type BallotEntry, ballotIn, fieldsOfBallot, listsIn, resolved } from "./ballot-format.js";
-import { nameOf } from "./voter-list.js";
+import { type Ends, isReplaced, nameOf, type VoterList } from "./voter-list.js";
 
 /** The other members' ballots for one group. */
 export class Ballots {
@@ -12,6 +12,9 @@ export class Ballots {
   readonly #ballots = new Map<string, Ballot>();
   /** The entries that have arrived since, by address. */
   readonly #unread = new Map<string, BallotEntry>();
+  /** The ends that this member has published, and those that it has read in other ballots. */
+  #told: Ends = {};
+  #heard: Ends = {};
 
   get all(): Ballot[] {
     return [...this.#ballots.values()];
@@ -38,6 +41,7 @@ export class Ballots {
   }
 
   delete(address: string): void {
+    this.#heard = { ...this.#heard, ...this.#ballots.get(address)?.ends };
     this.#ballots.delete(address);
     this.#unread.delete(address);
   }
@@ -47,18 +51,60 @@ export class Ballots {
     if (this.#unread.size === 0) return;
     const known = [own, ...this.#ballots.values(), ...this.#unread.values()].flatMap(listsIn);
     const lists = new Map(known.map((list) => [nameOf(list), list]));
+    const agreed = [own, ...this.#ballots.values(), ...this.#unread.values()].flatMap(({ list }) =>
+      typeof list === "object" ? list : [],
+    );
+    const isOver = (name: string): boolean => agreed.some((list) => isReplaced(name, list));
     for (const [address, entry] of this.#unread) {
-      const ballot = resolved(entry, lists);
+      const ballot = resolved(entry, lists, isOver);
       if (ballot === undefined) continue;
       this.#ballots.set(address, ballot);
       this.#unread.delete(address);
     }
   }
 
-  /** The text in which this member publishes its ballot. */
+  /**
+   * The text in which this member publishes its ballot. Only the member with the lowest address repeats the ends that
+   * other ballots show, so that a leave does not make every member publish.
+   */
   textOf(own: Ballot): string {
-    const names = namesIn(this.all.filter(({ voter }) => voter.address < own.voter.address));
-    return fieldsText(fieldsOfBallot(own, (name) => names.has(name)));
+    const { all } = this;
+    const lower = all.filter(({ voter }) => voter.address < own.voter.address);
+    const hasLower = lower.some(({ applies }) => applies);
+    const isHeard = ([id, end]: [string, unknown]): boolean =>
+      (hasLower && this.#heard[id] === end) || all.some(({ ends }) => ends[id] === end);
+    const ends = Object.entries(own.ends);
+    const isTold = (entry: [string, unknown]): boolean =>
+      (own.applies && !hasLower) || this.#told[entry[0]] === entry[1] || !isHeard(entry);
+    this.#told = Object.fromEntries(ends.filter(isTold));
+    this.#heard = Object.fromEntries(ends.filter(isHeard));
+    const names = namesIn(lower);
+    return fieldsText(fieldsOfBallot({ ...own, ends: this.#told }, (name) => names.has(name)));
+  }
+
+  /**
+   * Whether this member need not replace its published ballot, because it has only learned what a member with a lower
+   * address publishes. Readers then skip the replaced lists in the published ballot.
+   */
+  isCovered(own: Ballot, published: Ballot): boolean {
+    const lower = this.all.filter(
+      ({ applies, voter }) => applies && voter.address < own.voter.address,
+    );
+    const names = namesIn(lower);
+    const ownPart = ({ voter, applies, arbiter, signed }: Ballot): string =>
+      JSON.stringify([voter, applies, arbiter, signed]);
+    const isShown = (list: VoterList): boolean => names.has(nameOf(list));
+    return (
+      own.applies &&
+      lower.length > 0 &&
+      ownPart(own) === ownPart(published) &&
+      bindingLists(own).every(isShown) &&
+      bindingLists(published).every(
+        (list) => isShown(list) || isReplaced(nameOf(list), own.list),
+      ) &&
+      Object.entries(this.#told).every(([id, end]) => published.ends[id] === end) &&
+      published.awaited.length === 0
+    );
   }
 
   /**

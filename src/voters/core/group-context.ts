@@ -12,6 +12,8 @@ export interface Application {
   ignoresSeeds?(): boolean;
   /** Set by a store, whose journal names the members to wait for after a restart, so that its list is not saved. */
   readonly hasOwnFiles?: boolean;
+  /** How long a newcomer may wait for its vote in a large group, and so for its share of the work. */
+  readonly admissionMs?: number;
   /** Whether all of the group's data are on this side, and it cannot have begun without them. */
   isWhole?(): boolean;
   /** The live members that do not answer the feature's calls. */
@@ -47,8 +49,11 @@ export interface GroupContext {
   };
   uniqueId(): number;
   hasJoined(): boolean;
+  /** Called while this peer has not joined, although an operator has forgotten all members that it waits for. */
+  onSeedsForgotten(): void;
   /** The number of live members, without one-off processes. */
   memberCount(): number;
+  takesWork(address: string): boolean;
   /** Whether this peer hears from no member, although it still lists some. */
   isUnanswered(): boolean;
   /** Whether another group goes on here with all its data, which shows that this side is the cluster. */

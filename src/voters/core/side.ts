@@ -95,19 +95,25 @@ export class Side {
   get fault(): string | undefined {
     if (this.goesOn || this.verdict === "unsure") return undefined;
     const { ballot, awaited, arbiterFault } = this.#facts;
-    const arbiter = arbiterFault ? `, and the arbiter does not decide (${arbiterFault})` : "";
+    const { list, voter } = ballot;
     const { voters } = this;
+    const repair = arbiterFault
+      ? `, and the arbiter does not decide (${arbiterFault}). Repair the arbiter or the network`
+      : ". Repair the network";
     if (this.verdict === "isolated") {
-      const others = voters.filter((address) => address !== ballot.voter.address);
-      return `no other member answers this one${arbiter}, so they may go on without it. Repair the network. ${forgetCure(others)}`;
+      const others = voters.filter((address) => address !== voter.address);
+      if (list?.arbiter && !arbiterFault) return "no other member answers, and it asks the arbiter";
+      return `no other member answers this one, so they may go on without it${repair}. ${forgetCure(others)}`;
     }
     const addresses = awaited.map(({ address }) => address);
     const reached = voters.filter((address) => !addresses.includes(address)).length;
+    if (list?.via && reached === 0)
+      return `the arbiter has chosen the other side of a split, which is probably serving it. Repair the network. ${forgetCure(addresses)}`;
     const cause =
       voters.length > reached
-        ? `this member reaches only ${reached} of ${voters.length} holders${arbiter}, so the others may go on without it`
+        ? `this member reaches only ${reached} of ${voters.length} holders, so the others may go on without it`
         : "some seeds or holders do not answer, and may be serving it already";
-    return `${cause}. Repair the network, or start those members. ${forgetCure(addresses)}`;
+    return `${cause}${repair}, or start those members. ${forgetCure(addresses)}`;
   }
 
   isSilent(address: string): boolean {
@@ -204,5 +210,5 @@ export function forgetCure(addresses: readonly string[]): string {
     .filter((address) => /^[\w[][\w.:[\]%-]*$/.test(address))
     .slice(0, MAX_NAMED)
     .map((address) => (address.startsWith("[") ? `'${address}'` : address));
-  return `If they are gone for good, run: gossip forget ${words.join(" ")} --join`;
+  return `If they still run, the next command loses writes. If they are gone for good, run: gossip forget ${words.join(" ")} --join`;
 }

@@ -7,6 +7,7 @@ import {
   adopt,
   type Ballot,
   bindingLists,
+  isQuorum,
   learn,
   newBallot,
   nextList,
@@ -33,6 +34,9 @@ import {
 const REVIEW_MS = 250;
 /** The pause between proposals that fail, so that two proposers do not keep overtaking each other. */
 const RETRY_MS = 50;
+/** Each list costs every member a broadcast, so a larger group lets joins and leaves add up between two lists. */
+const SMALL_GROUP = 8;
+const PAUSE_MS = 30_000;
 /** How much later a smaller side asks the arbiter, so that the larger side usually wins. */
 const SMALLER_SIDE_MS = 2_500;
 /** How long a member publishes its resignation, and remembers a group whose voters have all ended. */
@@ -53,11 +57,12 @@ export class VoterGroup {
   #isRestored = false;
   #confirmation: "none" | "pending" | "done" = "none";
   #proposeAtMs = 0;
+  #pausesUntilMs = 0;
   #needsArbiterSinceMs = Infinity;
   #hasNewsSinceMs = Infinity;
   #lingersUntilMs = 0;
   #activeAtMs = 0;
-  #published: string | undefined;
+  #published: { readonly text: string; readonly ballot: Ballot } | undefined;
 
   constructor(context: GroupContext) {
     this.#context = context;
@@ -245,7 +250,9 @@ export class VoterGroup {
     const hasVoter = this.#hasVoter;
     this.#isRestored &&= !hasVoter;
     // While a voter is here, the other members leave these conclusions to it.
-    for (const voter of this.ballot.applies || !hasVoter ? others : []) {
+    const isVoter =
+      this.ballot.applies && idsOf(membersOf(bindingLists(this.ballot))).has(this.ballot.voter.id);
+    for (const voter of isVoter || !hasVoter ? others : []) {
       if (present.has(voter.id) || this.ballot.ends[voter.id] || voter.generation === 0) continue;
       if (this.#isRestored && voter.address !== membership.address) crashes.checkLocal(voter, now);
       if (this.#seemsEnded(voter, now) && this.#isConfirmed(now)) this.#end(voter, "presumed");
@@ -319,8 +326,21 @@ export class VoterGroup {
       newOrigin: () => this.#newOrigin(now),
     });
     if (list === undefined || !(this.#hasVoter || this.#mayFound(application, now))) return;
+    this.#pausesUntilMs ||= now + (application.admissionMs ?? PAUSE_MS);
+    if (now < this.#pausesUntilMs && this.#canWait(signers)) return;
+    this.#pausesUntilMs = 0;
     this.ballot = propose(ballot, list);
     this.#proposeAtMs = now + RETRY_MS;
+  }
+
+  /** Whether the group goes on by the agreed list, and many of its voters take work. */
+  #canWait(signers: readonly Ballot[]): boolean {
+    const { list, proposals } = this.ballot;
+    const ids = idsOf(signers.map(({ voter }) => voter));
+    const working = (list?.signers ?? []).filter(
+      ({ id, address }) => ids.has(id) && this.#context.takesWork(address),
+    );
+    return working.length > SMALL_GROUP && proposals.length === 0 && isQuorum(this.ballot, ids);
   }
 
   /** With an arbiter, nothing is taken over from a voter, so one that does not answer must be dropped early. */
@@ -354,7 +374,12 @@ export class VoterGroup {
 
   #mayFound(application: Application, now: number): boolean {
     const { ends, awaited, list } = this.ballot;
-    if (!application.opensAlone?.() && !this.#context.hasJoined()) return false;
+    if (!application.opensAlone?.() && !this.#context.hasJoined()) {
+      const areForgotten =
+        awaited.length > 0 && awaited.every(({ id }) => ends[id] === "forgotten");
+      if (areForgotten) this.#context.onSeedsForgotten();
+      return false;
+    }
     if (!application.ignoresSeeds?.() && this.#founding.awaitsDials) return false;
     const absent = idsOf(list?.absent ?? []);
     return awaited.every(({ id }) => ends[id] || absent.has(id)) && this.#isConfirmed(now);
@@ -371,8 +396,16 @@ export class VoterGroup {
 
   #publish(now: number): void {
     const text = this.#mustPublish(now) ? this.#others.textOf(this.ballot) : undefined;
-    if (text !== this.#published) this.#context.publish(text, now);
-    this.#published = text;
+    const isLarge = (this.ballot.list?.signers.length ?? 0) > SMALL_GROUP;
+    const isNeedless =
+      text &&
+      isLarge &&
+      this.side.fault === undefined &&
+      this.#published &&
+      this.#others.isCovered(this.ballot, this.#published.ballot);
+    if (text === this.#published?.text || isNeedless) return;
+    this.#context.publish(text, now);
+    this.#published = text === undefined ? undefined : { text, ballot: this.ballot };
   }
 
   /** While a voter is here, other members give it a moment to publish what they know too. */
@@ -396,6 +429,7 @@ export class VoterGroup {
     const deadlines = [
       isTicking ? now + REVIEW_MS : Infinity,
       this.#proposeAtMs,
+      this.#pausesUntilMs,
       this.#hasNewsSinceMs + REVIEW_MS,
       this.#lingersUntilMs,
       this.#isVacant ? this.#activeAtMs + LINGER_MS : Infinity,

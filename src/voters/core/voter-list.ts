@@ -97,6 +97,12 @@ export function nameOf({ origin, number, proposer }: VoterList): string {
   return `${origin} ${number} ${proposer}`;
 }
 
+/** Whether an agreed list has replaced the list or proposal with this name. */
+export function isReplaced(name: string, agreed: VoterList | undefined): boolean {
+  const [origin, number] = name.split(" ").map(Number);
+  return agreed !== undefined && origin === agreed.origin && Number(number) < agreed.number;
+}
+
 export function strongerEnd(a: End | undefined, b: End): End {
   return a !== undefined && ENDS.indexOf(a) > ENDS.indexOf(b) ? a : b;
 }

@@ -60,7 +60,7 @@ test("`gossip check` fails for an arbiter that cannot be reached, and does not s
   const { env } = await replicas(["a", "b"], { GOSSIP_ARBITER });
   const { code, stdout, stderr } = await gossip(["check", "--timeout", "1s"], { env });
   expect([code, stdout]).toEqual([1, expect.stringContaining("the arbiter cannot be used")]);
-  const settings = await gossip(["agent", "--check"], { env });
+  const settings = await gossip(["agent", "--check", "--json"], { env });
   expect(settings.stdout).toContain("arbiter");
   expect(stdout + stderr + settings.stdout).not.toContain("open-sesame");
 });

@@ -73,6 +73,20 @@ test("a merge of two histories tears no transaction, and reports the writes that
   expect(errors.join()).toContain("2 keys lost their latest");
 });
 
+test("writes that are lost because an operator has let both sides go on are reported", async () => {
+  const errors = [];
+  const store = { onError: ({ message }) => errors.push(message) };
+  const { sim, run, connect } = await startAgents(2, { store });
+  await run(connect().call("SET count 0"));
+  sim.partition([sim.peer(0)], [sim.peer(1)]);
+  await sim.runForAsync(20_000);
+  sim.peer(1).peer.forget(sim.peer(0).address);
+  for (const member of sim.peers) await run(connect(member).call("INCR count"));
+  sim.heal();
+  await sim.runForAsync(20_000);
+  expect(errors).toEqual([expect.stringContaining("served on both sides of a split")]);
+});
+
 test("flushed keys stay deleted if the primary crashes right after a lost copy has brought them back", async () => {
   const { sim, run, connect, primary } = await startAgents(5, { store: { recoveryMs: 1_000 } });
   await run(connect().call("MSET a 1 b 1", "SELECT 1", "SET kept 1"));

@@ -55,6 +55,7 @@ test("the larger side wins if both sides reach the arbiter", async () => {
   sim.partition([sim.peer(0)], sim.peers.slice(1));
   await sim.runForAsync(13_000);
   expect([await each(0, "get"), await each(1, "get")]).toEqual([[FAILED], [1]]);
+  expect(sim.peer(0).peer.health().warnings.join()).toContain("has chosen the other side");
 });
 
 test("while the arbiter is down, a crash and a leave stop nothing, but a silent holder stops the rest until it is back", async () => {

@@ -1,6 +1,12 @@
 // The settings of an agent as `gossip agent --check` shows them: each value, and where it came from.
 
-import { isUnspecified, resolveOptions, shownPath, shownUrl } from "gossip/internal/peer.js";
+import {
+  isUnspecified,
+  resolveOptions,
+  shownArbiter,
+  shownPath,
+  shownUrl,
+} from "gossip/internal/peer.js";
 import { plainTable } from "../output/table.js";
 import {
   type AgentSettings,
@@ -38,7 +44,7 @@ function effectiveSettings(settings: FullSettings): AgentSettings {
     peerOptionsOf(settings),
   );
   const { tlsCa, tlsCert, tlsKey, adminTokenFile, checkHttp, keys, keysFile, listen } = settings;
-  const { redisPasswordFile } = settings;
+  const { redisPasswordFile, arbiter } = settings;
   return {
     ...settings,
     ...(keys && { keys: keys.map(() => "[hidden]") }),
@@ -48,6 +54,7 @@ function effectiveSettings(settings: FullSettings): AgentSettings {
     ...(tlsKey && { tlsKey: shownPath(tlsKey) }),
     ...(adminTokenFile && { adminTokenFile: shownPath(adminTokenFile) }),
     ...(redisPasswordFile && { redisPasswordFile: shownPath(redisPasswordFile) }),
+    ...(arbiter && { arbiter: shownArbiter(arbiter) }),
     ...(checkHttp && { checkHttp: shownUrl(checkHttp) }),
     advertise: settings.advertise ?? (isUnspecified(listen) ? undefined : listen),
     cluster,

@@ -212,7 +212,9 @@ export class LocalCopies {
     to: Pick<LocalCopy, "holderEpoch" | "round" | "channel">,
     now: number,
   ): void {
-    local.isFed &&= to.holderEpoch === local.holderEpoch;
+    // A holder that reopens the shard may have rolled back writes that it had sent here, and they are still undone.
+    const isSameHolder = to.channel !== undefined && to.channel.address === local.channel?.address;
+    local.isFed &&= isSameHolder || to.holderEpoch === local.holderEpoch;
     Object.assign(local, to, { isCurrent: false, feed: new BackupFeed(local.copy) });
     local.unsynced = undefined;
     local.handoffs.clear();

@@ -21,6 +21,11 @@ export function winningCopy(copy: Copy, source: Summary): Winner {
   return copy.hasNoChangeAfter(latestOf(source)) ? "source" : "both";
 }
 
+/** Whether each copy of one history has batches that the other lacks. */
+export function haveDiverged(a: Summary, b: Summary): boolean {
+  return !areUnrelated(a, b) && isAheadOf(a, b) && isAheadOf(b, a);
+}
+
 export function areUnrelated(a: Summary, b: Summary): boolean {
   return a.isComplete && b.isComplete && a.since !== b.since;
 }

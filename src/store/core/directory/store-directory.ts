@@ -87,7 +87,7 @@ export interface Listing {
    */
   readonly round: number | undefined;
   readonly state: (typeof COPY_STATES)[number];
-  /** Whether the copy has received data as a backup in this epoch. Its holder had merged the copy before that. */
+  /** Whether the copy has received data as a backup of this holder. Its holder had merged the copy before that. */
   readonly isFed: boolean;
   /** Set by a serving holder while none of its backups has all earlier writes. */
   readonly unsynced?: Unsynced | undefined;

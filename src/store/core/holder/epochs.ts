@@ -57,9 +57,12 @@ export class Tenure {
   }
 }
 
-/** Whether a holder adopted the copy while it still counted on the backup that it had adopted in `backupRound`. */
+/**
+ * Whether a holder adopted the copy while it still counted on the backup that it had adopted in `backupRound`. Its
+ * rounds begin at a random number, and go on if it renews its epoch.
+ */
 export function wasAdoptedBeside({ round = 0 }: Listing, backupRound: number): boolean {
-  return round < backupRound + ROUND_GAP;
+  return round < backupRound + ROUND_GAP && round > backupRound - 1_024 * ROUND_GAP;
 }
 
 /**

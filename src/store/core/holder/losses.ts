@@ -14,6 +14,8 @@ const SHARD_LOSSES = {
   empty:
     "opened empty at this member, because all members with a copy have failed or cannot be reached. Their keys are lost, unless one of those members returns with them",
   old: "opened at this member from old copies, as requested, so keys may be missing or old",
+  diverged:
+    "have served on both sides of a split, and the writes of the side that wrote earlier are lost. Forget only members that no longer run",
 };
 /** The messages that report lost keys. Each message is printed after the number of affected keys. */
 const KEY_LOSSES: Record<keyof MergeLosses, string> = {
@@ -73,6 +75,10 @@ export class Losses {
     copy.logSummary();
     this.#count("old", 1);
     this.#context.missing.onJournalAbsent(now);
+  }
+
+  onDiverged(): void {
+    this.#count("diverged", 1);
   }
 
   onMerged({ doubted, tooOld, undone, outdated, disputed }: MergeLosses): void {

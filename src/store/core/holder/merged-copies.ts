@@ -16,7 +16,6 @@ interface MergedParts {
 
 interface FormerHolder {
   readonly address: string;
-  readonly holderEpoch: number;
   /** The round in which it adopted this member's copy. */
   readonly round: number;
 }
@@ -56,9 +55,8 @@ export class MergedCopies {
     this.hasJournalCopy = local.copy.isRecovered;
     this.hasUnfinished = local.isFed && !local.isCurrent;
     if (local.listed?.state === "current") this.#merged.add(local.listed);
-    const { isCurrent, channel, holderEpoch, round = 0 } = local;
-    if (isCurrent && channel !== undefined)
-      this.#backedUp = { address: channel.address, holderEpoch, round };
+    const { isCurrent, channel, round = 0 } = local;
+    if (isCurrent && channel !== undefined) this.#backedUp = { address: channel.address, round };
   }
 
   get hasCurrent(): boolean {
@@ -125,8 +123,7 @@ export class MergedCopies {
     const { side, directory } = context;
     const former = this.#backedUp;
     const hasGoneOnAlone = local.isCurrent && !side.ignoresSplits;
-    const isOfFormer = former?.holderEpoch === listing.holderEpoch;
-    if (hasGoneOnAlone && isOfFormer && wasAdoptedBeside(listing, former.round)) {
+    if (hasGoneOnAlone && former !== undefined && wasAdoptedBeside(listing, former.round)) {
       const { address } = former;
       if (side.isSilent(address) || directory.copiesOf(local.copy.shard).has(address)) return true;
     }

@@ -3,6 +3,8 @@
 import type { LocalCopy } from "../backup/local-copies.js";
 import type { StoreContext } from "../context/store-context.js";
 import { type CopyChoice, type CopyFacts, chooseCopy } from "../copy/copy-choice.js";
+import { haveDiverged } from "../copy/winning-copy.js";
+import { isServed, type Listing } from "../directory/store-directory.js";
 import type { Summary } from "../model/store-frames.js";
 import type { LatestCopies } from "../recovery/latest-copies.js";
 import type { OldCopies } from "../recovery/old-copies.js";
@@ -74,6 +76,14 @@ export class ShardOpening {
     if (other.since <= Math.max(old.since, recentSince) || context.isCache()) return summary;
     versions.markOld();
     return { ...summary, isOld: true };
+  }
+
+  /** A holder's own copy has only acknowledged writes. So if two such copies have diverged, the losing one's are lost. */
+  reportIfDiverged(listing: Listing | undefined, summary: Summary): void {
+    const { local, losses } = this.#parts;
+    const haveBothServed = isServed(listing) && (local.isCurrent || this.#merged.hasServedCopy);
+    if (local.copy.usage.isAtomic && haveBothServed && haveDiverged(local.copy.summary, summary))
+      losses.onDiverged();
   }
 
   end(now: number): void {

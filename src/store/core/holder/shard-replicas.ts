@@ -409,6 +409,7 @@ export class ShardReplicas {
     const isEmpty = !summary.isComplete && summary.highestStamp === 0;
     this.#parts.local.copy.raiseStamp(summary.highestStamp);
     if (isEmpty || replica.isUnchanged(answer)) return replica.onMerged(summary);
+    this.#opening.reportIfDiverged(replica.formerListing, summary);
     replica.onDiffering({ ...answer, summary: this.#opening.beforeMerge(summary, now) });
     this.#expectNewerWrites(replica);
   }

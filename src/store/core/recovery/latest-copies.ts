@@ -34,9 +34,9 @@ class Sighting {
   #epochs: readonly number[] = [];
   #round = 0;
 
-  /** The members of which a take-over needs at least one. */
-  get needed(): readonly string[] {
-    return this.unsynced ?? this.keepers;
+  /** A take-over needs at least one member of each of these sets. */
+  get needed(): (readonly string[])[] {
+    return this.unsynced ? [this.keepers, this.unsynced] : [this.keepers];
   }
 
   isReplaced(epoch: number): boolean {
@@ -130,7 +130,7 @@ export class LatestCopies {
       needed.length > 1 || needed === sighting.unsynced
         ? needed.every(isAway)
         : mayHaveSilentBackup && needed.some(isSilent);
-    const lost = [sighting.needed, ...published].filter(isLost).flat();
+    const lost = [...sighting.needed, ...published].filter(isLost).flat();
     if (lost.length === 0) return "present";
     return lost.some(isSilent) ? "silent" : "ended";
   }
@@ -168,7 +168,7 @@ export class LatestCopies {
     const copies = directory.copiesOf(shard);
     const holder = directory.holderOf(shard) ?? "";
     if (isServed(copies.get(holder))) sighting.onServed(holder, copies, directory);
-    const { generations, needed } = sighting;
+    const [{ generations }, needed] = [sighting, sighting.needed.flat()];
     for (const address of generations.keys())
       if (!needed.includes(address)) generations.delete(address);
     if (isServed(copies.get(holder)))
@@ -184,7 +184,7 @@ export class LatestCopies {
 
   #publish(now: number): void {
     const { registry, directory } = this.#context;
-    const shards = this.#shards.map(({ isContested, needed }) => (isContested ? needed : 0));
+    const shards = this.#shards.map(({ isContested, keepers }) => (isContested ? keepers : 0));
     if (shards.some(Boolean))
       registry.set(LATEST_COPIES_TABLE, directory.name, encodeFields(shards), now);
     else registry.delete(LATEST_COPIES_TABLE, directory.name, now);
