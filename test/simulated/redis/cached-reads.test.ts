@@ -128,15 +128,26 @@ test("when a step of the primary's clock has expired one key, no agent has anoth
 });
 
 test("a flush that takes several batches revokes all keys before its reply", async () => {
-  const { sim, writer, reader, warm, write } = await readerAndWriter();
+  const { run, member, connect, reader, warm, write } = await readerAndWriter();
   await write(["MSET", ...range(12_000).flatMap((key) => [key, 1])]);
-  const keys = range(40);
-  for (const key of keys) void reader.call(`GET ${key}`);
-  await sim.runForAsync(20);
+  const reads = range(40).map((key) => `GET ${key}`);
+  await run(reader.call(...reads));
   await warm("GET 0");
-  const seen = writer.call("FLUSHALL").then(() => reader.call(...keys.map((key) => `GET ${key}`)));
-  await sim.runForAsync(2_000);
-  expect(await seen).toEqual(keys.map(() => "_$"));
+  const seen = Promise.withResolvers();
+  reader.onReply = () => seen.resolve(Promise.all(reads.map((read) => connect(member).call(read))));
+  void reader.call("FLUSHALL");
+  expect(await run(seen.promise)).toEqual(reads.map(() => ["_$"]));
+});
+
+test("a primary that has been replaced does not answer from its own cache", async () => {
+  const { sim, run, primary, reader, writer, warm } = await readerAndWriter();
+  const replaced = primary();
+  await warm("GET k", writer);
+  sim.pause(replaced);
+  await run(reader.call("SET k a"));
+  const replies = writer.call("GET k");
+  sim.resume(replaced);
+  expect(await run(replies)).toEqual(["$a"]);
 });
 
 test.each(["pause", "sleep"])(

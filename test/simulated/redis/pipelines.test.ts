@@ -1,7 +1,7 @@
 // A connection that sends commands while its earlier ones are in flight.
 
 import { expect, test } from "vitest";
-import { range, startAgents } from "./agents.js";
+import { startAgents } from "./agents.js";
 
 /** A client at an agent without a copy of the keys, which has already had an answer. */
 async function distantClient(options?) {
@@ -32,19 +32,44 @@ test("a command does not wait for the round trip of its connection's earlier com
   expect(await run(replies)).toEqual([":1", "$1", ":2"]);
 });
 
-test.each(["crash", "resetConnections"].flatMap((fault) => range(3).map((ms) => [fault, 2 * ms])))(
-  "a read does not see its connection's later write, if a %s of the primary loses the answers after %i ms",
-  async (fault, delayMs) => {
+test.each([0, 2, 4])(
+  "a read does not see its connection's later write, if a crash of the primary loses the answers after %i ms",
+  async (delayMs) => {
     const { sim, run, member, primary, stagger } = await distantClient();
     const holder = primary();
     sim.cut([holder], [member]);
     const { replies } = await stagger("MGET k k", "INCR k", "MGET k k", "INCR k");
     await sim.runForAsync(delayMs);
-    sim[fault](holder);
+    sim.crash(holder);
     sim.heal();
     expect(await run(replies)).toEqual([["*", "$0", "$0"], ":1", ["*", "$1", "$1"], ":2"]);
   },
 );
+
+test("a read that the same primary gets again after a broken link does not see its connection's later write", async () => {
+  const { sim, run, member, primary, stagger } = await distantClient();
+  sim.cut([primary()], [member]);
+  const { replies } = await stagger("MGET k k", "INCR k");
+  await sim.runForAsync(20);
+  sim.resetConnections(member);
+  sim.heal();
+  expect(await run(replies)).toEqual([["*", "$0", "$0"], ":1"]);
+});
+
+test("a read does not overtake its connection's earlier read, which waits for a write", async () => {
+  const { sim, run, member, primary, connect, stagger, servicesOf } = await distantClient();
+  const backup = sim.running.find((each) => each !== member && each !== primary());
+  await run(connect(member).call("MGET k k"));
+  sim.cut([primary()], [backup]);
+  void connect(member).call("INCR k");
+  await sim.runForAsync(5);
+  const { replies } = await stagger("MGET k k", "MGET j j");
+  await sim.runForAsync(20);
+  sim.heal();
+  expect((await run(replies)).flat()).toEqual(["*", "$1", "$1", "*", "_$", "_$"]);
+  // An answer out of order would be discarded, and the read would run again.
+  expect(servicesOf(primary()).traffic.misses).toBe(2);
+});
 
 test("the batches that follow one that the primary has cut short wait for its rest", async () => {
   const { run, client, stagger } = await distantClient();
