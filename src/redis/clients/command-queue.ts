@@ -142,9 +142,13 @@ export class CommandQueue implements Lane {
 
   /** Adds a read that the agent can answer itself, unless its key changes before its turn. */
   addCached(unit: string, cached: CachedRead): void {
-    if (!this.isEmpty) return void this.#push(unit, "read", undefined, cached);
-    this.#services.cache.onHit(cached);
-    this.#owner.onReply(cached.reply);
+    const { cache, link } = this.#services;
+    if (this.isEmpty) {
+      cache.onHit(cached);
+      return this.#owner.onReply(cached.reply);
+    }
+    this.#push(unit, "read", undefined, cached);
+    link.linger.onCommand();
   }
 
   /** Sends a reply after those of the earlier commands. */
@@ -342,7 +346,7 @@ export class CommandQueue implements Lane {
   }
 
   #replyFromCache(index: number): string | undefined {
-    const { cache } = this.#services;
+    const { cache, link } = this.#services;
     const entry = this.#entries[index] as Entry;
     if (entry.cached === undefined) return undefined;
     if (this.#owner.isCongested() || !cache.isCurrent(entry.cached)) {
@@ -351,6 +355,7 @@ export class CommandQueue implements Lane {
       return undefined;
     }
     if (index >= this.#sentCount) cache.onHit(entry.cached);
+    link.linger.onReplies(1);
     entry.reply = entry.cached.reply;
     return entry.reply;
   }

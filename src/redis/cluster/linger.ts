@@ -25,12 +25,15 @@ export class Linger {
     this.#onEnd = onEnd;
   }
 
+  get isBusy(): boolean {
+    return this.#clock.now() < this.#busyUntilMs;
+  }
+
   /** Returns whether the next call should wait. If so, `onEnd` is called within `LINGER_MS`. */
   delays(): boolean {
     if (this.#cancelTimer !== undefined) return true;
     if (this.#expectedCount === 0) return false;
-    if (this.#clock.now() < this.#busyUntilMs)
-      this.#cancelTimer = this.#clock.setTimer(() => this.end(), LINGER_MS);
+    if (this.isBusy) this.#cancelTimer = this.#clock.setTimer(() => this.end(), LINGER_MS);
     else this.#expectedCount = 0;
     return this.#cancelTimer !== undefined;
   }

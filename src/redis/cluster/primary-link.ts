@@ -14,6 +14,7 @@ import { encodeUnit, MARK, markOf, type UnitKind } from "../core/batch-format.js
 import { LIMITS } from "../core/limits.js";
 import { packOne, unpack } from "../core/packing.js";
 import { ErrorReply, Failure } from "../core/replies.js";
+import { CallTimes } from "./call-times.js";
 import { Linger } from "./linger.js";
 import { Outage, TICK_MS } from "./outage.js";
 import type { Filling, ReadCache } from "./read-cache.js";
@@ -64,6 +65,7 @@ interface Call {
   /** The primary's token when the call was made. */
   readonly token: string | undefined;
   readonly filling: Filling | undefined;
+  readonly sentAtMs: number;
 }
 
 export const NOT_RUN: Outcome = { replies: [] };
@@ -80,8 +82,6 @@ export class PrimaryLink {
   readonly store: AtomicStore;
   readonly linger: Linger;
   readonly outage: Outage;
-  /** Whether a lane may have several batches in flight. A primary of release 0.12.0 would skip all but the first. */
-  allowsFollowers = false;
   /** It is empty for an operator's link, which may share an agent's address, and has no followers. */
   readonly #startId: string;
   readonly #environment: Environment;
@@ -94,6 +94,9 @@ export class PrimaryLink {
   #isScheduled = false;
   #callCount = 0;
   #lastNumber = 0;
+  /** A primary of release 0.12.0 does not. */
+  #runsFollowers = false;
+  #times = new CallTimes();
   #token: string | undefined;
 
   constructor(store: AtomicStore, environment: Environment, listener?: LinkListener) {
@@ -112,6 +115,11 @@ export class PrimaryLink {
     this.#startId = listener === undefined ? "" : environment.uniqueId().toString(36);
     this.#environment = environment;
     this.#listener = listener;
+  }
+
+  /** Whether a lane may have several batches in flight. */
+  get allowsFollowers(): boolean {
+    return this.#runsFollowers && !(this.#times.areQueueing && this.linger.isBusy);
   }
 
   schedule(lane: Lane): void {
@@ -210,8 +218,9 @@ export class PrimaryLink {
   #call(lanes: readonly Lane[], batches: string, isWrite: boolean): void {
     const cache = this.#listener?.cache;
     const filling = cache?.isWanted && lanes.length > 0 ? cache.beginFilling() : undefined;
-    const call = { number: ++this.#lastNumber, lanes, isWrite, token: this.#token, filling };
-    let request = batches + markOf(MARK.call, [this.#startId, String(call.number)]);
+    const [number, sentAtMs] = [++this.#lastNumber, this.#environment.now()];
+    const call = { number, lanes, isWrite, token: this.#token, filling, sentAtMs };
+    let request = batches + markOf(MARK.call, [this.#startId, String(number)]);
     if (lanes.some(({ needsOrder }) => needsOrder)) request += markOf(MARK.order);
     this.#callCount += 1;
     this.outage.onCall();
@@ -239,7 +248,9 @@ export class PrimaryLink {
       return this.#refuse(call, new Failure("ERR the holder of the keys runs no Redis server"));
     const [ofCall, orders] = replies.slice(lanes.length);
     const isFromSuccessor = token === "" || token !== call.token;
-    this.allowsFollowers = Boolean(ofCall);
+    this.#runsFollowers = Boolean(ofCall);
+    if (isFromSuccessor) this.#times = new CallTimes();
+    else this.#times.add(call.isWrite ? "write" : "read", this.#environment.now() - call.sentAtMs);
     // Notify the lanes without replies first, so that they are first in the next call and do not starve.
     for (const [index, lane] of lanes.entries())
       if (!replies[index]) lane.onReplies(number, NOT_RUN);
