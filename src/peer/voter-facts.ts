@@ -32,7 +32,7 @@ export function voterFactsOf(parts: Parts, onSeedsForgotten: () => void): VoterF
   };
 }
 
-function seedFactsOf({ setup, seeds, members }: Parts): SeedFacts {
+function seedFactsOf({ setup, engine, seeds, members }: Parts): SeedFacts {
   const { maxAddressesPerSeed } = setup.options.limits;
   const isLive = (address: string): boolean => members.live().has(address);
   return {
@@ -40,6 +40,16 @@ function seedFactsOf({ setup, seeds, members }: Parts): SeedFacts {
       const findings = seeds.latest.flatMap(({ seed }) => [...seeds.findingsAt(seed)]);
       const silent = findings.filter(([at, finding]) => finding === "unanswered" && !isLive(at));
       return [...new Set(silent.map(([address]) => address))];
+    },
+    liveCount() {
+      const found = seeds.latest.flatMap(({ seed }) => [seed, ...seeds.findingsAt(seed).keys()]);
+      const isOwn = ({ seed }: { seed: string }): boolean =>
+        seeds
+          .findingsAt(seed)
+          .values()
+          .some((finding) => finding === "self");
+      const live = new Set(found.filter(isLive));
+      return (seeds.latest.some(isOwn) ? live.add(engine.address) : live).size;
     },
     untriedCount: () => seeds.latest.filter(({ seed, ended }) => !ended && !isLive(seed)).length,
     hasDropped(address, present) {

@@ -270,8 +270,8 @@ export class PeerVoters implements Feature, Service {
       hasJoined: () => join.hasJoined(),
       onSeedsForgotten: () => mesh.context.later(this.#context.onSeedsForgotten),
       isUnanswered: () => this.#isUnanswered,
-      hasWorkingGroup: () =>
-        this.#watches.values().some(({ voters }) => voters.showsWorkingCluster),
+      hasWorkingGroup: (silent) =>
+        this.#watches.values().some(({ voters }) => voters.hasOutweighed(silent)),
       confirm: (onDone, now) => {
         const onConfirmed = (): void => {
           onDone();

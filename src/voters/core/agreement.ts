@@ -203,7 +203,7 @@ function isValid(proposal: VoterList, own: Ballot): boolean {
 
 /**
  * Of two lists with one origin, the later wins. Two origins meet when clusters merge, or when an old data directory
- * returns. A list that has a voter here then wins, and otherwise the older origin.
+ * returns. A list that has a quorum here then wins, then one that has a voter here, and otherwise the older origin.
  */
 function latestList(ballots: readonly Ballot[]): VoterList | undefined {
   const byOrigin = new Map<number, VoterList>();
@@ -215,7 +215,12 @@ function latestList(ballots: readonly Ballot[]): VoterList | undefined {
   const lists = [...byOrigin.values()].sort((a, b) => a.origin - b.origin);
   if (lists.length < 2) return lists[0];
   const present = idsOf(ballots.filter(({ applies }) => applies).map(({ voter }) => voter));
-  return lists.find((list) => !idsOf(votersOf(list)).isDisjointFrom(present)) ?? lists[0];
+  const ends: Ends = Object.assign({}, ...ballots.map((ballot) => ballot.ends));
+  return (
+    lists.find((list) => standingOf(list, present, ends) === "quorum") ??
+    lists.find((list) => !idsOf(votersOf(list)).isDisjointFrom(present)) ??
+    lists[0]
+  );
 }
 
 /** Two lists have the same number only if an operator has let both sides of a split go on. */

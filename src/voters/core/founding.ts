@@ -5,7 +5,7 @@ import { type Ballot, bindingLists } from "./agreement.js";
 import type { Application, GroupContext } from "./group-context.js";
 import { idsOf, membersOf, type Voter, votersOf } from "./voter-list.js";
 
-type Context = Pick<GroupContext, "seeds" | "arbiter" | "memberCount" | "hasWorkingGroup">;
+type Context = Pick<GroupContext, "seeds" | "arbiter" | "hasWorkingGroup">;
 
 /** The reasons not to begin one group's list. */
 export class Founding {
@@ -47,11 +47,16 @@ export class Founding {
     return this.#outweighs(this.#context.seeds.untriedCount());
   }
 
-  /** With an arbiter even one silent seed matters, because a single member can have won a split. */
+  /**
+   * Only seeds count against the silent seeds, because newcomers can make any side large. With an arbiter even one silent
+   * seed matters, because a single member can have won a split.
+   */
   #outweighs(untriedCount: number): boolean {
-    const { seeds, arbiter, memberCount, hasWorkingGroup } = this.#context;
-    const count = seeds.silent().length + untriedCount;
-    return count < (arbiter ? 1 : memberCount()) || hasWorkingGroup();
+    const { seeds, arbiter, hasWorkingGroup } = this.#context;
+    const silent = seeds.silent();
+    const count = silent.length + untriedCount;
+    if (count === 0 || (!arbiter && count < seeds.liveCount())) return true;
+    return hasWorkingGroup(silent);
   }
 }
 

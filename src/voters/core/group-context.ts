@@ -28,6 +28,8 @@ export interface Application {
 export interface SeedFacts {
   /** The seeds' addresses that have not answered, and are no live members. */
   silent(): readonly string[];
+  /** The number of the seeds' addresses that are live members. */
+  liveCount(): number;
   /** The number of seeds whose first dial has not ended. */
   untriedCount(): number;
   /** Whether a seed that lists the cluster's members lists all of `present`, and no seed lists `address`. */
@@ -56,8 +58,8 @@ export interface GroupContext {
   takesWork(address: string): boolean;
   /** Whether this peer hears from no member, although it still lists some. */
   isUnanswered(): boolean;
-  /** Whether another group goes on here with all its data, which shows that this side is the cluster. */
-  hasWorkingGroup(): boolean;
+  /** Whether another group goes on here with all its data, and has outweighed the members at these addresses. */
+  hasWorkingGroup(silent: readonly string[]): boolean;
   /** Calls back once this member has received the ballots that all live members had published. */
   confirm(onDone: () => void, now: number): void;
   /** Asks the arbiter to store a signed proposal, unless it is being asked already. */

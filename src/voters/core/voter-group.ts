@@ -80,16 +80,21 @@ export class VoterGroup {
     return [...new Map(all.filter(isAwaited).map((voter) => [voter.id, voter])).values()];
   }
 
-  /** Whether the group goes on here with all its data. */
-  get showsWorkingCluster(): boolean {
-    const { application, side } = this;
-    const isWhole = application !== undefined && application.isWhole?.() !== false;
-    return isWhole && side.goesOn && !side.ignoresSplits;
-  }
-
   /** This member's proposal, if it only lacks the arbiter's consent. */
   get signedProposal(): VoterList | undefined {
     return signedProposal(this.ballot, this.#others.all);
+  }
+
+  /** Whether the group goes on here with all its data, and either outnumbers these members, or has had them as voters. */
+  hasOutweighed(addresses: readonly string[]): boolean {
+    const { application, side } = this;
+    const isWhole = application !== undefined && application.isWhole?.() !== false;
+    const known = membersOf(bindingLists(this.ballot)).map(({ address }) => address);
+    const hasWon =
+      this.#present.length > addresses.length ||
+      Boolean(side.list?.via) ||
+      addresses.every((address) => known.includes(address));
+    return isWhole && side.goesOn && !side.ignoresSplits && hasWon;
   }
 
   /** Whether this member has nothing to remember about the group. */
@@ -306,7 +311,10 @@ export class VoterGroup {
     this.#propose(application, now);
     const proposal = this.signedProposal;
     if (proposal === undefined) return;
-    if (proposal.via !== "") return this.#context.ask(proposal);
+    if (proposal.via !== "") {
+      if (this.#mayAskArbiter(this.#signers(application), now)) this.#context.ask(proposal);
+      return;
+    }
     this.ballot = adopt(this.ballot, proposal);
     this.#proposeAtMs = 0;
     // The list may be outdated already.
@@ -360,7 +368,11 @@ export class VoterGroup {
     this.#needsArbiterSinceMs = isNeeded ? Math.min(this.#needsArbiterSinceMs, now) : Infinity;
     if (!isNeeded) return true;
     // Such a proposal cannot be withdrawn, so none is made in vain.
-    if (this.#context.arbiter?.fault !== undefined) return false;
+    if (this.#context.arbiter?.fault !== undefined) {
+      // The larger side keeps its head start when the arbiter is back, so that it wins all groups.
+      this.#needsArbiterSinceMs = now;
+      return false;
+    }
     return this.side.isMost(voters) || now >= this.#needsArbiterSinceMs + SMALLER_SIDE_MS;
   }
 

@@ -105,10 +105,10 @@ describe("trace hashes", () => {
     );
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "4985a831d8a61689 after 9471 steps, suspicion: a quiet cluster of 50 that begins joined",
-        "ec4921ad6fb9fec1 after 1242 steps, suspicion: a join of 30 through one seed",
-        "55d8eba69d70b7f7 after 10654 steps, suspicion: a partition under loss, between zones, with encryption",
-        "4c6cb1cec0156444 after 14207 steps, suspicion: troubled processes among originals",
+        "06e7ce6d9fff056e after 9471 steps, suspicion: a quiet cluster of 50 that begins joined",
+        "2ef2bead9d138e7e after 1242 steps, suspicion: a join of 30 through one seed",
+        "6e5856771aac0fb3 after 10654 steps, suspicion: a partition under loss, between zones, with encryption",
+        "6579d0802e500e34 after 14198 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -128,12 +128,12 @@ describe("trace hashes", () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "e3452e26c3cc7f2c after 12862 steps, suspicion: seed 1",
-        "60a3a71c82c1021b after 3939 steps, suspicion: seed 2",
-        "2fe5a501cbd5547b after 10687 steps, suspicion: seed 3",
-        "c4aff949651d2ea7 after 138518 steps, suspicion: seed 17",
-        "ca868e7bd14c3f6d after 35439 steps, suspicion: seed 119",
-        "8eaec7c0a8e5d30a after 13314 steps, suspicion: seed 4000000000",
+        "3784bd3db9c25b39 after 13020 steps, suspicion: seed 1",
+        "4d64692d9dd1f13a after 3930 steps, suspicion: seed 2",
+        "9c1aac1dbaca594e after 10687 steps, suspicion: seed 3",
+        "c2db4d8979f88864 after 133488 steps, suspicion: seed 17",
+        "03d697c2af4ee203 after 39364 steps, suspicion: seed 119",
+        "111ce8e6bedbf638 after 13291 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3973 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",

@@ -1,6 +1,7 @@
 // Tests that an arbiter lets either side of a split go on, and never both.
 
 import { expect, test } from "vitest";
+import { readinessOf } from "../../../src/adapters/http.js";
 import { memoryLease } from "../../support/memory-lease.js";
 import { testEach } from "../../support/test-sets.js";
 import { cluster, range } from "../store/cluster.js";
@@ -74,6 +75,21 @@ test("while the arbiter is down, a crash and a leave stop nothing, but a silent 
   cutOff.clear();
   await sim.runForAsync(5_000);
   expect(await each(0, "get")).toEqual([1]);
+});
+
+test("one side wins all stores if the arbiter returns during a split", async () => {
+  const { sim, cutOff } = await filled(2);
+  const names = ["a", "b", "c", "d"];
+  for (const { peer } of sim.peers) for (const name of names) peer.store(name);
+  await sim.runForAsync(3_000);
+  cutOff.add(0).add(1);
+  sim.partition([sim.peer(0)], [sim.peer(1)]);
+  await sim.runForAsync(10_000);
+  cutOff.delete(1);
+  await sim.runForAsync(400);
+  cutOff.delete(0);
+  await sim.runForAsync(15_000);
+  expect(sim.peers.map(({ peer }) => readinessOf(peer).isReady)).toEqual([true, false]);
 });
 
 test("the record of an earlier cluster does not lock a new cluster out", async () => {

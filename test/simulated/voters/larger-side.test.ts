@@ -317,3 +317,18 @@ test("members that restart from their disks on the smaller side do not start a s
   const runnerCountOf = (all) => all.filter(({ isRunning }) => isRunning).length;
   expect([runnerCountOf(restarted), runnerCountOf(singletons.slice(2))]).toEqual([0, 1]);
 });
+
+test("a holder that restarts with newcomers beyond a split does not begin the store again", async () => {
+  const sim = new Simulator({ seed: 1, peers: 5, start: "stopped" });
+  const seeds = sim.peers.slice(2).map(({ address }) => address);
+  const start = (member) => {
+    sim.restart(member, { seeds });
+    return member.peer.store("s");
+  };
+  sim.peers.slice(2).map(start);
+  await sim.runForAsync(5_000);
+  sim.partition(sim.peers.slice(0, 3), sim.peers.slice(3));
+  const [store] = sim.peers.slice(0, 3).map(start);
+  await sim.runForAsync(20_000);
+  await expect(settle(sim, store.set("key", 1))).rejects.toThrow("gossip forget");
+});
