@@ -108,6 +108,10 @@ export class PeerVoters implements Feature, Service {
     });
     join.observe(() => this.onChanged());
     mesh.add(this);
+    void this.#file?.load().then(() => {
+      for (const [group, { voters }] of this.#watches) voters.remember(this.#file?.ballotOf(group));
+      if (!this.#stopped.signal.aborted) this.onChanged();
+    });
   }
 
   get warnings(): string[] {
@@ -172,8 +176,8 @@ export class PeerVoters implements Feature, Service {
     let isWanted = true;
     const begin = (): void => {
       if (!isWanted || this.#stopped.signal.aborted) return;
-      watch.isSaved = !application.hasOwnFiles;
-      const saved = watch.isSaved ? file?.ballotOf(group) : undefined;
+      watch.isSaved = true;
+      const saved = application.hasOwnFiles ? undefined : file?.ballotOf(group);
       voters.apply(application, file?.directory ?? 0, saved);
       this.onChanged(group);
     };
@@ -245,7 +249,7 @@ export class PeerVoters implements Feature, Service {
 
   #watchOf(group: string): Watch {
     return this.#watches.getOrInsertComputed(group, () => ({
-      voters: new VoterGroup(this.#contextOf(group)),
+      voters: new VoterGroup(this.#contextOf(group), this.#file?.ballotOf(group)),
       listeners: new Set(),
       isUsed: false,
       isSaved: false,
@@ -273,11 +277,17 @@ export class PeerVoters implements Feature, Service {
       hasWorkingGroup: (silent) =>
         this.#watches.values().some(({ voters }) => voters.hasOutweighed(silent)),
       confirm: (onDone, now) => {
+        const spares = registry.core.sparingAllWithout(BALLOTS_TABLE, "");
         const onConfirmed = (): void => {
           onDone();
           this.onChanged(group);
         };
-        registry.core.confirm(onConfirmed, now, registry.core.sparingAllWithout(BALLOTS_TABLE, ""));
+        // The second round brings what a restarted member has read from its disk in answer to this member's ballot.
+        const again = (): void =>
+          mesh.context.later(() =>
+            mesh.run((at) => registry.core.confirm(onConfirmed, at, spares)),
+          );
+        registry.core.confirm(again, now, spares);
       },
       ask: (proposal) => void this.#ask(group, proposal),
       publish: (text, now) => this.#publish(group, text, now),

@@ -55,6 +55,8 @@ export class VoterGroup {
   #present: readonly Voter[] = [];
   /** Whether this member has read a list from its disk, and has met no voter since. */
   #isRestored = false;
+  /** A list from this member's disk. It counts once a running member knows a list of the same origin. */
+  #remembered: Ballot | undefined;
   #confirmation: "none" | "pending" | "done" = "none";
   #proposeAtMs = 0;
   #pausesUntilMs = 0;
@@ -64,8 +66,9 @@ export class VoterGroup {
   #activeAtMs = 0;
   #published: { readonly text: string; readonly ballot: Ballot } | undefined;
 
-  constructor(context: GroupContext) {
+  constructor(context: GroupContext, saved: Ballot | undefined) {
     this.#context = context;
+    this.#remembered = saved;
     this.#absences = new Absences(context);
     this.#founding = new Founding(context);
     this.ballot = newBallot(this.#newVoter(0));
@@ -123,6 +126,11 @@ export class VoterGroup {
     if (saved === undefined) return;
     this.ballot = learn(this.ballot, [{ ...saved, applies: false }]);
     this.#isRestored = true;
+  }
+
+  /** Keeps a saved ballot, because this member's former process may have gone on while the others were cut off. */
+  remember(saved: Ballot | undefined): void {
+    this.#remembered = saved;
   }
 
   resign(now: number): void {
@@ -211,6 +219,12 @@ export class VoterGroup {
   #learn(): void {
     this.#others.read(this.ballot);
     this.ballot = learn(this.ballot, this.#others.all);
+    const remembered = this.#remembered;
+    if (remembered === undefined || remembered.list?.origin !== this.ballot.list?.origin) return;
+    this.#remembered = undefined;
+    const before = this.ballot.list;
+    this.ballot = learn(this.ballot, [{ ...remembered, applies: false }]);
+    if (this.ballot.list !== before) this.#hasNewsSinceMs = -Infinity;
   }
 
   /** A member that was taken for ended applies anew, because the others no longer count its vote. */

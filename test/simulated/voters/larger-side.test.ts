@@ -332,3 +332,26 @@ test("a holder that restarts with newcomers beyond a split does not begin the st
   await sim.runForAsync(20_000);
   await expect(settle(sim, store.set("key", 1))).rejects.toThrow("gossip forget");
 });
+
+test("a holder that has gone on does not revive the stopped side by restarting there from its disk", async () => {
+  const sim = new Simulator({ seed: 1, peers: 3, start: "stopped", options: { dataDir: "data" } });
+  const [stopped, moving, newcomer] = sim.peers;
+  const start = async (member) => {
+    sim.restart(member, { seeds: [stopped.address, moving.address] });
+    const store = member.peer.store("s");
+    await sim.runForAsync(10_000);
+    return store;
+  };
+  const store = await start(stopped);
+  await start(moving);
+  sim.partition([stopped], [moving, newcomer]);
+  await sim.runForAsync(10_000);
+  await start(newcomer);
+  sim.crash(moving);
+  await sim.runForAsync(2_000);
+  sim.heal();
+  sim.partition([stopped, moving], [newcomer]);
+  await start(moving);
+  await sim.runForAsync(10_000);
+  await expect(settle(sim, store.get("key"))).rejects.toThrow(newcomer.address);
+});
