@@ -28,7 +28,10 @@ function checksOf({
     members: { others: "none" },
     join: {},
     hasSeeds,
-    features: { stores: { members: new Map(store && [["auth", { ...STORE, ...store }]]) } },
+    features: {
+      voters: {},
+      stores: { members: new Map(store && [["auth", { ...STORE, ...store }]]) },
+    },
     shutdown: { aborted: isShuttingDown },
   });
   const failed = () => checks.report().failedChecks.map(({ check }) => check);

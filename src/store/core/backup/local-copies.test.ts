@@ -91,7 +91,7 @@ test("a backup's copy is listed in the registry from its first record until its 
     "7 current 2",
     "7 whole 3 true",
     "7 whole 4 true",
-    "8 whole 4",
+    "8 whole 4 true",
     "none",
   ]);
   expect(rig.copies.all.size).toBe(0);
