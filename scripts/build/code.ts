@@ -85,6 +85,7 @@ export async function bundleCode(): Promise<Bundle> {
       outbase: "src/agent",
       banner: { js: REQUIRE },
       minifyWhitespace: true,
+      minifySyntax: true,
       lineLimit: 200,
     }),
     bundle({

@@ -47,6 +47,7 @@ async function toCommonJs(source: string): Promise<string> {
   const { code } = await transform(source, {
     format: "cjs",
     minifyWhitespace: true,
+    minifySyntax: true,
     supported: { "dynamic-import": false },
     define: { "import.meta.url": "__url" },
     banner: source.includes("import.meta.url") ? OWN_URL : '"use strict";',

@@ -20,7 +20,20 @@ export function licensesText(inputs: readonly string[]): string {
     const own = inputs.filter((path) => path.startsWith(`${folder}/`)).sort();
     return `=== ${name}@${version} (${license}) ===\n\n${licenseOf(folder, license, own).trim()}`;
   });
-  return `${[INTRODUCTION, ...[...new Set(sections)].sort()].join("\n\n")}\n`;
+  return `${[INTRODUCTION, ...withoutRepeats([...new Set(sections)].sort())].join("\n\n")}\n`;
+}
+
+/** Many packages ship the same long text, so only the first has it whole. */
+function withoutRepeats(sections: readonly string[]): string[] {
+  const firstHeadings = new Map<string, string>();
+  return sections.map((section) => {
+    const [heading = "", text = ""] = section.split(/\n\n(.*)/s);
+    const first = firstHeadings.getOrInsert(text, heading);
+    const name = first.split(" ")[1];
+    return first === heading
+      ? section
+      : `${heading}\n\nThe same licence text as for ${name}, above.`;
+  });
 }
 
 /** The bundled packages of the last build, as `name@version`. */
