@@ -128,11 +128,11 @@ describe("trace hashes", () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "3784bd3db9c25b39 after 13020 steps, suspicion: seed 1",
+        "961f19e4ad477ead after 13006 steps, suspicion: seed 1",
         "4d64692d9dd1f13a after 3930 steps, suspicion: seed 2",
         "9c1aac1dbaca594e after 10687 steps, suspicion: seed 3",
-        "c2db4d8979f88864 after 133488 steps, suspicion: seed 17",
-        "03d697c2af4ee203 after 39364 steps, suspicion: seed 119",
+        "38976164f6debbfe after 133553 steps, suspicion: seed 17",
+        "44b4b8871bf3d8e4 after 39427 steps, suspicion: seed 119",
         "111ce8e6bedbf638 after 13291 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3973 steps, immediate: seed 2",

@@ -60,20 +60,17 @@ class Sighting {
     if (!copies.has(latest) && directory.holders.has(latest)) this.keepers = [holder];
     // The holder replaces the backups that do not answer it.
     const { silent } = directory.noticeOf(holder);
-    // A copy that is `whole` may have been adopted only to be merged and released.
+    // A copy that is `whole` may have been adopted only to be merged and released, so it is not the latest.
     const backups = Array.from(copies, ([address, listing]) => ({
       address,
       ...listing,
-      round: listing.round ?? 0,
+      round: listing.state === "whole" ? 0 : (listing.round ?? 0),
     }))
       .filter(
         ({ address, holderEpoch }) =>
           holderEpoch === epoch && address !== holder && !silent.includes(address),
       )
-      .filter(
-        ({ address, round, state }) =>
-          this.keepers.includes(address) || (round > this.#round && state !== "whole"),
-      )
+      .filter(({ address, round }) => this.keepers.includes(address) || round > this.#round)
       .sort((a, b) => a.round - b.round);
     if (backups.length === 0) return;
     this.#round = Math.max(this.#round, ...backups.map(({ round }) => round));
