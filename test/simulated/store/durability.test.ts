@@ -306,7 +306,10 @@ describe("a store's journal", () => {
     "a store that is opened with the options %o reports its journal as %s",
     async (options, state) => {
       const { sim, shareOf } = await cluster(1, options);
-      expect([shareOf(0).journal, sim.peer(0).files.bytes > 0]).toEqual([state, state !== "off"]);
+      const hasJournal = [...sim.peer(0).files.files.keys()].some((name) =>
+        name.endsWith("journal"),
+      );
+      expect([shareOf(0).journal, hasJournal]).toEqual([state, state !== "off"]);
     },
   );
 });
