@@ -193,10 +193,10 @@ export class ShardHost<State = unknown> {
    * cancels the wait.
    */
   confirm(onDone: OnConfirmed, now: number, skips?: (address: string) => boolean): () => void {
-    const { registry, address: own } = this.#context;
+    const { registry, voters, address: own } = this.#context;
     const placement = this.#placement;
     const spares = registry.core.sparingAllWithout(CANDIDATES_TABLE, this.#group);
-    if (placement === undefined) return registry.core.confirm(onDone, now, spares);
+    if (placement === undefined) return voters.confirm(this.#group, onDone, now, spares);
     // Skip an excluded holder's confirmation only if this side is the larger one without the excluded holders. They may
     // be on the other side of a split, and not yet declared failed.
     const isSpared = (address: string): boolean =>
@@ -204,7 +204,7 @@ export class ShardHost<State = unknown> {
       this.#side?.prevailsWithout([...placement.excluded]) !== false;
     const ignores = (address: string): boolean =>
       !placement.excluded.has(own) && (isSpared(address) || skips?.(address) === true);
-    return registry.core.confirm(onDone, now, spares, ignores);
+    return voters.confirm(this.#group, onDone, now, spares, ignores);
   }
 
   isOpen(shard: number): boolean {

@@ -7,6 +7,7 @@ import { Waits } from "../base/time/waits.js";
 import type { Lease } from "../leases/lease.js";
 import type { Service, ServiceFacts } from "../mesh/core/service.js";
 import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
+import type { Registry } from "../registry/core/registry.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { Arbiter, arbiterWarning } from "./arbiter.js";
 import { bindingLists } from "./core/agreement.js";
@@ -144,6 +145,28 @@ export class PeerVoters implements Feature, Service {
     const watch = this.#watchOf(group);
     watch.isUsed = true;
     return watch.voters.side;
+  }
+
+  /**
+   * Confirms this member's registry entries, and calls back with the group's `Side` up to date. A member's failure can end
+   * the confirmation before the voters have counted it, and the smaller side would then take itself for the larger.
+   */
+  confirm(group: string, ...[onDone, ...rest]: Parameters<Registry["confirm"]>): () => void {
+    const { mesh, registry } = this.#context;
+    let isCancelled = false;
+    const finish = (now: number): void => {
+      if (!isCancelled) onDone(now);
+    };
+    const onConfirmed = (now: number): void => {
+      const isOutdated = this.#watches.get(group)?.voters.countsDeadMember;
+      if (isOutdated) mesh.context.later(() => mesh.run(finish));
+      else finish(now);
+    };
+    const cancel = registry.core.confirm(onConfirmed, ...rest);
+    return () => {
+      isCancelled = true;
+      cancel();
+    };
   }
 
   /** Whether this peer's side goes on. A peer that has joined waits a moment if that is undecided. */

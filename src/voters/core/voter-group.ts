@@ -83,6 +83,13 @@ export class VoterGroup {
     return [...new Map(all.filter(isAwaited).map((voter) => [voter.id, voter])).values()];
   }
 
+  get countsDeadMember(): boolean {
+    const { membership } = this.#context;
+    return this.#present.some(
+      ({ address }) => address !== membership.address && membership.statusOf(address) !== "live",
+    );
+  }
+
   /** This member's proposal, if it only lacks the arbiter's consent. */
   get signedProposal(): VoterList | undefined {
     return signedProposal(this.ballot, this.#others.all);
