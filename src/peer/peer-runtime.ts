@@ -441,14 +441,9 @@ export class PeerRuntime {
     this.mesh.setBlocked(address, status === "live" && reason === BLOCKED_REASON);
     const judgedAnew = this.callReports.onMemberEvent(event);
     this.#onOwnersChanged();
-    this.#emitMemberEvent(shownEvent(event));
+    this.events.onEvent(this.callReports.judgedEvent(shownEvent(event)));
     if (event.type === "member-failed") this.#goingAlone.onFailed(event.member);
     if (judgedAnew.length > 0) this.#onDegradedChanged(judgedAnew);
-  }
-
-  #emitMemberEvent(event: MemberEvent): void {
-    const member = this.callReports.judged(event.member);
-    this.events.onEvent(member === event.member ? event : { ...event, member });
   }
 
   /**
@@ -458,9 +453,9 @@ export class PeerRuntime {
   #onDegradedChanged(addresses: readonly string[]): void {
     this.members.onChanged();
     void Promise.resolve().then(() => {
-      const members = this.members.live();
-      for (const member of addresses.flatMap((address) => members.get(address) ?? [])) {
-        this.events.onEvent({ type: "member-updated", member });
+      for (const member of this.engine.members()) {
+        if (addresses.includes(member.address))
+          this.events.onEvent(this.callReports.changeOf(member));
       }
     });
   }

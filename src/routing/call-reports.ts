@@ -4,7 +4,7 @@
 import { GossipError } from "../base/core/errors.js";
 import { type WakeUpEnvironment, WakeUpTimer } from "../base/time/wake-up-timer.js";
 import { type CallOutcome, reportEntries } from "../membership/core/table/availability.js";
-import type { Member, MemberEvent } from "../membership/core/table/member.js";
+import { type Member, type MemberEvent, memberUpdated } from "../membership/core/table/member.js";
 import { CallOutcomes } from "./core/call-outcomes.js";
 import { DegradedMembers } from "./core/degraded-members.js";
 import { REPORT_PERIOD_MS } from "./core/routing-timing.js";
@@ -59,9 +59,22 @@ export class CallReports {
    * member's own `not-serving` takes precedence.
    */
   judged<Seen extends Member>(member: Seen): Seen {
-    const { address, status, health, reason } = member;
-    if (!this.#degraded.has(address) || status !== "live" || health !== "serving") return member;
-    return { ...member, ...DEGRADED, reason: reason ?? DEGRADED.reason };
+    return this.#degraded.has(member.address) ? asDegraded(member) : member;
+  }
+
+  /** Applies {@link judged} to the members in an event. */
+  judgedEvent(event: MemberEvent): MemberEvent {
+    if (!this.#degraded.has(event.member.address)) return event;
+    const member = asDegraded(event.member);
+    if (event.type !== "member-updated") return { ...event, member };
+    return { ...event, member, previous: asDegraded(event.previous) };
+  }
+
+  /** Returns the event for a member that has just become degraded, or has recovered. `member` is not judged yet. */
+  changeOf(member: Member): MemberEvent {
+    return this.#degraded.has(member.address)
+      ? memberUpdated(member, asDegraded(member))
+      : memberUpdated(asDegraded(member), member);
   }
 
   /**
@@ -107,4 +120,9 @@ export class CallReports {
     // Keep the timer running while this peer has published reports, because call outcomes expire without any event.
     this.#reportSoon();
   }
+}
+
+function asDegraded<Seen extends Member>(member: Seen): Seen {
+  if (member.status !== "live" || member.health !== "serving") return member;
+  return { ...member, ...DEGRADED, reason: member.reason ?? DEGRADED.reason };
 }

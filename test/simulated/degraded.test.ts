@@ -41,7 +41,8 @@ test("a degraded member stays listed but owns no key, and its health is visible 
   const told: string[] = [];
   void (async () => {
     for await (const event of peer.events()) {
-      if ("member" in event && event.member.address === address) told.push(event.member.health);
+      if (event.member?.address === address)
+        told.push(`${event.previous.health} to ${event.member.health}`);
     }
   })();
   const owned = () => KEYS.filter((key) => peer.owner(key)?.address === address).length;
@@ -49,11 +50,15 @@ test("a degraded member stays listed but owns no key, and its health is visible 
   await report([0, 1], "failed");
   sim.restart(sim.peer(4));
   await sim.runForAsync(3_000);
-  expect([health(), told, owned()]).toEqual([["degraded"], ["degraded"], 0]);
+  expect([health(), told, owned()]).toEqual([["degraded"], ["serving to degraded"], 0]);
   expect(peer.detail(address)).toMatchObject({ status: "live", health: "degraded" });
   expect([...peer.members({ where: "degraded" }).keys()]).toEqual([address]);
   expect(new Set(sim.peers.map((each) => each.peer.epoch)).size).toBe(1);
   expect(peer.stats().epochChanges).toBe(1);
+  sim.peer(5).peer.update({ name: "renamed" });
+  await sim.runForAsync(500);
+  await report([0, 1], "ok");
+  expect(told.slice(1)).toEqual(["degraded to degraded", "degraded to serving"]);
 });
 
 test("a report that calls to a member have failed is dropped when the reporting peer crashes, and otherwise expires", async () => {

@@ -41,6 +41,33 @@ function namesOf(sim: Simulator, { address }: SimPeer): Set<string | undefined> 
   return new Set(sim.running.map(({ peer }) => peer.members().get(address)?.info.name));
 }
 
+test("member-updated has the previous member, and reports a quick restart with unchanged info", async () => {
+  const sim = cluster(20);
+  const subject = sim.peer(7);
+  const { name } = subject.peer.members().get(subject.address).info;
+  const events = sim.peer(0).peer.events();
+  const isAboutList = ({ type, member }) =>
+    member.address === subject.address && !/suspected|suspicion/.test(type);
+  const next = async () => {
+    await sim.runForAsync(3_000);
+    for (;;) {
+      const { value } = await events.next();
+      if (isAboutList(value)) return value;
+    }
+  };
+  sim.restart(subject);
+  const restart = await next();
+  expect(restart).toMatchObject({ type: "member-updated", hasRestarted: true });
+  expect(restart.member.info).toEqual(restart.previous.info);
+  expect(restart.member.startedAtMs).toBeGreaterThan(restart.previous.startedAtMs);
+  subject.peer.update({ name: "renamed" });
+  expect(await next()).toMatchObject({
+    member: { info: { name: "renamed" } },
+    previous: { info: { name } },
+    hasRestarted: false,
+  });
+});
+
 describe("a cluster whose peers all crash and restart", () => {
   test.each(["at the same moment", "after a pause"])(
     "a cluster forms again without removing a member when all its peers crash and then restart %s",

@@ -10,6 +10,7 @@ import {
   DEAD_BACKOFF,
 } from "../../base/core/timing/shared-timing.js";
 import { type DialFailure, SeedDials } from "../../membership/core/discovery/seed-dials.js";
+import { memberUpdated } from "../../membership/core/table/member.js";
 import { Calls, type PendingCall } from "./calls.js";
 import { ExchangeRounds } from "./exchange-rounds.js";
 import { FirstHandRecords } from "./first-hand-records.js";
@@ -123,8 +124,9 @@ export class LegacyCore extends LegacyView {
   /** Updates this peer's info, which later exchanges then spread. */
   updateInfo(info: PeerInfo): void {
     const { own, effects } = this.state;
+    const previous = this.self;
     own.updateInfo(info);
-    effects.push({ type: "event", event: { type: "member-updated", member: this.self } });
+    effects.push({ type: "event", event: memberUpdated(previous, this.self) });
   }
 
   /** Adds a seed and dials it at once. Returns false if there are too many seeds. */

@@ -7,6 +7,7 @@ import type { PeerRecord } from "../../base/core/members/record.js";
 import { type Random, randomIndex } from "../../base/core/random.js";
 import { AWAY_MS } from "../../base/core/timing/shared-timing.js";
 import type { Member, MemberEvent } from "../../membership/core/table/member.js";
+import { memberUpdated } from "../../membership/core/table/member.js";
 import { legacyMemberOf, type MemberEntry, newEntry } from "./legacy-entry.js";
 import { type Claim, comparePrecedence } from "./precedence.js";
 import { Rotation } from "./rotation.js";
@@ -265,12 +266,12 @@ export class LegacyTable {
 
   #setClaim(entry: MemberEntry, claim: Claim): void {
     const [before, after] = [entry.claim.record, claim.record];
-    const isUpdate = before.name !== after.name;
+    const previous = before.name === after.name ? undefined : legacyMemberOf(entry);
     this.#sum.subtract(before);
     this.#sum.add(after);
     this.#onRecordChange?.({ address: entry.address, before, after, wasDead: false });
     entry.claim = claim;
-    if (isUpdate) this.#onEvent({ type: "member-updated", member: legacyMemberOf(entry) });
+    if (previous !== undefined) this.#onEvent(memberUpdated(previous, legacyMemberOf(entry)));
   }
 
   #forgetDead(isExpired: (oldest: MemberEntry, count: number) => boolean): void {

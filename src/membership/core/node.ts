@@ -10,6 +10,7 @@ import type { Module } from "./links/module.js";
 import type { NodeEffect, NodeInput } from "./links/node-io.js";
 import type { NodeOptions } from "./node-options.js";
 import { NodeView } from "./node-view.js";
+import { memberUpdated } from "./table/member.js";
 import { withCapabilities } from "./table/member-capabilities.js";
 import { deadRecord } from "./table/member-record.js";
 import { wholeRecord, writeInfo } from "./table/own-member.js";
@@ -38,11 +39,12 @@ export class Node extends NodeView {
   updateInfo(info: PeerInfo, now: number): void {
     const { address, table, rumors, limits, outbox } = this.#parts;
     this.#enter(now);
+    const previous = this.self;
     const waiting = rumors.waiting(address);
     const { record, sent } = writeInfo(table.own, withCapabilities(info, limits));
     table.merge(record);
     rumors.add(waiting === undefined ? sent : wholeRecord(record), undefined, false, now);
-    outbox.emit({ type: "event", event: { type: "member-updated", member: this.self } });
+    outbox.emit({ type: "event", event: memberUpdated(previous, this.self) });
   }
 
   /** Adds a seed and dials it immediately. Returns false if the seed limit is reached. */

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { RecordingLogger } from "../../../test/support/recording-logger.js";
 import { REPEATS_WRITTEN, RepeatedLogLines } from "../../base/repeated-log-lines.js";
-import type { MemberEvent } from "../core/table/member.js";
+import { type MemberEvent, memberUpdated } from "../core/table/member.js";
 import { EngineLog } from "./engine-log.js";
 
 const member = {
@@ -57,15 +57,26 @@ test("a peer logs readable lines when its seed is added, is cordoned, crashes an
   const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
   const seed = member.address;
   log.seedOutcome({ type: "seed-answered", seed });
-  log.event({ type: "member-updated", member: { ...member, phase: "cordoned" } });
+  log.event(memberUpdated(member, { ...member, phase: "cordoned" }));
+  log.event(memberUpdated(member, { ...member, startedAtMs: 1 }));
   log.event({ type: "member-failed", member, reason: "its port is closed" });
   log.seedOutcome({ type: "seed-failed", seed, reason: `${seed}: connect ECONNREFUSED` });
   log.seedOutcome({ type: "seed-answered", seed });
   expect(logger.messages).toEqual([
     `added a new seed ${seed}`,
     `${seed} updated its info: it is cordoned, and takes no new work`,
+    `${seed} restarted`,
     `deleted ${seed} because of a failure: its port is closed`,
     `seed ${seed} did not answer: connect ECONNREFUSED`,
     `seed ${seed} answers again`,
   ]);
+});
+
+test("the log of an update has no metadata, old or new", () => {
+  const lines = [];
+  const logger = { info: (fields) => lines.push(fields) };
+  const secret = { ...member, info: { name: "b", metadata: { token: "secret" } } };
+  new EngineLog(logger, "10.0.0.1:7946", 0).event(memberUpdated(secret, secret));
+  expect(lines).toMatchObject([{ member: { info: { name: "b" } } }]);
+  expect(JSON.stringify(lines)).not.toContain("secret");
 });

@@ -50,7 +50,8 @@ export class EngineLog {
         break;
       case "member-updated": {
         const isOwn = address === this.#address;
-        const update = isOwn ? "update info" : `${address} updated its info`;
+        const change = event.hasRestarted ? "restarted" : "updated its info";
+        const update = isOwn ? "update info" : `${address} ${change}`;
         this.#logger.info(fields, update + stateOf(event.member, isOwn ? "this peer" : "it"), kind);
         break;
       }
@@ -134,7 +135,11 @@ function stateOf({ phase, health }: Member, subject: string): string {
 }
 
 /** The log fields of an event. Metadata is omitted, because not everyone who reads the log should see it. */
-function fieldsOf({ member, ...rest }: MemberEvent): object {
-  const { name } = member.info;
-  return { ...rest, member: { ...member, info: { name } } };
+function fieldsOf(event: MemberEvent): object {
+  const fields = { ...event, member: withoutMetadata(event.member) };
+  return "previous" in event ? { ...fields, previous: withoutMetadata(event.previous) } : fields;
+}
+
+function withoutMetadata(member: Member): Member {
+  return { ...member, info: { name: member.info.name } };
 }

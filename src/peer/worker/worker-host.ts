@@ -174,7 +174,8 @@ export class WorkerHost {
         // Timestamp the event here, because a blocked application thread may handle it much later.
         const timed = { at: this.#network.environment.wallClockMs(), ...event };
         channel.notify("onMemberEvent", timed);
-        for (const { length } of Object.values(event.member.info.metadata ?? {}))
+        const members = "previous" in event ? [event.member, event.previous] : [event.member];
+        for (const { length } of members.flatMap(({ info }) => Object.values(info.metadata ?? {})))
           channel.charge(length);
       },
       onSeedOutcome: (outcome) => channel.notify("onSeedOutcome", outcome),

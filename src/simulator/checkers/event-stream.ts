@@ -125,7 +125,10 @@ function faultOf(told: ReplayedList, event: MemberEvent, self: string): string |
     case "member-joined":
       return isListed ? "which it lists" : undefined;
     case "member-updated":
-      return isListed ? undefined : "which it does not list";
+      if (!isListed) return "which it does not list";
+      return sameInfo(event.previous.info, told.listed.get(address))
+        ? undefined
+        : "whose `previous` differs from the last event";
     case "member-failed":
       return isListed ? undefined : "which it does not list";
     case "member-left":

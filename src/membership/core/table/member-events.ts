@@ -1,7 +1,7 @@
 // Turns changes of the member table, and suspicions of members, into events for the application.
 
 import { compareContent } from "./info-order.js";
-import type { MemberEvent } from "./member.js";
+import { type MemberEvent, memberUpdated } from "./member.js";
 import type { MemberRecord, RecordStatus } from "./member-record.js";
 import { memberOf } from "./member-views.js";
 import type { TableChange } from "./membership-table.js";
@@ -38,8 +38,8 @@ export class MemberEvents {
     } else if (!isListed && after.status === "left" && this.#failed.delete(address)) {
       // The member had announced its leave to others, but we had already reported it as failed.
       this.#emit({ type: "member-left", member: memberOf(after, "left") });
-    } else if (isListed && before !== undefined && compareContent(before, after) !== 0) {
-      this.#emit({ type: "member-updated", member: memberOf(after, "live") });
+    } else if (isListed && before !== undefined && isUpdate(before, after)) {
+      this.#emit(memberUpdated(memberOf(before, "live"), memberOf(after, "live")));
     }
   }
 
@@ -74,6 +74,10 @@ export class MemberEvents {
     if (!this.#suspected.delete(record.address)) return;
     this.#emit({ type: "suspicion-cleared", member: memberOf(record, "live"), reason });
   }
+}
+
+function isUpdate(before: MemberRecord, after: MemberRecord): boolean {
+  return before.generation !== after.generation || compareContent(before, after) !== 0;
 }
 
 /** True if the member restarted, or raised its incarnation number to refute a suspicion or a failure report. */

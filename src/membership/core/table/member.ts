@@ -75,14 +75,23 @@ export interface MemberJoined {
 }
 
 /**
- * Emitted when a member's name, metadata, phase or health changes. Also emitted when the member's `reports` change,
- * which say whether its calls to other members succeed. Changes of this peer itself are included.
+ * Emitted when a member's name, metadata, phase, health or `reports` change, or when it restarts before its failure is
+ * noticed. Changes of this peer itself are included.
  */
 export interface MemberUpdated {
   /** Identifies this event as the update of a member. */
   readonly type: "member-updated";
   /** The member after the change. */
   readonly member: Member;
+  /** The member before the change. */
+  readonly previous: Member;
+  /** Whether a new process has the address, so that connections to the previous one are dead. */
+  readonly hasRestarted: boolean;
+}
+
+export function memberUpdated(previous: Member, member: Member): MemberUpdated {
+  const hasRestarted = previous.startedAtMs !== member.startedAtMs;
+  return { type: "member-updated", member, previous, hasRestarted };
 }
 
 /** Emitted when a member is removed from the live members because it is considered failed. */
