@@ -16,7 +16,7 @@ const ORDER = {
   "src/membership/core":
     "discovery table replication links overlay detection self exchanges updates joining .",
   "src/topics/core": "model state broadcast publishing subscribing .",
-  "src/redis": "core lua cluster clients commands whole-keys .",
+  "src/redis": "core lua services clients agent-commands whole-keys .",
   "src/redis/core": ". data commands primary",
   "src/store": "core codec disk .",
   "src/store/core": `model memory copy atomic clocks liveness directory channels context recovery

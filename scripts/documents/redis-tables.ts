@@ -1,6 +1,6 @@
 // The list of Redis commands, from the server's own table.
 
-import { COMMAND_GROUPS } from "../../src/redis/commands/command-table.js";
+import { COMMAND_GROUPS } from "../../src/redis/agent-commands/all-commands.js";
 import { type Sections, table } from "./sections.js";
 
 export function redisSections(): Sections {

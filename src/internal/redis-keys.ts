@@ -17,4 +17,4 @@ export {
   importRedisKeys,
   type TransferredEntry,
 } from "../redis/whole-keys/transfer.js";
-export { readValuePage } from "../redis/whole-keys/value-pages.js";
+export { readValuePage } from "../redis/whole-keys/value-reader.js";

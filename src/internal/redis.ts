@@ -2,9 +2,8 @@
 
 export { PROCESS_MEMORY } from "../base/system/process-memory.js";
 export { readSecureContext } from "../peer/security/tls-files.js";
+export { supportOf } from "../redis/agent-commands/all-commands.js";
 export { AgentServices } from "../redis/agent-services.js";
-export { roomIn } from "../redis/cluster/agent-settings.js";
-export { supportOf } from "../redis/commands/command-table.js";
 export { DATABASE_COUNT } from "../redis/core/data/stored-format.js";
 export { LIMITS } from "../redis/core/limits.js";
 export {
@@ -13,3 +12,4 @@ export {
   type RedisOptions,
   RedisServer,
 } from "../redis/server.js";
+export { roomIn } from "../redis/services/agent-settings.js";

@@ -6,24 +6,11 @@ import { hubOf } from "../adapters/pubsub/shared-hub.js";
 import type { WaitOptions } from "../base/time/waits.js";
 import type { Peer } from "../peer/peer.js";
 import { type AtomicOptions, AtomicStore } from "../store/atomic-store.js";
-import { AgentRoster } from "./cluster/agent-roster.js";
-import { AgentSettings } from "./cluster/agent-settings.js";
-import { Channels } from "./cluster/channels.js";
-import { ClusterFigures } from "./cluster/cluster-figures.js";
-import { EventFollower } from "./cluster/event-follower.js";
-import { Figures } from "./cluster/figures.js";
-import { Monitors } from "./cluster/monitors.js";
-import { microsecondClock, stepDetector, WakeTimer } from "./cluster/primary-clocks.js";
-import { PrimaryLink } from "./cluster/primary-link.js";
-import { ReadCache } from "./cluster/read-cache.js";
-import { SLOW_LOG, SlowLog } from "./cluster/slow-log.js";
-import { bytesOf } from "./cluster/text-bytes.js";
-import { Trackers } from "./cluster/trackers.js";
-import type { Services } from "./commands/agent-command.js";
-import { answerClientQuestions } from "./commands/clients.js";
-import { COMMANDS } from "./commands/command-table.js";
-import { answerInfoQuestions } from "./commands/info.js";
-import { answerMessageQuestions, countNames } from "./commands/messages.js";
+import type { Services } from "./agent-commands/agent-command.js";
+import { COMMANDS } from "./agent-commands/all-commands.js";
+import { answerClientQuestions } from "./agent-commands/client-commands.js";
+import { answerInfoQuestions } from "./agent-commands/info.js";
+import { answerMessageQuestions, countNames } from "./agent-commands/messages.js";
 import { REDIS_STORE, SIGNAL, UNIT } from "./core/batch-format.js";
 import { totalsIn } from "./core/data/keyspace.js";
 import { type MemoryLimits, memoryLimitsOf } from "./core/limits.js";
@@ -32,6 +19,20 @@ import { unpack } from "./core/packing.js";
 import { Primary } from "./core/primary/primary.js";
 import type { PrimaryHost } from "./core/primary/primary-host.js";
 import { LuaRunner } from "./lua/lua-runner.js";
+import { AgentRoster } from "./services/agent-roster.js";
+import { AgentSettings } from "./services/agent-settings.js";
+import { Channels } from "./services/channels.js";
+import { ClusterFigures } from "./services/cluster-figures.js";
+import { EventFollower } from "./services/event-follower.js";
+import { Figures } from "./services/figures.js";
+import { Monitors } from "./services/monitors.js";
+import { microsecondClock, stepDetector, WakeTimer } from "./services/primary-clocks.js";
+import { PrimaryLink } from "./services/primary-link.js";
+import { ReadCache } from "./services/read-cache.js";
+import { RedisHost } from "./services/redis-host.js";
+import { SLOW_LOG, SlowLog } from "./services/slow-log.js";
+import { bytesOf } from "./services/text-bytes.js";
+import { Trackers } from "./services/trackers.js";
 import { RedisKeys } from "./whole-keys/redis-keys.js";
 import { Upgrade } from "./whole-keys/upgrade.js";
 
@@ -78,6 +79,7 @@ export class AgentServices implements Services {
   constructor(peer: Peer, options: ServiceOptions, onBuffered: (change: number) => void) {
     const { environment } = peer;
     const hub = hubOf(peer);
+    const host = new RedisHost(peer);
     this.environment = environment;
     this.limits = memoryLimitsOf(environment.memory?.heap().limitBytes);
     this.password = options.password && bytesOf(options.password);
@@ -98,23 +100,18 @@ export class AgentServices implements Services {
     });
     this.#wakeTimer = new WakeTimer(environment, () => this.link.ask(UNIT.unblock, [], true));
     this.cache = this.#newCache();
-    const host = this.#primaryHostOf(peer, options, nowMicros);
-    this.#store = AtomicStore.open(
-      peer.runtime.usable.stores.table,
-      REDIS_STORE,
-      options.store ?? {},
-      {
-        program: (view) => {
-          const primary = new Primary(view, host);
-          return (request, from, ageMs) => primary.run(request, from, ageMs);
-        },
-        countKeys: (counts) => totalsIn(counts).keys,
-        shareOf: (whenFull) => this.figures.shareOf(this.settings.chosen.whenFull ?? whenFull),
-        onSignal: (text) => this.#onSignal(text),
-        onRevoked: (hashes) => this.cache.revoke(hashes),
-        onRouteChanged: () => this.follower.catchUpSoon(),
+    const primaryHost = this.#primaryHostOf(peer, options, nowMicros);
+    this.#store = AtomicStore.open(host.stores, REDIS_STORE, options.store ?? {}, {
+      program: (view) => {
+        const primary = new Primary(view, primaryHost);
+        return (request, from, ageMs) => primary.run(request, from, ageMs);
       },
-    );
+      countKeys: (counts) => totalsIn(counts).keys,
+      shareOf: (whenFull) => this.figures.shareOf(this.settings.chosen.whenFull ?? whenFull),
+      onSignal: (text) => this.#onSignal(text),
+      onRevoked: (hashes) => this.cache.revoke(hashes),
+      onRouteChanged: () => this.follower.catchUpSoon(),
+    });
     this.settings = new AgentSettings(peer, this.roster, this.#store);
     this.link = this.#newLink();
     this.clusterFigures = new ClusterFigures(this.link, this.roster, environment, () =>
@@ -135,7 +132,7 @@ export class AgentServices implements Services {
     for (const answer of [answerClientQuestions, answerMessageQuestions, answerInfoQuestions])
       answer(this);
     this.#upgrade = new Upgrade(peer, new RedisKeys(this.link), options.store ?? {});
-    peer.runtime.redis = this.figures;
+    host.showFigures(this.figures);
   }
 
   /** Resolves when the keys can be served. */

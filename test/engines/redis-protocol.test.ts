@@ -3,7 +3,7 @@
 
 import { expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../bench/messages/brokers.js";
-import { COMMANDS } from "../../src/redis/commands/command-table.js";
+import { COMMANDS } from "../../src/redis/agent-commands/all-commands.js";
 import { answered, isAboutLifetimes } from "../support/redis/comparable-replies.js";
 import { connectTo, startRedisServers } from "../support/redis/servers.js";
 import { seededRandom } from "../support/seeded-random.js";

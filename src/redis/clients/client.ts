@@ -2,10 +2,9 @@
 // transaction, or is answered by the agent.
 
 import { isPromise } from "node:util/types";
-import { failureOf } from "../cluster/primary-link.js";
 import { encodeUnit, UNIT, type UnitKind } from "../core/batch-format.js";
 import { CONTAINERS, nameOf, RECORDS } from "../core/command-records.js";
-import type { PrimaryCommand } from "../core/commands/command-table.js";
+import type { PrimaryCommand } from "../core/commands/primary-commands.js";
 import { isNewCommand, olderAgentRefusal } from "../core/new-commands.js";
 import { isCacheable } from "../core/primary/grants.js";
 import { refusalOf, shownName, unknownCommand } from "../core/refused-commands.js";
@@ -20,8 +19,9 @@ import {
   Refusal,
   type Reply,
 } from "../core/replies.js";
+import { failureOf } from "../services/primary-link.js";
 import { CommandQueue, type Effect } from "./command-queue.js";
-import type { ClientOutput, CommandOf, SharedServices, Words } from "./services.js";
+import type { ClientOutput, CommandOf, SharedServices, Words } from "./shared-services.js";
 import { Subscriptions } from "./subscriptions.js";
 import type { Tracking } from "./tracking.js";
 import type { Transaction } from "./transaction.js";

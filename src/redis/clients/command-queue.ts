@@ -1,28 +1,40 @@
-// One connection's commands on their way to the primary, and their replies in order. Several batches may be in flight,
+// One connection's commands on their way to the primary, and their replies in order. Several lanes may be in flight,
 // and the primary runs them in order. A blocked command waits here, and is sent again when it is woken.
 
 import { MAX_TIMER_MS } from "../../base/platform-timers.js";
 import type { Environment } from "../../transport/host/environment.js";
-import type { SharedFrame } from "../cluster/channels.js";
-import type { EventFollower } from "../cluster/event-follower.js";
-import { type Lane, NOT_RUN, type Outcome, type PrimaryLink } from "../cluster/primary-link.js";
-import type { CachedRead, ReadCache } from "../cluster/read-cache.js";
-import { BLOCKED, decodeUnit, encodeUnit, followerOf, HELD, UNIT } from "../core/batch-format.js";
+import {
+  BLOCKED,
+  chainedLaneOf,
+  decodeUnit,
+  encodeUnit,
+  HELD,
+  UNIT,
+} from "../core/batch-format.js";
 import { detached, packOne, unpack, unpackOne } from "../core/packing.js";
 import { GRANTED } from "../core/primary/grants.js";
 import { type ErrorReply, encodeReply, NOTHING, NULL_ARRAY, type Reply } from "../core/replies.js";
+import type { SharedFrame } from "../services/channels.js";
+import type { EventFollower } from "../services/event-follower.js";
+import {
+  type LaneOutcome,
+  type LaneSource,
+  NOT_RUN,
+  type PrimaryLink,
+} from "../services/primary-link.js";
+import type { CachedRead, ReadCache } from "../services/read-cache.js";
 import { Flights } from "./flights.js";
 import { MessageOrder } from "./message-order.js";
 
-/** The queue accepts no further command at this many entries or bytes, which also limits the size of a batch. */
+/** The queue accepts no further command at this many entries or bytes, which also limits the size of a lane. */
 const FULL = { entries: 1_024, bytes: 256 * 1_024 };
 const HELD_RETRY_MS = 1;
 
-interface Entry {
+interface QueuedCommand {
   /** The encoded unit, or an empty text if the agent has answered the command itself. */
   unit: string;
   reply: string | undefined;
-  /** The primary's time at the command, if the batch has asked for the order. */
+  /** The primary's time at the command, if the lane has asked for the order. */
   micros: number | undefined;
   readonly effect: Effect;
   /**
@@ -58,16 +70,16 @@ export interface QueueServices {
   readonly blocked: Set<CommandQueue>;
 }
 
-export class CommandQueue implements Lane {
+export class CommandQueue implements LaneSource {
   needsOrder = false;
   readonly #services: QueueServices;
   readonly #owner: QueueOwner;
   readonly #id: number;
   readonly #messages: MessageOrder;
-  #entries: Entry[] = [];
+  #entries: QueuedCommand[] = [];
   #bytes = 0;
   #repliedAtMs = Number.NEGATIVE_INFINITY;
-  readonly #flights = new Flights<Entry>();
+  readonly #flights = new Flights<QueuedCommand>();
   /** The number of commands that have been answered, which is the position of the first entry. */
   #start = 0;
   /** The position after the last entry that may write, and after the last that may block. */
@@ -190,7 +202,7 @@ export class CommandQueue implements Lane {
 
   /**
    * Retries the blocked command. A wake-up can overtake the primary's reply that blocks the command, so it is
-   * remembered while a batch is in flight.
+   * remembered while a lane is in flight.
    */
   wake(): void {
     if (this.#flights.size > 0) this.#isWoken = true;
@@ -205,7 +217,7 @@ export class CommandQueue implements Lane {
     if (this.#wait === undefined) return;
     this.#wait.end ??= reply;
     if (this.#flights.size > 0) return;
-    const entry = this.#entries[0] as Entry;
+    const entry = this.#entries[0] as QueuedCommand;
     const { protocol } = decodeUnit(unpackOne(entry.unit, 0));
     this.#services.link.ask(UNIT.unblock, [this.ticket]).catch(() => {});
     this.#complete([entry], { replies: [encodeReply(this.#wait.end, protocol)] });
@@ -228,12 +240,12 @@ export class CommandQueue implements Lane {
       .filter(({ reply }) => reply === undefined);
     let lane = packOne(this.ticket);
     for (const { unit } of entries) lane += unit;
-    if (flights.size > 0) lane = followerOf(lane, before?.call ?? 0);
+    if (flights.size > 0) lane = chainedLaneOf(lane, before?.call ?? 0);
     flights.add({ call, isWrite, start, end: this.#start + count, entries });
     return lane;
   }
 
-  onReplies(call: number, outcome: Outcome): void {
+  onReplies(call: number, outcome: LaneOutcome): void {
     const { follower } = this.#services;
     const { order } = outcome;
     if (order === undefined || follower.hasReached(order.lastEntry))
@@ -247,7 +259,7 @@ export class CommandQueue implements Lane {
     this.#owner.onUnknown();
   }
 
-  /** A batch that is not alone in flight is sent again, and is refused then. */
+  /** A lane that is not alone in flight is sent again, and is refused then. */
   onRefused(failure: ErrorReply, call?: number): void {
     const flights = this.#flights;
     if (flights.size > Number(call !== undefined)) return this.#onReplies(call ?? 0, NOT_RUN);
@@ -268,15 +280,15 @@ export class CommandQueue implements Lane {
     return this.#entries.findLastIndex(({ reply, cached }) => reply === undefined && !cached) + 1;
   }
 
-  /** A batch that may block, or whose replies have messages between them, is alone in flight. */
+  /** A lane that may block, or whose replies have messages between them, is alone in flight. */
   get #maySend(): boolean {
     const flights = this.#flights;
     if (flights.size === 0) return true;
     if (flights.isBroken || this.#blockingEnd > this.#start) return false;
-    return this.#services.link.allowsFollowers && !this.#owner.getsMessages();
+    return this.#services.link.allowsChaining && !this.#owner.getsMessages();
   }
 
-  #onReplies(call: number, outcome: Outcome): void {
+  #onReplies(call: number, outcome: LaneOutcome): void {
     const { replies, isFromSuccessor } = outcome;
     const flights = this.#flights;
     const flight = flights.take(call);
@@ -289,8 +301,8 @@ export class CommandQueue implements Lane {
     this.#settle(flight.entries, isUsable ? outcome : NOT_RUN);
   }
 
-  /** Ends a batch, of which the primary has answered a prefix. */
-  #settle(sent: readonly Entry[], outcome: Outcome): void {
+  /** Ends a lane, of which the primary has answered a prefix. */
+  #settle(sent: readonly QueuedCommand[], outcome: LaneOutcome): void {
     const { replies } = outcome;
     const last = replies.at(-1);
     const [isHeld, isBlocked] = [last === HELD, last?.[0] === BLOCKED];
@@ -302,7 +314,7 @@ export class CommandQueue implements Lane {
     );
     this.#messages.release();
     if (isBlocked) {
-      // If an earlier wait has ended in this batch, the primary knows the new wait under the old ticket.
+      // If an earlier wait has ended in this lane, the primary knows the new wait under the old ticket.
       if (ticket !== this.ticket) this.#waitCount -= 1;
       this.#block(last as string);
     }
@@ -315,13 +327,13 @@ export class CommandQueue implements Lane {
     this.#owner.onProgress();
   }
 
-  #complete(sent: readonly Entry[], { replies, order, filling }: Outcome): void {
+  #complete(sent: readonly QueuedCommand[], { replies, order, filling }: LaneOutcome): void {
     if (replies.length === 0) return;
     if (this.#wait !== undefined) this.#endWait();
     const { cache, link } = this.#services;
     let count = 0;
     for (const [index, reply] of replies.entries()) {
-      const entry = sent[index] as Entry;
+      const entry = sent[index] as QueuedCommand;
       if (entry.reply !== undefined) continue;
       entry.reply = reply[0] === GRANTED ? cache.add(entry.unit, reply, filling) : reply;
       entry.micros = order?.micros[index];
@@ -336,7 +348,11 @@ export class CommandQueue implements Lane {
     const entries = this.#entries;
     let count = 0;
     for (; count < entries.length; count += 1) {
-      const { reply = this.#replyFromCache(count), micros, finish } = entries[count] as Entry;
+      const {
+        reply = this.#replyFromCache(count),
+        micros,
+        finish,
+      } = entries[count] as QueuedCommand;
       if (reply === undefined) break;
       if (micros !== undefined) this.#messages.release(micros);
       this.#owner.onReply(finish === undefined ? reply : finish(reply));
@@ -347,7 +363,7 @@ export class CommandQueue implements Lane {
 
   #replyFromCache(index: number): string | undefined {
     const { cache, link } = this.#services;
-    const entry = this.#entries[index] as Entry;
+    const entry = this.#entries[index] as QueuedCommand;
     if (entry.cached === undefined) return undefined;
     if (this.#owner.isCongested() || !cache.isCurrent(entry.cached)) {
       // The later reads go along to the primary, or each could take a round trip of its own.
@@ -363,7 +379,7 @@ export class CommandQueue implements Lane {
   #push(
     unit: string,
     effect: Effect,
-    finish: Entry["finish"],
+    finish: QueuedCommand["finish"],
     cached: CachedRead | undefined,
     reply?: string,
   ): number {
@@ -377,7 +393,7 @@ export class CommandQueue implements Lane {
     this.unblock(NOTHING);
   }
 
-  #setEntries(entries: Entry[]): void {
+  #setEntries(entries: QueuedCommand[]): void {
     const end = this.#start + entries.length;
     this.#entries = entries;
     this.#writeEnd = Math.min(this.#writeEnd, end);
@@ -387,7 +403,7 @@ export class CommandQueue implements Lane {
 
   #block(reply: string): void {
     const [timeout, ...retry] = unpack(reply, 1);
-    const entry = this.#entries[0] as Entry;
+    const entry = this.#entries[0] as QueuedCommand;
     const unit = decodeUnit(unpackOne(entry.unit, 0));
     this.#bytes -= entry.unit.length;
     entry.unit = detached(encodeUnit(UNIT.retry, unit, retry.length > 0 ? retry : unit.words));

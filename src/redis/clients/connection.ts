@@ -3,13 +3,13 @@
 import type { Socket } from "node:net";
 import { formatAddress } from "../../base/core/members/address.js";
 import { nextTick } from "../../base/platform-timers.js";
-import type { SharedFrame } from "../cluster/channels.js";
-import { failureOf } from "../cluster/primary-link.js";
 import { LIMITS } from "../core/limits.js";
 import { ErrorReply } from "../core/replies.js";
 import { RequestParser } from "../core/request-parser.js";
+import type { SharedFrame } from "../services/channels.js";
+import { failureOf } from "../services/primary-link.js";
 import { Client } from "./client.js";
-import type { ClientOutput, SharedServices } from "./services.js";
+import type { ClientOutput, SharedServices } from "./shared-services.js";
 
 /** No command starts while this many bytes of replies are unsent. */
 const MAX_UNSENT_BYTES = 1_048_576;

@@ -1,22 +1,22 @@
-// One connection's batches that are in flight. A position counts all commands since the connection began.
+// One connection's lanes that are in flight. A position counts all commands since the connection began.
 //
 // Reads have no receipts, so after a failover the primary runs them again, perhaps after the connection's later writes.
-// A batch that writes therefore repeats the reads that are still unanswered, and its receipt has their replies too.
+// A lane that writes therefore repeats the reads that are still unanswered, and its receipt has their replies too.
 //
-// Invariant: a batch's replies are used only if all earlier commands have been answered.
+// Invariant: a lane's replies are used only if all earlier commands have been answered.
 
 export interface Flight<Entry> {
   readonly call: number;
   readonly isWrite: boolean;
-  /** The position of the batch's first command, and the position after its last. */
+  /** The position of the lane's first command, and the position after its last. */
   readonly start: number;
   readonly end: number;
-  /** The commands that the batch has sent. */
+  /** The commands that the lane has sent. */
   readonly entries: readonly Entry[];
 }
 
 export class Flights<Entry> {
-  /** Whether a batch has not run whole. The next one then waits until all have ended. */
+  /** Whether a lane has not run whole. The next one then waits until all have ended. */
   isBroken = false;
   #all: Flight<Entry>[] = [];
 
@@ -29,7 +29,7 @@ export class Flights<Entry> {
     return this.#all.at(-1)?.end ?? 0;
   }
 
-  /** Returns the batch at whose end the next one begins. */
+  /** Returns the lane at whose end the next one begins. */
   before(isWrite: boolean): Flight<Entry> | undefined {
     return this.#all.findLast((flight) => flight.isWrite || !isWrite);
   }
@@ -43,7 +43,7 @@ export class Flights<Entry> {
     this.#all.push(flight);
   }
 
-  /** Removes and returns the batch of a call. */
+  /** Removes and returns the lane of a call. */
   take(call: number): Flight<Entry> | undefined {
     const index = this.#all.findIndex((flight) => flight.call === call);
     return index < 0 ? undefined : this.#all.splice(index, 1)[0];

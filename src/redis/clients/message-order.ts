@@ -1,8 +1,8 @@
 // Puts a subscribed RESP3 connection's messages between its replies, in the order in which the primary ran their
-// commands. The two arrive separately, so the messages wait while a batch is in flight.
+// commands. The two arrive separately, so the messages wait while a lane is in flight.
 
 import { LinkedQueue } from "../../base/core/collections/linked-queue.js";
-import type { SharedFrame } from "../cluster/channels.js";
+import type { SharedFrame } from "../services/channels.js";
 
 type Frame = string | SharedFrame;
 

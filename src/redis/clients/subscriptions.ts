@@ -4,17 +4,17 @@
 // message, so it misses none although its client may not await it. It is confirmed once all members count it. Changes
 // overlap, because some clients, such as Celery, subscribe to many results without waiting for a confirmation.
 
+import { checkPattern } from "../core/commands/collections.js";
+import { detached } from "../core/packing.js";
+import { encodeReply, type Protocol, Refusal } from "../core/replies.js";
 import {
   type Channels,
   KINDS,
   type Kind,
   type Listener,
   type SharedFrame,
-} from "../cluster/channels.js";
-import { failureOf } from "../cluster/primary-link.js";
-import { checkPattern } from "../core/commands/collections.js";
-import { detached } from "../core/packing.js";
-import { encodeReply, type Protocol, Refusal } from "../core/replies.js";
+} from "../services/channels.js";
+import { failureOf } from "../services/primary-link.js";
 
 const PREFIXES = { channels: "", patterns: "p", sharded: "s" } as const;
 

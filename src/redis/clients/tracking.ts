@@ -1,12 +1,12 @@
 // What one client has chosen with CLIENT TRACKING, and the messages that tell it which keys have changed.
 
-import type { Tracker, Trackers } from "../cluster/trackers.js";
 import { keysOf } from "../core/command-keys.js";
 import { type CommandRecord, nameOf, RECORDS } from "../core/command-records.js";
 import { unpack } from "../core/packing.js";
 import { encodeReply, type Protocol, type Reply } from "../core/replies.js";
+import type { Tracker, Trackers } from "../services/trackers.js";
 import type { CommandQueue } from "./command-queue.js";
-import type { ClientOutput, Words } from "./services.js";
+import type { ClientOutput, Words } from "./shared-services.js";
 
 /** What tracking needs of its client, and of the client to which it redirects. */
 interface Party {

@@ -1,11 +1,11 @@
 // The commands that a client has queued since MULTI.
 
-import { PRIMARY_COMMANDS, type PrimaryCommand } from "../core/commands/command-table.js";
+import { PRIMARY_COMMANDS, type PrimaryCommand } from "../core/commands/primary-commands.js";
 import { LIMITS, WORD_BYTES } from "../core/limits.js";
 import { databaseOf } from "../core/numbers.js";
 import { detached, pack } from "../core/packing.js";
 import { caught, Refusal, type Reply } from "../core/replies.js";
-import type { CommandOf, Words } from "./services.js";
+import type { CommandOf, Words } from "./shared-services.js";
 
 export class Transaction<Client> {
   /** Each packed command. */

@@ -34,14 +34,14 @@ export function markOf(ticket: (typeof MARK)[keyof typeof MARK], fields: string[
 }
 
 /** Begins the ticket that wraps a lane whose connection has an earlier lane in flight. */
-export const FOLLOWER = ">";
+export const CHAINED = ">";
 
 /**
  * Wraps a lane that may run only if the connection's lane in the call `after` has run whole. With 0, it depends on no
  * call. A primary of release 0.12.0 sees a lane without units, and so runs nothing.
  */
-export function followerOf(lane: string, after: number): string {
-  return packOne(FOLLOWER + packOne(String(after)) + lane);
+export function chainedLaneOf(lane: string, after: number): string {
+  return packOne(CHAINED + packOne(String(after)) + lane);
 }
 
 /** The first character of a unit's header. The second has the database and the protocol. */
@@ -70,7 +70,7 @@ export const UNIT = {
   uses: "h",
   /** Makes the primary log the changed keys for a while. See `changed-keys.ts`. */
   track: "i",
-  /** The name of an operation in `primary/whole-keys.ts`, and its words. The reply is its packed fields. */
+  /** The name of an operation in `primary/key-operations.ts`, and its words. The reply is its packed fields. */
   wholeKey: "k",
 } as const;
 

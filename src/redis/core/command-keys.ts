@@ -4,7 +4,7 @@ import type { KeySpec } from "./command-entry.js";
 import type { CommandRecord } from "./command-records.js";
 import { integerIn } from "./numbers.js";
 
-export interface FoundKey {
+export interface KeyArgument {
   readonly key: string;
   /** The flags of the key's specification, such as `RW`. */
   readonly flags: readonly string[];
@@ -14,8 +14,8 @@ export interface FoundKey {
  * Returns the keys that the words name, or undefined if the words are malformed. A script, or a pattern of SORT, can use
  * other keys too.
  */
-export function keysOf(record: CommandRecord, words: readonly string[]): FoundKey[] | undefined {
-  const found: FoundKey[] = [];
+export function keysOf(record: CommandRecord, words: readonly string[]): KeyArgument[] | undefined {
+  const found: KeyArgument[] = [];
   for (const spec of record.keySpecs) {
     if (spec.flags.includes("not_key")) continue;
     const keys = keysAt(spec, words);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parseId } from "../core/data/stream-id.js";
 import { pack } from "../core/packing.js";
-import { contentOf, jsonOf, placeOf, shownKey } from "./json-form.js";
+import { contentOfJson, jsonOf, placeOf, shownKey } from "./json-form.js";
 
 const utf8 = (text) => Buffer.from(text).toString("latin1");
 
@@ -39,7 +39,7 @@ test.each([
 ])("the string %j is exported as %j, and imported unchanged", (text, json) => {
   const content = { type: "string", items: [text], state: "" };
   expect(jsonOf(content)).toEqual(json);
-  expect(contentOf(json)).toEqual(content);
+  expect(contentOfJson(json)).toEqual(content);
 });
 
 test.each([
@@ -69,18 +69,22 @@ test.each([
   const content = { state: "", ...given };
   const json = JSON.parse(JSON.stringify(jsonOf(content)));
   expect(json).toEqual({ redis: 1, type: given.type, ...fields });
-  expect(contentOf(json)).toEqual(content);
+  expect(contentOfJson(json)).toEqual(content);
 });
 
 test.each([[{ a: 1 }], [[1]], [null], [true]])(
   "the JSON value %j is imported as its text",
   (value) => {
-    expect(contentOf(value)).toEqual({ type: "string", items: [JSON.stringify(value)], state: "" });
+    expect(contentOfJson(value)).toEqual({
+      type: "string",
+      items: [JSON.stringify(value)],
+      state: "",
+    });
   },
 );
 
 test("the whole key in an envelope of version 1 is imported as bytes", () => {
-  expect(contentOf({ redis: 1, type: "string", items: ["a"], key: "é" }).key).toBe(utf8("é"));
+  expect(contentOfJson({ redis: 1, type: "string", items: ["a"], key: "é" }).key).toBe(utf8("é"));
 });
 
 test.each([
@@ -97,7 +101,7 @@ test.each([
   ["an entry's field without a value", { type: "stream", items: [["1-0", "f"]] }],
   ["a date as its expiry", { type: "list", items: ["a"], expiresAt: "2030-01-01" }],
 ])("an envelope with %s is refused", (_, fields) => {
-  expect(() => contentOf({ redis: 1, ...fields })).toThrow(
+  expect(() => contentOfJson({ redis: 1, ...fields })).toThrow(
     expect.objectContaining({ code: "INVALID_VALUE" }),
   );
 });

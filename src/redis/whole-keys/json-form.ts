@@ -14,10 +14,10 @@
 import { isUtf8 } from "node:buffer";
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../base/core/errors.js";
-import { bytesOf, isAscii, textOf } from "../cluster/text-bytes.js";
 import { DATABASE_COUNT, TYPES, type Type } from "../core/data/stored-format.js";
 import { ID_BYTES, idText, parseId } from "../core/data/stream-id.js";
 import { pack, unpack } from "../core/packing.js";
+import { bytesOf, decodedText, isAscii } from "../services/text-bytes.js";
 
 const VERSIONS: readonly number[] = [1, 2, 3];
 const ESCAPE = "␛";
@@ -63,7 +63,8 @@ interface Envelope {
 
 export function shownKey({ database, key }: Place): string {
   const prefix = database === 0 ? "" : `${ESCAPE}#${database}:`;
-  if (isText(key) && !textOf(key).includes(ESCAPE)) return prefix + (textOf(key) || EMPTY_KEY);
+  if (isText(key) && !decodedText(key).includes(ESCAPE))
+    return prefix + (decodedText(key) || EMPTY_KEY);
   return prefix + key.replace(/[\x80-\xff]/g, (byte) => ESCAPE + byte.charCodeAt(0).toString(16));
 }
 
@@ -88,7 +89,7 @@ export function jsonOf({ type, items, state, expiresAt }: Content): unknown {
   if (type === "string" && expiresAt === undefined) {
     const text = items.join("");
     if (SMALL_INTEGER.test(text)) return Number(text);
-    return isText(text) ? textOf(text) : Buffer.from(text, "latin1");
+    return isText(text) ? decodedText(text) : Buffer.from(text, "latin1");
   }
   const entries = items.map((item) =>
     type === "stream" ? [idText(item), ...unpack(item, ID_BYTES)] : item,
@@ -97,7 +98,7 @@ export function jsonOf({ type, items, state, expiresAt }: Content): unknown {
   const isShown = (entry: string | string[]): boolean =>
     typeof entry === "string" ? isText(entry) : entry.every(isText);
   const isBinary = !entries.every(isShown) || lifetimes?.every(isText) === false;
-  const shown = (bytes: string): string => (isBinary ? bytes : textOf(bytes));
+  const shown = (bytes: string): string => (isBinary ? bytes : decodedText(bytes));
   const itemOf = (item: string | string[], index: number): Envelope["items"][number] => {
     if (typeof item !== "string") return item.map(shown);
     return type === "zset" && index % 2 === 1 && Number.isFinite(Number(item))
@@ -116,7 +117,7 @@ export function jsonOf({ type, items, state, expiresAt }: Content): unknown {
 }
 
 /** @throws GossipError INVALID_VALUE */
-export function contentOf(value: unknown): Content {
+export function contentOfJson(value: unknown): Content {
   const string = (text: string): Content => ({ type: "string", items: [text], state: "" });
   if (isUint8Array(value)) return string(Buffer.from(value).toString("latin1"));
   if (typeof value === "string") return string(bytesOf(value));
@@ -171,7 +172,7 @@ function isText(bytes: string): boolean {
 }
 
 /** Converts a key's content and its expiry time in decimal, or an empty text, to the fields of an entry. */
-export function entryOf(
+export function storeEntryOf(
   content: Content,
   expiry: string,
 ): { value: unknown; expiresAt: number | undefined } {

@@ -4,7 +4,7 @@ import { beforeAll, expect, test } from "vitest";
 import { range, startAgents } from "../../../test/simulated/redis/agents.js";
 import { searchKeys } from "./key-search.js";
 import { RedisKeys } from "./redis-keys.js";
-import { readValuePage } from "./value-pages.js";
+import { readValuePage } from "./value-reader.js";
 
 let redis: RedisKeys;
 let run: <Result>(promise: Promise<Result>) => Promise<Result>;

@@ -6,20 +6,21 @@ import type { WaitOptions } from "../../base/time/waits.js";
 import type { Peer } from "../../peer/peer.js";
 import { AtomicStore } from "../../store/atomic-store.js";
 import type { StoreEntry } from "../../store/store-types.js";
-import { PrimaryLink } from "../cluster/primary-link.js";
-import { textOf } from "../cluster/text-bytes.js";
 import { type KeyspaceFigures, REDIS_STORE, UNIT } from "../core/batch-format.js";
 import type { Type } from "../core/data/stored-format.js";
 import { pack, unpack } from "../core/packing.js";
-import type { FOR_UPGRADE, WholeKeyOperation } from "../core/primary/whole-keys.js";
+import type { FOR_UPGRADE, WholeKeyOperation } from "../core/primary/key-operations.js";
+import { PrimaryLink } from "../services/primary-link.js";
+import { RedisHost } from "../services/redis-host.js";
+import { decodedText } from "../services/text-bytes.js";
 import {
   type Content,
-  contentOf,
-  entryOf,
+  contentOfJson,
   expiryOf,
   type Place,
   placeOf,
   shownKey,
+  storeEntryOf,
 } from "./json-form.js";
 import { SeenKeys } from "./seen-keys.js";
 
@@ -45,13 +46,13 @@ export class RedisKeys {
 
   /** Whether `name` names the Redis keys, and a member holds them. */
   static areNamed(peer: Peer, name: string): boolean {
-    return name === REDIS_STORE && AtomicStore.isHeld(peer.runtime.usable.stores.table, name);
+    return name === REDIS_STORE && AtomicStore.isHeld(new RedisHost(peer).stores, name);
   }
 
   /** Returns undefined unless `name` names the Redis keys, and a member holds them. This member's role does not change. */
   static visit(peer: Peer, name: string): RedisKeys | undefined {
     if (name !== REDIS_STORE) return undefined;
-    const store = AtomicStore.visit(peer.runtime.usable.stores.table, REDIS_STORE);
+    const store = AtomicStore.visit(new RedisHost(peer).stores, REDIS_STORE);
     return store && new RedisKeys(new PrimaryLink(store, peer.environment));
   }
 
@@ -99,7 +100,7 @@ export class RedisKeys {
   /** Writes a key whole, and resolves with whether it has. The version of an absent key is 0. */
   async put(shown: string, value: unknown, { expiresAt, ifVersion }: PutOptions): Promise<boolean> {
     const condition = String(ifVersion ?? "");
-    const content = contentOf(value);
+    const content = contentOfJson(value);
     const { database, key } = placeOf(shown);
     const draft = `draft ${randomUUID()}`;
     const start = [draft, content.type, condition];
@@ -158,7 +159,7 @@ export class RedisKeys {
       next = piece[4] ?? "0";
     }
     return {
-      ...entryOf({ type: type as Type, items, state }, expiry ?? ""),
+      ...storeEntryOf({ type: type as Type, items, state }, expiry ?? ""),
       version: Number(version),
     };
   }
@@ -182,5 +183,5 @@ function piecesOf({ items }: Content): string[][] {
 
 function rethrow(error: Error): never {
   const code = error.message.startsWith("OOM") ? "STORE_FULL" : "REQUEST_FAILED";
-  throw new GossipError(code, textOf(error.message.replace(/^[A-Z]+ /, "")), { cause: error });
+  throw new GossipError(code, decodedText(error.message.replace(/^[A-Z]+ /, "")), { cause: error });
 }

@@ -2,10 +2,11 @@
 
 import type { Peer } from "../../peer/peer.js";
 import { atomicName } from "../../store/core/model/atomic-stores.js";
-import { askAgents } from "../cluster/agent-roster.js";
-import { FIGURES } from "../cluster/cluster-figures.js";
-import { ENTRIES, newestOf, type SlowCommand } from "../cluster/slow-log.js";
 import { REDIS_STORE } from "../core/batch-format.js";
+import { askAgents } from "../services/agent-roster.js";
+import { FIGURES } from "../services/cluster-figures.js";
+import { RedisHost } from "../services/redis-host.js";
+import { ENTRIES, newestOf, type SlowCommand } from "../services/slow-log.js";
 
 const TIMEOUT_MS = 2_000;
 
@@ -16,8 +17,8 @@ export interface CommandCount {
 }
 
 export function redisRolesOf(peer: Peer): { primary: string; backups: string[]; voters: string[] } {
-  const { stores, voters } = peer.runtime.usable;
-  const directory = stores.table.viewOf(atomicName(REDIS_STORE));
+  const host = new RedisHost(peer);
+  const directory = host.stores.viewOf(atomicName(REDIS_STORE));
   const state = directory.stateOf(0);
   const primary = state === "closed" ? "" : (directory.holderOf(0) ?? "");
   const copies = state === "backed" ? [...directory.copiesOf(0)] : [];
@@ -27,7 +28,7 @@ export function redisRolesOf(peer: Peer): { primary: string; backups: string[]; 
   return {
     primary,
     backups: backups.map(([address]) => address),
-    voters: voters.votersOf(directory.group).sort(),
+    voters: host.votersOf(directory.group).sort(),
   };
 }
 

@@ -3,14 +3,14 @@
 import { randomUUID } from "node:crypto";
 import { kept } from "../../base/callbacks.js";
 import { thrownText } from "../../base/core/thrown.js";
-import type { Outcome } from "../core/primary/importing.js";
+import type { ImportOutcome } from "../core/primary/importing.js";
 import { type KeyPart, packPart, unpackPart } from "../core/primary/key-parts.js";
-import { contentOf, entryOf, expiryOf, placeOf, shownKey } from "./json-form.js";
+import { contentOfJson, expiryOf, placeOf, shownKey, storeEntryOf } from "./json-form.js";
 import type { RedisKeys } from "./redis-keys.js";
 
 /** One call writes about this many items, so that it does not block the primary for long. */
 const CALL_ITEMS = 8_000;
-const PROBLEMS: Partial<Record<Outcome, string>> = {
+const PROBLEMS: Partial<Record<ImportOutcome, string>> = {
   full: "the store is full: raise its limit, as with CONFIG SET maxmemory",
   orphaned:
     "an earlier line of this key is missing, or came over ten minutes ago: import the whole export again",
@@ -53,7 +53,7 @@ export async function* exportRedisKeys(
     const { index, isLast } = found;
     if (index === 0 && !isLast) partsId = randomUUID();
     const part = index === 0 && isLast ? undefined : { id: partsId, index, isLast };
-    const { value, expiresAt } = entryOf(found, found.expiry);
+    const { value, expiresAt } = storeEntryOf(found, found.expiry);
     return { key: shownKey(found), value, expiresAt, part };
   };
   try {
@@ -93,7 +93,7 @@ export async function importRedisKeys(
       else if (outcome !== "drafted")
         result.failure = {
           index: sent[at]?.index ?? 0,
-          message: PROBLEMS[outcome as Outcome] ?? outcome,
+          message: PROBLEMS[outcome as ImportOutcome] ?? outcome,
         };
     }
   };
@@ -113,7 +113,7 @@ export async function importRedisKeys(
 }
 
 function partOf({ key: shown, value, expiresAt, part }: TransferredEntry): KeyPart {
-  const content = contentOf(value);
+  const content = contentOfJson(value);
   const { database, key } = placeOf(shown);
   const { type, items, state } = content;
   const { index = 0, isLast = true } = part ?? {};

@@ -6,12 +6,13 @@
 
 import { loggedText } from "../../base/core/thrown.js";
 import { warnOnce } from "../../base/logger.js";
-import { AdapterHost, type RegistryTable } from "../../peer/adapter-host.js";
+import type { RegistryTable } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import type { AtomicOptions } from "../../store/atomic-store.js";
 import type { Store } from "../../store/store.js";
 import { REDIS_STORE } from "../core/batch-format.js";
-import { FOR_UPGRADE } from "../core/primary/whole-keys.js";
+import { FOR_UPGRADE } from "../core/primary/key-operations.js";
+import { RedisHost } from "../services/redis-host.js";
 import type { RedisKeys } from "./redis-keys.js";
 
 /** The agents whose data directories have files of the old store. */
@@ -21,6 +22,7 @@ const KEYS_AT_ONCE = 256;
 
 export class Upgrade {
   readonly #peer: Peer;
+  readonly #host: RedisHost;
   readonly #keys: RedisKeys;
   readonly #options: AtomicOptions;
   readonly #table: RegistryTable;
@@ -28,9 +30,10 @@ export class Upgrade {
 
   constructor(peer: Peer, keys: RedisKeys, options: AtomicOptions) {
     this.#peer = peer;
+    this.#host = new RedisHost(peer);
     this.#keys = keys;
     this.#options = options;
-    this.#table = new AdapterHost(peer).registryTable(FILES_TABLE);
+    this.#table = this.#host.registryTable(FILES_TABLE);
     this.#ownFiles = this.#findFiles();
   }
 
@@ -39,7 +42,7 @@ export class Upgrade {
     const files = await this.#ownFiles;
     if (files.length === 0 && !this.#hasOldStore) return;
     if (await this.#isDone()) {
-      await this.#retireOldStore();
+      await this.#host.retireStore(REDIS_STORE);
       return await this.#removeFiles(files);
     }
     const { whenFull } = this.#options;
@@ -58,22 +61,18 @@ export class Upgrade {
       });
     }
     // If the clear fails, the old keys only take memory until the agents restart.
-    const retire = (): Promise<void> => this.#retireOldStore();
+    const retire = (): Promise<void> => this.#host.retireStore(REDIS_STORE);
     void store.clear().then(retire, retire);
   }
 
-  async #retireOldStore(): Promise<void> {
-    await this.#peer.runtime.features.stores.members.get(REDIS_STORE)?.retire();
-  }
-
   get #hasOldStore(): boolean {
-    const directory = this.#peer.runtime.usable.stores.table.viewOf(REDIS_STORE);
+    const directory = this.#host.stores.viewOf(REDIS_STORE);
     return directory.holders.size + directory.copiesOf(0).size > 0 || !this.#table.isEmpty();
   }
 
   async #step(store: Store, signal: AbortSignal | undefined): Promise<void> {
     const peer = this.#peer;
-    const { holders } = peer.runtime.usable.stores.table.viewOf(REDIS_STORE);
+    const { holders } = this.#host.stores.viewOf(REDIS_STORE);
     if ([...holders.keys()].sort()[0] !== peer.address) return;
     const count = await this.#copy(store, signal);
     await this.#keys.call("markUpgraded", []);
@@ -108,7 +107,7 @@ export class Upgrade {
   }
 
   async #findFiles(): Promise<readonly string[]> {
-    const { storeFolder } = this.#peer.runtime.usable.stores.table.context;
+    const { storeFolder } = this.#host.stores.context;
     const { saved = [], segments = [] } =
       (await storeFolder?.filesOf(REDIS_STORE).catch(() => undefined)) ?? {};
     const files = [...saved, ...segments];
@@ -117,7 +116,7 @@ export class Upgrade {
   }
 
   async #removeFiles(files: readonly string[]): Promise<void> {
-    const { storeFolder } = this.#peer.runtime.usable.stores.table.context;
+    const { storeFolder } = this.#host.stores.context;
     if (files.length > 0) await storeFolder?.removeAllOf(REDIS_STORE);
     this.#table.delete(FILES_TABLE);
   }

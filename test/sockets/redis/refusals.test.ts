@@ -1,11 +1,11 @@
 // What the Redis port refuses. test/engines/redis-protocol.test.ts compares everything else with a real Redis.
 
 import { expect, test } from "vitest";
-import { Figures } from "../../../src/redis/cluster/figures.js";
 import { BLOCKED } from "../../../src/redis/core/batch-format.js";
 import { pack, unpack } from "../../../src/redis/core/packing.js";
 import { BatchRun } from "../../../src/redis/core/primary/batch-run.js";
 import { Refusal } from "../../../src/redis/core/replies.js";
+import { Figures } from "../../../src/redis/services/figures.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
 import { startRedisServers } from "../../support/redis/servers.js";
 

@@ -1,6 +1,6 @@
 // Finds, from the table of commands, how each command reads or builds a whole collection.
 
-import { PRIMARY_COMMANDS } from "../../../src/redis/core/commands/command-table.js";
+import { PRIMARY_COMMANDS } from "../../../src/redis/core/commands/primary-commands.js";
 
 /** Adds the items from ARGV[1] on, as many as ARGV[2] says. Short items take the most heap for their bytes. */
 const adding = (call) =>

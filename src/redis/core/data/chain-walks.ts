@@ -5,13 +5,13 @@
 
 import { Postponed } from "../steps.js";
 import { type PageChain, workOf } from "./page-chain.js";
-import { GROUP_PAGES, Group, type GroupSummary, groupOf } from "./page-list.js";
+import { GROUP_PAGES, groupOf, PageGroup, type PageGroupSummary } from "./page-list.js";
 
 /** One step reads pages that take this much work, which is about 20 ms. */
 const STEP_WORK = 32 * 1_048_576;
 
 interface Walk {
-  readonly summaries: GroupSummary[];
+  readonly summaries: PageGroupSummary[];
   nextNumber: number;
 }
 
@@ -21,7 +21,7 @@ export class ChainWalks {
   readonly #byId = new Map<string, Walk>();
 
   /** @throws Postponed */
-  groupsOf(chain: PageChain, firstNumber: number): Group[] {
+  groupsOf(chain: PageChain, firstNumber: number): PageGroup[] {
     const walk = this.#byId.get(chain.id) ?? { summaries: [], nextNumber: firstNumber };
     for (let work = 0; walk.nextNumber !== 0;) {
       if (work > STEP_WORK && this.mayPostpone) throw new Postponed();
@@ -29,11 +29,11 @@ export class ChainWalks {
       const group = groupOf(pages);
       if (nextNumber === 0 && walk.summaries.length === 0) return [group];
       for (const page of pages) work += workOf(page);
-      walk.summaries.push(new Group(group));
+      walk.summaries.push(new PageGroup(group));
       walk.nextNumber = nextNumber;
       this.#byId.set(chain.id, walk);
     }
-    return walk.summaries.map((summary) => new Group(summary));
+    return walk.summaries.map((summary) => new PageGroup(summary));
   }
 
   forget(id: string): void {

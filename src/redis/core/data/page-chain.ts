@@ -1,7 +1,7 @@
 // The records of one sequence's pages and groups, as `stored-format.ts` defines them.
 
 import { detached, pack, uint32At, uint32Text, unpack, unpackOne } from "../packing.js";
-import { Group, type GroupSummary, Page } from "./page-list.js";
+import { Page, PageGroup, type PageGroupSummary } from "./page-list.js";
 import {
   GROUPS_MARK,
   groupKeyOf,
@@ -88,22 +88,28 @@ export class PageChain {
     page.partCount = keptCount;
   }
 
-  readGroups(firstNumber: number): Group[] {
-    const groups: Group[] = [];
+  readGroups(firstNumber: number): PageGroup[] {
+    const groups: PageGroup[] = [];
     for (let number = firstNumber; number !== 0;) {
       const text = this.#records.read(groupKeyOf(this.id, number)) ?? failMissing();
       const [next = 0, pageCount = 0, size = 0, bytes = 0, highestNumber = 0] = text
         .split(" ")
         .map(Number);
-      const summary: GroupSummary = { firstNumber: number, pageCount, size, bytes, highestNumber };
-      groups.push(Object.assign(new Group(summary), { storedNumber: number }));
+      const summary: PageGroupSummary = {
+        firstNumber: number,
+        pageCount,
+        size,
+        bytes,
+        highestNumber,
+      };
+      groups.push(Object.assign(new PageGroup(summary), { storedNumber: number }));
       number = next;
     }
     return groups;
   }
 
   /** A group that is empty, or the only one, has no record. */
-  writeGroup(group: Group): void {
+  writeGroup(group: PageGroup): void {
     const { previous, next, pageCount, size, bytes, highestNumber, storedNumber } = group;
     const number = (previous ?? next) ? group.firstNumber : 0;
     if (storedNumber !== 0 && storedNumber !== number) this.deleteGroup(storedNumber);

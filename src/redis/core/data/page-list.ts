@@ -7,7 +7,7 @@
 export const GROUP_PAGES = 128;
 
 /** What is known of a group without its pages. */
-export interface GroupSummary {
+export interface PageGroupSummary {
   readonly firstNumber: number;
   readonly pageCount: number;
   /** The number of items. */
@@ -17,7 +17,7 @@ export interface GroupSummary {
 }
 
 /** A run of consecutive pages. */
-export class Group implements GroupSummary {
+export class PageGroup implements PageGroupSummary {
   firstNumber: number;
   pageCount: number;
   size: number;
@@ -27,10 +27,10 @@ export class Group implements GroupSummary {
   pages: Page[] = [];
   /** The page number in the key of the group's record, or 0 if it has none. */
   storedNumber = 0;
-  previous: Group | undefined;
-  next: Group | undefined;
+  previous: PageGroup | undefined;
+  next: PageGroup | undefined;
 
-  constructor(summary: GroupSummary) {
+  constructor(summary: PageGroupSummary) {
     this.firstNumber = summary.firstNumber;
     this.pageCount = summary.pageCount;
     this.size = summary.size;
@@ -54,7 +54,7 @@ export class Page {
   partCount = 0;
   isDirty = false;
   /** Undefined once the page has been removed. */
-  group: Group | undefined;
+  group: PageGroup | undefined;
 
   constructor(number: number) {
     this.number = number;
@@ -62,7 +62,7 @@ export class Page {
 }
 
 /** A page, and the position of its first item in the sequence. */
-export interface Place {
+export interface PagePlace {
   readonly page: Page;
   readonly start: number;
 }
@@ -75,13 +75,13 @@ export class PageList {
   size = 0;
   bytes = 0;
   pageCount = 0;
-  readonly groups: Group[];
+  readonly groups: PageGroup[];
   /** The groups whose records are out of date. A removed group has no pages. */
-  readonly changedGroups = new Set<Group>();
+  readonly changedGroups = new Set<PageGroup>();
   readonly #load: LoadPages;
   #lastNumber = 0;
 
-  constructor(groups: Group[], load: LoadPages) {
+  constructor(groups: PageGroup[], load: LoadPages) {
     this.groups = groups;
     this.#load = load;
     for (const [index, group] of groups.entries()) {
@@ -94,35 +94,35 @@ export class PageList {
   }
 
   get first(): Page {
-    return this.#firstIn(this.groups[0] as Group);
+    return this.#firstIn(this.groups[0] as PageGroup);
   }
 
   get last(): Page {
-    return this.#pagesOf(this.groups.at(-1) as Group).at(-1) as Page;
+    return this.#pagesOf(this.groups.at(-1) as PageGroup).at(-1) as Page;
   }
 
   after(page: Page): Page | undefined {
-    const group = page.group as Group;
+    const group = page.group as PageGroup;
     const pages = this.#pagesOf(group);
     return pages[pages.indexOf(page) + 1] ?? (group.next && this.#pagesOf(group.next)[0]);
   }
 
   before(page: Page): Page | undefined {
-    const { pages, previous } = page.group as Group;
+    const { pages, previous } = page.group as PageGroup;
     const index = pages.indexOf(page);
     return index > 0 ? pages[index - 1] : previous && this.#pagesOf(previous).at(-1);
   }
 
   /** Returns the number of the page after this one without loading it, or 0. */
   numberAfter(page: Page): number {
-    const group = page.group as Group;
+    const group = page.group as PageGroup;
     const pages = this.#pagesOf(group);
     return pages[pages.indexOf(page) + 1]?.number ?? group.next?.firstNumber ?? 0;
   }
 
   /** Adds an empty page, and returns it. */
   insertAfter(previous: Page): Page {
-    const group = previous.group as Group;
+    const group = previous.group as PageGroup;
     const pages = this.#pagesOf(group);
     const page = new Page(++this.#lastNumber);
     pages.splice(pages.lastIndexOf(previous) + 1, 0, page);
@@ -135,7 +135,7 @@ export class PageList {
   }
 
   remove(page: Page): void {
-    const group = page.group as Group;
+    const group = page.group as PageGroup;
     const pages = this.#pagesOf(group);
     // A group's record names the first page of the next group.
     if (pages[0] === page && group.previous) this.changedGroups.add(group.previous);
@@ -151,7 +151,7 @@ export class PageList {
   }
 
   resize(page: Page, size: number, bytes: number): void {
-    const group = page.group as Group;
+    const group = page.group as PageGroup;
     this.#grow(group, size - page.size, bytes - page.bytes);
     page.size = size;
     page.bytes = bytes;
@@ -159,28 +159,28 @@ export class PageList {
   }
 
   /** Finds the page with the item at `index`. For the index `size`, it is the last page. */
-  locate(index: number): Place {
-    const lastGroup = this.groups.at(-1) as Group;
+  locate(index: number): PagePlace {
+    const lastGroup = this.groups.at(-1) as PageGroup;
     if (index >= this.size - lastGroup.size)
       return this.#locateIn(lastGroup, this.size - lastGroup.size, index);
-    let [group, start] = [this.groups[0] as Group, 0];
-    for (; index >= start + group.size; group = group.next as Group) start += group.size;
+    let [group, start] = [this.groups[0] as PageGroup, 0];
+    for (; index >= start + group.size; group = group.next as PageGroup) start += group.size;
     return this.#locateIn(group, start, index);
   }
 
   /** Finds the last page for which `isBefore` holds, or else the first page. It must hold for a prefix of the pages. */
-  search(isBefore: (page: Page) => boolean): Place {
+  search(isBefore: (page: Page) => boolean): PagePlace {
     const { groups } = this;
     const groupIndex = lastIndexWith(groups, (group) => isBefore(this.#firstIn(group)));
-    const pages = this.#pagesOf(groups[groupIndex] as Group);
+    const pages = this.#pagesOf(groups[groupIndex] as PageGroup);
     const pageIndex = lastIndexWith(pages, isBefore);
     let start = 0;
-    for (let at = 0; at < groupIndex; at += 1) start += (groups[at] as Group).size;
+    for (let at = 0; at < groupIndex; at += 1) start += (groups[at] as PageGroup).size;
     for (let at = 0; at < pageIndex; at += 1) start += (pages[at] as Page).size;
     return { page: pages[pageIndex] as Page, start };
   }
 
-  #locateIn(group: Group, groupStart: number, index: number): Place {
+  #locateIn(group: PageGroup, groupStart: number, index: number): PagePlace {
     const pages = this.#pagesOf(group);
     const last = pages.at(-1) as Page;
     const lastStart = groupStart + group.size - last.size;
@@ -190,11 +190,11 @@ export class PageList {
     return { page: pages[at] as Page, start };
   }
 
-  #firstIn(group: Group): Page {
+  #firstIn(group: PageGroup): Page {
     return group.pages[0] ?? (this.#loadInto(group, 1)[0] as Page);
   }
 
-  #pagesOf(group: Group): Page[] {
+  #pagesOf(group: PageGroup): Page[] {
     if (group.pages.length === group.pageCount) return group.pages;
     const pages = this.#loadInto(group, group.pageCount);
     // A stored page's bytes include the lengths of its items, so the sum differs from the one that was saved.
@@ -202,21 +202,21 @@ export class PageList {
     return pages;
   }
 
-  #loadInto(group: Group, count: number): Page[] {
+  #loadInto(group: PageGroup, count: number): Page[] {
     const added = this.#load(group.firstNumber, count).slice(group.pages.length);
     for (const page of added) page.group = group;
     group.pages.push(...added);
     return group.pages;
   }
 
-  #grow(group: Group, size: number, bytes: number): void {
+  #grow(group: PageGroup, size: number, bytes: number): void {
     group.size += size;
     group.bytes += bytes;
     this.size += size;
     this.bytes += bytes;
   }
 
-  #split(group: Group): void {
+  #split(group: PageGroup): void {
     const second = groupOf(group.pages.splice(GROUP_PAGES / 2));
     group.pageCount -= second.pageCount;
     group.size -= second.size;
@@ -229,8 +229,8 @@ export class PageList {
 }
 
 /** Returns a group whose pages are loaded. */
-export function groupOf(pages: Page[]): Group {
-  const group = new Group({
+export function groupOf(pages: Page[]): PageGroup {
+  const group = new PageGroup({
     firstNumber: (pages[0] as Page).number,
     pageCount: pages.length,
     size: pages.reduce((sum, { size }) => sum + size, 0),
@@ -242,7 +242,7 @@ export function groupOf(pages: Page[]): Group {
   return group;
 }
 
-function link(first: Group | undefined, second: Group | undefined): void {
+function link(first: PageGroup | undefined, second: PageGroup | undefined): void {
   if (first !== undefined) first.next = second;
   if (second !== undefined) second.previous = first;
 }

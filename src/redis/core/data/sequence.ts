@@ -15,7 +15,7 @@ import {
   referenceOf,
   START_BYTES,
 } from "./page-chain.js";
-import { type Group, groupOf, Page, PageList } from "./page-list.js";
+import { groupOf, Page, type PageGroup, PageList } from "./page-list.js";
 import { GROUPS_MARK, ID_LENGTH } from "./stored-format.js";
 
 /** The limits of a page. Larger pages would take less memory, but each change would replicate more bytes. */
@@ -200,7 +200,7 @@ export class Sequence {
     for (const group of list.changedGroups) chain?.writeGroup(group);
     list.changedGroups.clear();
     const hasGroups = list.groups.length > 1;
-    const firstGroup = list.groups[0] as Group;
+    const firstGroup = list.groups[0] as PageGroup;
     if (!hasGroups && firstGroup.storedNumber !== 0) chain?.writeGroup(firstGroup);
     if (isInline || chain === undefined) return this.#saveInline(list.first);
     for (const page of this.#dirty) {
@@ -248,7 +248,7 @@ export class Sequence {
     return list;
   }
 
-  #inlineGroup(): Group {
+  #inlineGroup(): PageGroup {
     const page = new Page(1);
     page.items = unpack(this.#reference, 1);
     page.size = page.items.length;
@@ -258,7 +258,7 @@ export class Sequence {
     return groupOf([page]);
   }
 
-  #storedGroups(chain: PageChain): Group[] {
+  #storedGroups(chain: PageChain): PageGroup[] {
     const firstNumber = firstNumberIn(this.#reference);
     const groups = this.#reference.endsWith(GROUPS_MARK)
       ? chain.readGroups(firstNumber)

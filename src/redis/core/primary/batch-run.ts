@@ -1,6 +1,6 @@
 // One batch at the primary: its units in their order, the replies so far, and what earlier attempts have shown.
 
-import { FOLLOWER, MARK } from "../batch-format.js";
+import { CHAINED, MARK } from "../batch-format.js";
 import { detached, pack, packOne, unpack } from "../packing.js";
 import { type ErrorReply, encodeReply } from "../replies.js";
 import type { Postponed } from "../steps.js";
@@ -58,14 +58,14 @@ export class BatchRun {
     this.number = Number(number);
   }
 
-  /** Unwraps the followers, and leaves out the lanes that would run out of their connection's order. */
+  /** Unwraps the chained lanes, and leaves out the lanes that would run out of their connection's order. */
   admit(chain: CallChain, isWrite: boolean): void {
     const isOutdated = !isWrite && chain.isOutdated(this.number);
     for (const [index, lane] of this.#lanes.entries()) {
-      const [after, ...own] = lane[0]?.[0] === FOLLOWER ? unpack(lane[0], 1) : [];
+      const [after, ...own] = lane[0]?.[0] === CHAINED ? unpack(lane[0], 1) : [];
       if (after === undefined && !isOutdated) continue;
       const [ticket = ""] = after === undefined ? lane : own;
-      const mayRun = !isOutdated && chain.mayFollow(Number(after), ticket);
+      const mayRun = !isOutdated && chain.mayChain(Number(after), ticket);
       this.#lanes[index] = mayRun ? own : [ticket];
       this.mayOvertake &&= chain.hasOvertaken(Number(after));
       if (!mayRun) this.#skipped.push(ticket);

@@ -1,16 +1,16 @@
 // The latest calls of one agent, which keep the order of a connection that has batches in several calls.
 //
 // Invariant: a lane runs only if this primary has run the whole lane that it follows. So a new primary skips the
-// followers that are in flight, and their agent sends them again.
+// chained lanes that are in flight, and their agent sends them again.
 
-/** An agent has at most a few calls in flight. The follower of an older call is skipped. */
+/** An agent has at most a few calls in flight. A lane that is chained to an older call is skipped. */
 const KEPT_CALLS = 32;
 
 export interface RunCall {
   readonly number: number;
   /** The tickets of the lanes that must not be followed. */
   readonly stopped: ReadonlySet<string>;
-  /** Whether it was answered without waiting for earlier writes. Only then may a follower be answered so too. */
+  /** Whether it was answered without waiting for earlier writes. Only then may a chained lane be answered so too. */
   readonly overtakes: boolean;
 }
 
@@ -29,7 +29,7 @@ export class CallChain {
     return number < this.#lastNumber;
   }
 
-  mayFollow(number: number, ticket: string): boolean {
+  mayChain(number: number, ticket: string): boolean {
     const call = this.#calls[number % KEPT_CALLS];
     return number === 0 || (call?.number === number && !call.stopped.has(ticket));
   }

@@ -7,7 +7,7 @@ import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { EVENT } from "../batch-format.js";
 import { type CommandRecord, nameOf } from "../command-records.js";
 import { type Args, Blocked, type Run } from "../commands/command.js";
-import { PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
+import { PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/primary-commands.js";
 import { type EventClass, Session, type SessionHost } from "../commands/session.js";
 import type { ChainWalks } from "../data/chain-walks.js";
 import { Keyspace } from "../data/keyspace.js";

@@ -1,5 +1,5 @@
 // Which replies an agent may keep, and how the primary marks them. Each change of the key then revokes them, in the
-// store. `cluster/read-cache.ts` keeps them.
+// store. `services/read-cache.ts` keeps them.
 
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import type { Unit } from "../batch-format.js";

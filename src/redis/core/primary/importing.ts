@@ -15,7 +15,7 @@ export const LIFETIMES = "lifetimes of fields";
 const OVERFILL = 1.25;
 
 /** What has become of a part. An import ends at `full` and `orphaned`. */
-export type Outcome = "imported" | "existing" | "expired" | "drafted" | "full" | "orphaned";
+export type ImportOutcome = "imported" | "existing" | "expired" | "drafted" | "full" | "orphaned";
 
 /**
  * The first word is empty if existing keys stay. Then each packed part follows the id that its key's parts share.
@@ -25,10 +25,10 @@ export function importParts(
   db: Session,
   view: AtomicView,
   [overwrites, ...words]: readonly string[],
-): Outcome[] {
+): ImportOutcome[] {
   if ((view.isShortOfMemory || view.usedBytes > OVERFILL * view.maxBytes) && db.host.isFull())
     return ["full"];
-  const outcomes: Outcome[] = [];
+  const outcomes: ImportOutcome[] = [];
   for (const [id, packed] of pairsOf(words)) {
     const part = unpackPart(packed);
     const hasExpired = part.expiry !== "" && Number(part.expiry) <= db.nowMs;
@@ -39,7 +39,7 @@ export function importParts(
   return outcomes;
 }
 
-function importPart(db: Session, id: string, part: KeyPart, overwrites: boolean): Outcome {
+function importPart(db: Session, id: string, part: KeyPart, overwrites: boolean): ImportOutcome {
   const { keyspace } = db;
   const { database, key, type, index, isLast, expiry } = part;
   if (type === "hash" && part.state !== "") db.host.checkRelease(LIFETIMES);

@@ -8,7 +8,7 @@ import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { BLOCKED, decodeUnit, HELD, SIGNAL, UNIT, type Unit } from "../batch-format.js";
 import { type CommandRecord, nameOf, RECORDS } from "../command-records.js";
 import { Blocked } from "../commands/command.js";
-import { PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/command-table.js";
+import { PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/primary-commands.js";
 import { ChainWalks } from "../data/chain-walks.js";
 import { LIMITS } from "../limits.js";
 import { detached, pack, packOne } from "../packing.js";
@@ -29,13 +29,13 @@ import { BatchRun } from "./batch-run.js";
 import { Capacity } from "./capacity.js";
 import { CommandRunner, type LastingState } from "./command-runner.js";
 import { granted, isCacheable } from "./grants.js";
+import { operateOnKeys } from "./key-operations.js";
 import { keyspaceFiguresOf } from "./keyspace-figures.js";
 import type { PrimaryHost } from "./primary-host.js";
 import { Snapshots } from "./snapshots.js";
 import type { Waiter } from "./waiter.js";
 import { Waiters } from "./waiters.js";
 import { Watches } from "./watches.js";
-import { operateOnKeys } from "./whole-keys.js";
 import { mayBeHeld } from "./woken-waiters.js";
 
 /** A batch begins no further unit after this time, or with this many bytes of replies or events. */

@@ -7,7 +7,7 @@ import type { Session } from "../commands/session.js";
 import type { Address } from "../data/value.js";
 import { detached } from "../packing.js";
 import type { Waiter } from "./waiter.js";
-import { nameOf } from "./watches.js";
+import { watchNameOf } from "./watches.js";
 import { WokenWaiters } from "./woken-waiters.js";
 
 /** An agent that does not retry a woken client within this time is skipped, because it may be paused or dead. */
@@ -46,7 +46,7 @@ export class Waiters {
     const { ticket, database, wait } = waiter;
     this.#byTicket.set(ticket, waiter);
     for (const key of wait.keys) {
-      const name = nameOf(database, key);
+      const name = watchNameOf(database, key);
       const queue = this.#queues.get(name) ?? { database, key: detached(key), lines: new Map() };
       this.#queues.set(detached(name), queue);
       queue.lines.set(wait.line, (queue.lines.get(wait.line) ?? new Set()).add(waiter));
@@ -61,7 +61,7 @@ export class Waiters {
     this.#markChanged(waiter);
     const { database, wait } = waiter;
     for (const key of wait.keys) {
-      const name = nameOf(database, key);
+      const name = watchNameOf(database, key);
       const lines = this.#queues.get(name)?.lines;
       lines?.get(wait.line)?.delete(waiter);
       if (lines?.get(wait.line)?.size === 0) lines.delete(wait.line);
@@ -81,7 +81,7 @@ export class Waiters {
   }
 
   countAhead(ticket: string, database: number, key: string, line: string): number {
-    const waiters = this.#queues.get(nameOf(database, key))?.lines.get(line);
+    const waiters = this.#queues.get(watchNameOf(database, key))?.lines.get(line);
     const own = this.#byTicket.get(ticket);
     if (waiters === undefined || own === undefined) return waiters?.size ?? 0;
     let count = 0;
@@ -93,7 +93,8 @@ export class Waiters {
   }
 
   onChanged({ database, key }: Pick<Address, "database" | "key">): void {
-    const queue = this.#queues.size === 0 ? undefined : this.#queues.get(nameOf(database, key));
+    const queue =
+      this.#queues.size === 0 ? undefined : this.#queues.get(watchNameOf(database, key));
     if (queue !== undefined) this.#changed.add(queue);
   }
 

@@ -27,7 +27,7 @@ export class Watches {
     const stateOf = (key: string): string => {
       const version = keyspace.versionOf(database, key);
       if (version !== 0) return String(version);
-      const name = detached(nameOf(database, key));
+      const name = detached(watchNameOf(database, key));
       const token = this.#absent.get(name) ?? this.#prefix + String(++this.#count);
       setLatest(this.#absent, name, token, MAX_ABSENT_KEYS);
       return token;
@@ -40,7 +40,9 @@ export class Watches {
     for (let at = 0; at < fields.length; at += 3) {
       const [database, key, state] = [Number(fields[at]), fields[at + 1] as string, fields[at + 2]];
       const version = keyspace.versionOf(database, key);
-      if (state !== (version === 0 ? this.#absent.get(nameOf(database, key)) : String(version)))
+      if (
+        state !== (version === 0 ? this.#absent.get(watchNameOf(database, key)) : String(version))
+      )
         return false;
     }
     return true;
@@ -48,7 +50,7 @@ export class Watches {
 
   onAdded({ database, key }: Address): void {
     if (this.#absent.size === 0) return;
-    const name = nameOf(database, key);
+    const name = watchNameOf(database, key);
     const token = this.#absent.get(name);
     if (token === undefined) return;
     this.#absent.delete(name);
@@ -63,6 +65,6 @@ export class Watches {
 }
 
 /** One text for a database and a key. */
-export function nameOf(database: number, key: string): string {
+export function watchNameOf(database: number, key: string): string {
   return String.fromCharCode(database) + key;
 }

@@ -7,7 +7,7 @@ import { UNIT, type Unit } from "../batch-format.js";
 import { type CommandName, type CommandRecord, RECORDS } from "../command-records.js";
 import { detached, unpack } from "../packing.js";
 import type { Waiter } from "./waiter.js";
-import { nameOf } from "./watches.js";
+import { watchNameOf } from "./watches.js";
 
 /**
  * The commands that are never held. Producers and workers send them for each job, so holding them would limit a queue
@@ -74,13 +74,15 @@ export class WokenWaiters {
     if (NEVER_HELD.has(name.toLowerCase())) return false;
     const isEarlier = ({ arrivedMicros }: Waiter): boolean => arrivedMicros <= sinceMicros;
     if (FOR_ALL_KEYS.has(name.toLowerCase())) return [...this.times.keys()].some(isEarlier);
-    return args.some((key) => [...(this.#byKey.get(nameOf(database, key)) ?? [])].some(isEarlier));
+    return args.some((key) =>
+      [...(this.#byKey.get(watchNameOf(database, key)) ?? [])].some(isEarlier),
+    );
   }
 }
 
 /** Returns the names of the keys that a waiter's retry may change. */
 function namesOf({ database, wait: { keys, target } }: Waiter): string[] {
-  return (target === undefined ? keys : [...keys, target]).map((key) => nameOf(database, key));
+  return (target === undefined ? keys : [...keys, target]).map((key) => watchNameOf(database, key));
 }
 
 function commandsOf({ kind, words }: Unit): string[][] {

@@ -3,7 +3,7 @@
 import { setLatest } from "../../base/core/collections/latest-entries.js";
 import type { Environment } from "../../transport/host/environment.js";
 import { type KeyspaceFigures, UNIT } from "../core/batch-format.js";
-import { type AgentRoster, QUICK_TIMEOUT_MS, type Question } from "./agent-roster.js";
+import { type AgentQuestion, type AgentRoster, QUICK_TIMEOUT_MS } from "./agent-roster.js";
 import type { PrimaryLink } from "./primary-link.js";
 import { SharedRuns } from "./shared-runs.js";
 import type { Counts } from "./traffic.js";
@@ -29,7 +29,7 @@ export interface AllFigures {
   readonly keyspace: KeyspaceFigures;
 }
 
-export const FIGURES: Question<null, AgentFigures> = { name: "figures" };
+export const FIGURES: AgentQuestion<null, AgentFigures> = { name: "figures" };
 
 export class ClusterFigures {
   /** The most bytes that this agent has seen the keyspace take. */

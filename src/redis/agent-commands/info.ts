@@ -3,14 +3,14 @@
 import { machine, release, totalmem, type } from "node:os";
 import { VERSION } from "../../gen/version.js";
 import type { Client } from "../clients/client.js";
-import type { Words } from "../clients/services.js";
-import type { Question } from "../cluster/agent-roster.js";
-import { type AllFigures, FIGURES } from "../cluster/cluster-figures.js";
-import { bytesOf } from "../cluster/text-bytes.js";
-import type { Counts } from "../cluster/traffic.js";
+import type { Words } from "../clients/shared-services.js";
 import { LIMITS } from "../core/limits.js";
 import type { Reply } from "../core/replies.js";
 import { REDIS_VERSION, VALKEY_VERSION } from "../core/versions.js";
+import type { AgentQuestion } from "../services/agent-roster.js";
+import { type AllFigures, FIGURES } from "../services/cluster-figures.js";
+import { bytesOf } from "../services/text-bytes.js";
+import type { Counts } from "../services/traffic.js";
 import type { Services } from "./agent-command.js";
 import { UNUSED_FIELDS } from "./info-unused-fields.js";
 
@@ -19,7 +19,7 @@ export const POLICIES: Readonly<Record<string, string>> = {
   evict: "allkeys-lru",
   "evict-expiring": "volatile-lru",
 };
-export const RESET: Question<null, void> = { name: "reset" };
+export const RESET: AgentQuestion<null, void> = { name: "reset" };
 const NOT_BY_DEFAULT = ["Commandstats", "Latencystats"];
 
 type Fields = Readonly<Record<string, string | number | undefined>>;

@@ -4,7 +4,7 @@
 import type { Clock } from "../../base/time/clock.js";
 import { RECORDS } from "../core/command-records.js";
 import { LIMITS } from "../core/limits.js";
-import type { AgentRoster, Question } from "./agent-roster.js";
+import type { AgentQuestion, AgentRoster } from "./agent-roster.js";
 
 const FETCH_MS = 25;
 /** An agent stops collecting commands for a monitoring agent that has not fetched them for this long. */
@@ -23,7 +23,9 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /** The task names the fetching agent, and says whether it wants the lines so far. The answer is false if lines were dropped. */
-const LINES: Question<{ runId: string; isFirst: boolean }, string[] | false> = { name: "monitor" };
+const LINES: AgentQuestion<{ runId: string; isFirst: boolean }, string[] | false> = {
+  name: "monitor",
+};
 
 export interface MonitorOutput {
   push(frame: string): void;

@@ -1,13 +1,13 @@
 // CLIENT TRACKING, with which a client keeps a cache of its own.
 
 import type { Client } from "../clients/client.js";
-import type { Words } from "../clients/services.js";
+import type { Words } from "../clients/shared-services.js";
 import { Tracking } from "../clients/tracking.js";
 import { olderAgentRefusal } from "../core/new-commands.js";
 import { indexOf } from "../core/numbers.js";
 import { detached } from "../core/packing.js";
 import { fail, failSyntax, mapReply, OK, Refusal, type Reply } from "../core/replies.js";
-import { type AgentCommands, atOnce, inTurn } from "./agent-command.js";
+import { type AgentCommands, inTurn, outOfTurn } from "./agent-command.js";
 
 /** Each changed key is compared with each prefix. */
 const PREFIXES = { count: 1_024, bytes: 4_096 };
@@ -122,9 +122,9 @@ function flagsOf({ prefixes, mode, isReversed, skipsOwn, isRedirectBroken }: Tra
 
 export const TRACKING_COMMANDS: AgentCommands = {
   "client|tracking": inTurn(track),
-  "client|caching": atOnce(caching),
-  "client|getredir": atOnce(({ tracking }) => tracking?.redirectId ?? -1),
-  "client|trackinginfo": atOnce(({ tracking }) =>
+  "client|caching": outOfTurn(caching),
+  "client|getredir": outOfTurn(({ tracking }) => tracking?.redirectId ?? -1),
+  "client|trackinginfo": outOfTurn(({ tracking }) =>
     mapReply({
       flags: { type: "set", items: tracking === undefined ? ["off"] : flagsOf(tracking) },
       redirect: tracking?.redirectId ?? -1,

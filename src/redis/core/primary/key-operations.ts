@@ -12,7 +12,7 @@ import { fail, outOfMemory } from "../replies.js";
 import { DRAFT_MS, importParts, isEmpty, LIFETIMES } from "./importing.js";
 import { addItems, addState, contentOf, isCarried } from "./key-parts.js";
 import type { Snapshots } from "./snapshots.js";
-import { VIEWING_OPERATIONS } from "./value-pages.js";
+import { VIEWING_OPERATIONS } from "./value-excerpts.js";
 
 /** A key of up to this size is read in one step, which gives a consistent snapshot of it. */
 const PIECE_BYTES = 32 * 1_048_576;

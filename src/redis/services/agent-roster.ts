@@ -1,8 +1,9 @@
 // Tracks the agents that serve Redis's protocol, and sends a question to all of them, as for CLIENT LIST.
 
 import { createHash } from "node:crypto";
-import { AdapterHost, type RegistryTable } from "../../peer/adapter-host.js";
+import type { RegistryTable } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
+import { RedisHost } from "./redis-host.js";
 
 const TABLE = "redis-agents";
 const REQUEST = "gossip/redis";
@@ -12,7 +13,7 @@ const TIMEOUT_MS = 4_000;
 export const QUICK_TIMEOUT_MS = 500;
 
 /** A question's task and its answer are JSON. */
-export interface Question<Task, Answer> {
+export interface AgentQuestion<Task, Answer> {
   readonly name: string;
   readonly task?: Task;
   readonly answer?: Answer;
@@ -22,6 +23,7 @@ export class AgentRoster {
   /** Differs for each start of an agent. It has the form of Redis's `run_id`. */
   readonly runId: string;
   readonly #peer: Peer;
+  readonly #host: RedisHost;
   readonly #table: RegistryTable;
   readonly #handlers = new Map<string, (task: never) => unknown>();
 
@@ -31,10 +33,11 @@ export class AgentRoster {
       .update(`${peer.address} ${peer.environment.uniqueId()}`)
       .digest("hex");
     this.#peer = peer;
-    this.#table = new AdapterHost(peer).registryTable(TABLE);
+    this.#host = new RedisHost(peer);
+    this.#table = this.#host.registryTable(TABLE);
     this.#table.observe(() => onChange(this.addresses));
     onChange(this.addresses);
-    peer.runtime.usable.requests.handlers.add(REQUEST, {}, (bytes: Uint8Array) => {
+    this.#host.handleRequests(REQUEST, (bytes) => {
       const [name, task] = parsed(bytes) as [string, never];
       return encoded(this.#handlers.get(name)?.(task) ?? null);
     });
@@ -52,25 +55,28 @@ export class AgentRoster {
   }
 
   announce(announcement: unknown): void {
-    if (!this.#peer.runtime.shutdown.aborted) this.#table.set(TABLE, encoded(announcement));
+    if (!this.#host.isClosing) this.#table.set(TABLE, encoded(announcement));
   }
 
   /** Returns each agent's address and announcement. An empty one is undefined. */
   announcements<Value>(): [string, Value | undefined][] {
-    const values = this.#peer.runtime.features.registry.core.ownersOf(TABLE, TABLE);
+    const values = this.#host.registryValuesOf(TABLE, TABLE);
     return Array.from(values, ([address, text]) => [
       address,
       text === "" ? undefined : JSON.parse(text),
     ]);
   }
 
-  handle<Task, Answer>({ name }: Question<Task, Answer>, answer: (task: Task) => Answer): void {
+  handle<Task, Answer>(
+    { name }: AgentQuestion<Task, Answer>,
+    answer: (task: Task) => Answer,
+  ): void {
     this.#handlers.set(name, answer);
   }
 
   /** Returns the answers of all agents that answer in time. This agent's comes first. */
   async ask<Task, Answer>(
-    question: Question<Task, Answer>,
+    question: AgentQuestion<Task, Answer>,
     task: Task,
     timeoutMs = TIMEOUT_MS,
   ): Promise<Answer[]> {
@@ -85,10 +91,10 @@ export class AgentRoster {
 /** Returns the answers of the agents that answer in time. The peer need not be one of them. */
 export async function askAgents<Task, Answer>(
   peer: Peer,
-  { name }: Question<Task, Answer>,
+  { name }: AgentQuestion<Task, Answer>,
   task: Task,
   timeoutMs: number,
-  addresses = [...new AdapterHost(peer).registryTable(TABLE).ownersOf(TABLE)],
+  addresses = [...new RedisHost(peer).registryTable(TABLE).ownersOf(TABLE)],
 ): Promise<Answer[]> {
   const results = await Promise.allSettled(
     addresses.map((address) =>

@@ -1,8 +1,7 @@
 // CONFIG GET and CONFIG SET, for the whole cluster.
 
 import type { Client } from "../clients/client.js";
-import type { Words } from "../clients/services.js";
-import { SLOW_LOG } from "../cluster/slow-log.js";
+import type { Words } from "../clients/shared-services.js";
 import { UNIT } from "../core/batch-format.js";
 import { patternTest } from "../core/commands/collections.js";
 import { DATABASE_COUNT } from "../core/data/stored-format.js";
@@ -12,6 +11,7 @@ import { expandedFlags, shownFlags } from "../core/notification-flags.js";
 import type { StoreLimits } from "../core/primary/chosen-limits.js";
 import { fail, failSyntax, flatten, OK, pairsOf, Refusal, type Reply } from "../core/replies.js";
 import { type Thresholds, thresholdIn, thresholdNamed } from "../core/thresholds.js";
+import { SLOW_LOG } from "../services/slow-log.js";
 import type { Services } from "./agent-command.js";
 import { POLICIES } from "./info.js";
 

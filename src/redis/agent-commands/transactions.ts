@@ -1,13 +1,13 @@
 // MULTI, EXEC and WATCH. The agent collects a transaction's commands, and the primary runs them as one unit.
 
 import type { Client } from "../clients/client.js";
-import type { Words } from "../clients/services.js";
+import type { Words } from "../clients/shared-services.js";
 import { Transaction } from "../clients/transaction.js";
-import { failureOf } from "../cluster/primary-link.js";
 import { UNIT } from "../core/batch-format.js";
 import { pack } from "../core/packing.js";
 import { ErrorReply, encodeReply, fail, NOTHING, OK, type Reply } from "../core/replies.js";
-import { type AgentCommands, atOnce } from "./agent-command.js";
+import { failureOf } from "../services/primary-link.js";
+import { type AgentCommands, outOfTurn } from "./agent-command.js";
 
 /**
  * A watch that never matches. It replaces a WATCH that has failed, so that a pipelined EXEC aborts instead of running
@@ -70,19 +70,19 @@ function watch(client: Client, keys: Words): Reply {
 }
 
 export const TRANSACTION_COMMANDS: AgentCommands = {
-  multi: atOnce((client) => {
+  multi: outOfTurn((client) => {
     client.transaction = new Transaction();
     return OK;
   }),
-  exec: atOnce(exec),
-  discard: atOnce((client) => {
+  exec: outOfTurn(exec),
+  discard: outOfTurn((client) => {
     if (client.transaction === undefined) fail("DISCARD without MULTI");
     client.transaction = undefined;
     client.watches = "";
     return OK;
   }),
-  watch: atOnce(watch),
-  unwatch: atOnce((client) => {
+  watch: outOfTurn(watch),
+  unwatch: outOfTurn((client) => {
     client.watches = "";
     return OK;
   }),

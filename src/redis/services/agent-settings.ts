@@ -5,6 +5,7 @@ import type { Peer } from "../../peer/peer.js";
 import type { AtomicStore } from "../../store/atomic-store.js";
 import type { StoreLimits } from "../core/primary/chosen-limits.js";
 import type { AgentRoster } from "./agent-roster.js";
+import { RedisHost } from "./redis-host.js";
 
 /** The memory that an agent needs beside the keys. */
 const BASE_BYTES = 128 * 1_048_576;
@@ -34,7 +35,7 @@ export class AgentSettings {
 
   constructor(peer: Peer, roster: AgentRoster, store: AtomicStore) {
     const { maxBytes, whenFull } = store.rules;
-    const { memoryLimitBytes } = peer.runtime.setup.options;
+    const { memoryLimitBytes } = new RedisHost(peer);
     const memoryBytes = peer.environment.memory?.resident(memoryLimitBytes).limitBytes ?? Infinity;
     this.#address = peer.address;
     this.#roster = roster;

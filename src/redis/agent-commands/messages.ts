@@ -1,15 +1,15 @@
 // The commands that subscribe, and PUBSUB. PUBLISH runs at the primary, which puts all messages into one order.
 
 import type { Client } from "../clients/client.js";
-import type { Words } from "../clients/services.js";
-import { QUICK_TIMEOUT_MS, type Question } from "../cluster/agent-roster.js";
-import { KINDS, type Kind } from "../cluster/channels.js";
+import type { Words } from "../clients/shared-services.js";
 import { UNIT } from "../core/batch-format.js";
 import { patternTest } from "../core/commands/collections.js";
 import { fail, NOTHING, type Reply } from "../core/replies.js";
+import { type AgentQuestion, QUICK_TIMEOUT_MS } from "../services/agent-roster.js";
+import { KINDS, type Kind } from "../services/channels.js";
 import { type AgentCommands, type Answer, inTurn, type Services } from "./agent-command.js";
 
-const NAMES: Question<Kind, string[]> = { name: "names" };
+const NAMES: AgentQuestion<Kind, string[]> = { name: "names" };
 
 export function answerMessageQuestions({ roster, channels }: Services): void {
   roster.handle(NAMES, (kind) => channels.namesOf(kind));

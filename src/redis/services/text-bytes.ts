@@ -4,7 +4,7 @@ export function bytesOf(text: string): string {
   return isAscii(text) ? text : Buffer.from(text).toString("latin1");
 }
 
-export function textOf(bytes: string): string {
+export function decodedText(bytes: string): string {
   return isAscii(bytes) ? bytes : Buffer.from(bytes, "latin1").toString();
 }
 

@@ -2,13 +2,13 @@
 
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Client } from "../clients/client.js";
-import type { Words } from "../clients/services.js";
-import { unavailable } from "../cluster/primary-link.js";
+import type { Words } from "../clients/shared-services.js";
 import { databaseOf, indexOf } from "../core/numbers.js";
 import { detached } from "../core/packing.js";
 import { ErrorReply, fail, failSyntax, OK, pongOf, type Reply } from "../core/replies.js";
 import { VALKEY_VERSION } from "../core/versions.js";
-import { type AgentCommands, atOnce, inTurn } from "./agent-command.js";
+import { unavailable } from "../services/primary-link.js";
+import { type AgentCommands, inTurn, outOfTurn } from "./agent-command.js";
 
 /** The user's name is ignored, because there is only one password. */
 function authenticate(client: Client, given: string): void {
@@ -88,14 +88,14 @@ async function wait(client: Client, [wanted = "", timeout = ""]: Words): Promise
 
 export const CONNECTION_COMMANDS: AgentCommands = {
   hello: inTurn(hello),
-  auth: atOnce((client, args) => {
+  auth: outOfTurn((client, args) => {
     if (args.length > 2) failSyntax();
     authenticate(client, args.at(-1) ?? "");
     return OK;
   }),
   ping: { waits: (client) => client.getsMessages, run: ping },
-  echo: atOnce((_, [text = ""]) => text),
-  select: atOnce((client, [index = ""]) => {
+  echo: outOfTurn((_, [text = ""]) => text),
+  select: outOfTurn((client, [index = ""]) => {
     client.database = databaseOf(index);
     return OK;
   }),
@@ -104,7 +104,7 @@ export const CONNECTION_COMMANDS: AgentCommands = {
     await client.reset();
     return { type: "status", text: "RESET" };
   }),
-  quit: atOnce((client) => {
+  quit: outOfTurn((client) => {
     client.output.quit();
     return OK;
   }),

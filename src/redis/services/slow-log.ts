@@ -1,7 +1,7 @@
 // SLOWLOG. Each agent keeps the slow commands that it has run while it was the primary.
 
 import { detached } from "../core/packing.js";
-import type { AgentRoster, Question } from "./agent-roster.js";
+import type { AgentQuestion, AgentRoster } from "./agent-roster.js";
 
 /** Redis's defaults. */
 export const SLOW_LOG = { micros: 10_000, entries: 128, words: 32, wordBytes: 128 } as const;
@@ -16,9 +16,9 @@ export interface SlowCommand {
 
 export type ClientName = readonly [address: string, name: string];
 
-export const ENTRIES: Question<null, SlowCommand[]> = { name: "slow-log" };
-const RESET: Question<null, null> = { name: "slow-log-reset" };
-const CLIENT: Question<number, ClientName | null> = { name: "client-name" };
+export const ENTRIES: AgentQuestion<null, SlowCommand[]> = { name: "slow-log" };
+const RESET: AgentQuestion<null, null> = { name: "slow-log-reset" };
+const CLIENT: AgentQuestion<number, ClientName | null> = { name: "client-name" };
 
 export class SlowLog {
   readonly #roster: AgentRoster;

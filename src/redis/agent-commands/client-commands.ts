@@ -1,22 +1,22 @@
 // CLIENT. Its list covers the connections of all agents, because job queues find their workers in it.
 
 import type { Client } from "../clients/client.js";
-import type { Words } from "../clients/services.js";
-import type { Question } from "../cluster/agent-roster.js";
+import type { Words } from "../clients/shared-services.js";
 import { indexOf } from "../core/numbers.js";
 import { ErrorReply, fail, failSyntax, OK, type Reply } from "../core/replies.js";
-import { type AgentCommands, atOnce, inTurn, type Services } from "./agent-command.js";
-import { clientTestOf, fieldsIn } from "./client-filters.js";
-import { checkedName } from "./connection.js";
+import type { AgentQuestion } from "../services/agent-roster.js";
+import { type AgentCommands, inTurn, outOfTurn, type Services } from "./agent-command.js";
+import { clientFieldsIn, clientTestOf } from "./client-filters.js";
+import { checkedName } from "./connection-commands.js";
 
 /** Selects some clients by their ids, or else all. */
 interface Filter {
   readonly ids?: readonly number[];
 }
 
-const LIST: Question<Filter, string> = { name: "list" };
-const KILL: Question<Filter, number> = { name: "kill" };
-const UNBLOCK: Question<{ id: number; isError: boolean }, number> = { name: "unblock" };
+const LIST: AgentQuestion<Filter, string> = { name: "list" };
+const KILL: AgentQuestion<Filter, number> = { name: "kill" };
+const UNBLOCK: AgentQuestion<{ id: number; isError: boolean }, number> = { name: "unblock" };
 
 export function answerClientQuestions({ roster, clients }: Services): void {
   const select = ({ ids }: Filter): Client[] =>
@@ -84,7 +84,7 @@ function lineOf(client: Client): string {
 async function linesOf(client: Client, filters: Words, skipsOwn: boolean): Promise<string[]> {
   const test = clientTestOf(filters, client.id, skipsOwn);
   const lines = (await client.services.roster.ask(LIST, {})).join("").match(/.*\n/g) ?? [];
-  return filters.length === 0 ? lines : lines.filter((line) => test(fieldsIn(line)));
+  return filters.length === 0 ? lines : lines.filter((line) => test(clientFieldsIn(line)));
 }
 
 async function list(client: Client, filters: Words): Promise<Reply> {
@@ -94,7 +94,7 @@ async function list(client: Client, filters: Words): Promise<Reply> {
 async function kill(client: Client, args: Words): Promise<Reply> {
   const hasFilters = args.length > 1;
   const lines = await linesOf(client, hasFilters ? args : ["addr", ...args], hasFilters);
-  const ids = lines.map((line) => Number(fieldsIn(line)["id"]));
+  const ids = lines.map((line) => Number(clientFieldsIn(line)["id"]));
   const count = sumOf(await client.services.roster.ask(KILL, { ids }));
   if (hasFilters) return count;
   return count > 0 ? OK : fail("No such client");
@@ -132,16 +132,16 @@ function sumOf(counts: readonly number[]): number {
 }
 
 export const CLIENT_COMMANDS: AgentCommands = {
-  "client|id": atOnce(({ id }) => id),
+  "client|id": outOfTurn(({ id }) => id),
   "client|info": inTurn((client) => ({ type: "verbatim", text: lineOf(client) })),
-  "client|getname": atOnce(({ name }) => name ?? null),
-  "client|setname": atOnce((client, [name = ""]) => {
+  "client|getname": outOfTurn(({ name }) => name ?? null),
+  "client|setname": outOfTurn((client, [name = ""]) => {
     client.name = checkedName(name);
     return OK;
   }),
-  "client|setinfo": atOnce(setInfo),
+  "client|setinfo": outOfTurn(setInfo),
   // The only capability concerns redirections, which a primary never sends.
-  "client|capa": atOnce(() => OK),
+  "client|capa": outOfTurn(() => OK),
   "client|reply": inTurn(setReplies),
   "client|list": inTurn(list),
   "client|kill": inTurn(kill),

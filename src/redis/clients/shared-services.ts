@@ -1,19 +1,19 @@
 // What all clients of one agent share, and the type of the commands that the agent answers itself.
 
 import type { Environment } from "../../transport/host/environment.js";
-import type { AgentRoster } from "../cluster/agent-roster.js";
-import type { AgentSettings } from "../cluster/agent-settings.js";
-import type { Channels, SharedFrame } from "../cluster/channels.js";
-import type { ClusterFigures } from "../cluster/cluster-figures.js";
-import type { Figures } from "../cluster/figures.js";
-import type { Monitors } from "../cluster/monitors.js";
-import type { SlowLog } from "../cluster/slow-log.js";
-import type { Trackers } from "../cluster/trackers.js";
-import type { Traffic } from "../cluster/traffic.js";
 import type { CommandRecord } from "../core/command-records.js";
-import type { PrimaryCommand } from "../core/commands/command-table.js";
+import type { PrimaryCommand } from "../core/commands/primary-commands.js";
 import type { MemoryLimits } from "../core/limits.js";
 import type { Reply } from "../core/replies.js";
+import type { AgentRoster } from "../services/agent-roster.js";
+import type { AgentSettings } from "../services/agent-settings.js";
+import type { Channels, SharedFrame } from "../services/channels.js";
+import type { ClusterFigures } from "../services/cluster-figures.js";
+import type { Figures } from "../services/figures.js";
+import type { Monitors } from "../services/monitors.js";
+import type { SlowLog } from "../services/slow-log.js";
+import type { Trackers } from "../services/trackers.js";
+import type { Traffic } from "../services/traffic.js";
 import type { QueueServices } from "./command-queue.js";
 
 export type Words = readonly string[];

@@ -1,10 +1,10 @@
 // The commands that configure and watch the cluster as one server.
 
 import type { Client } from "../clients/client.js";
-import type { Words } from "../clients/services.js";
+import type { Words } from "../clients/shared-services.js";
 import { indexOf } from "../core/numbers.js";
 import { fail, OK, Refusal, type Reply } from "../core/replies.js";
-import { type AgentCommands, atOnce, inTurn } from "./agent-command.js";
+import { type AgentCommands, inTurn, outOfTurn } from "./agent-command.js";
 import { configGet, configSet } from "./config.js";
 import { info, RESET } from "./info.js";
 
@@ -46,7 +46,7 @@ export const SERVER_COMMANDS: AgentCommands = {
   "config|get": inTurn(configGet),
   "config|set": inTurn(configSet),
   "config|resetstat": inTurn(({ services }) => services.roster.ask(RESET, null).then(() => OK)),
-  role: atOnce(() => ["master", 0, []]),
+  role: outOfTurn(() => ["master", 0, []]),
   "slowlog|get": inTurn(slowCommands),
   "slowlog|len": inTurn(countSlowCommands),
   "slowlog|reset": inTurn(resetSlowCommands),
@@ -56,13 +56,13 @@ export const SERVER_COMMANDS: AgentCommands = {
   "commandlog|len": inTurn((client, [log]) => slowLog(log) && countSlowCommands(client)),
   "commandlog|reset": inTurn((client, [log]) => slowLog(log) && resetSlowCommands(client)),
   // Only a replica would act on these.
-  readonly: atOnce(() => OK),
-  readwrite: atOnce(() => OK),
-  "module|list": atOnce(() => []),
+  readonly: outOfTurn(() => OK),
+  readwrite: outOfTurn(() => OK),
+  "module|list": outOfTurn(() => []),
   monitor: inTurn(({ services, output }) => services.monitors.add(output).then(() => OK)),
   // Exporters and test tools send these unasked. Each gets Redis's answer for a feature that is off or unused.
-  "latency|latest": atOnce(() => []),
-  "latency|histogram": atOnce(() => ({ type: "map", items: [] })),
-  "function|list": atOnce(() => []),
-  "function|flush": atOnce(() => OK),
+  "latency|latest": outOfTurn(() => []),
+  "latency|histogram": outOfTurn(() => ({ type: "map", items: [] })),
+  "function|list": outOfTurn(() => []),
+  "function|flush": outOfTurn(() => OK),
 };

@@ -1,13 +1,13 @@
 // The entries of COMMAND, from which clients learn what a command does and where its keys are.
 
-import type { Words } from "../clients/services.js";
+import type { Words } from "../clients/shared-services.js";
 import type { KeySpec } from "../core/command-entry.js";
-import { type FoundKey, keysOf } from "../core/command-keys.js";
+import { type KeyArgument, keysOf } from "../core/command-keys.js";
 import { type CommandRecord, nameOf, RECORDS } from "../core/command-records.js";
 import { fail, hasArity, mapReply, type Reply } from "../core/replies.js";
 
 /** Returns the keys for COMMAND GETKEYS. */
-export function keysIn(words: Words): FoundKey[] {
+export function keysIn(words: Words): KeyArgument[] {
   const record = RECORDS.get(nameOf(words)) ?? fail("Invalid command specified");
   if (record.keySpecs.every(({ flags }) => flags.includes("not_key")))
     fail("The command has no key arguments");

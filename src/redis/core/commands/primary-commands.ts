@@ -28,7 +28,7 @@ export interface PrimaryCommand extends CommandRecord {
 }
 
 /** The agent answers PING, ECHO and SELECT itself, unless they are in a transaction or a script. */
-const CONNECTION_COMMANDS: Commands = {
+const NESTED_CONNECTION_COMMANDS: Commands = {
   ping: (_, args) => pongOf(args),
   echo: (_, [text]) => text,
   select: (db, [index]) => {
@@ -38,14 +38,14 @@ const CONNECTION_COMMANDS: Commands = {
   time: ({ host }) => [String(Math.floor(host.nowMicros / 1e6)), String(host.nowMicros % 1e6)],
 };
 
-const MESSAGE_COMMANDS: Commands = {
+const PUBLISH_COMMANDS: Commands = {
   publish: ({ host }, [channel, message]) => host.publish(channel, message, false),
   spublish: ({ host }, [channel, message]) => host.publish(channel, message, true),
 };
 
 /** The commands by group, as the guide lists them. */
 export const PRIMARY_GROUPS: Readonly<Record<string, Commands>> = {
-  connection: CONNECTION_COMMANDS,
+  connection: NESTED_CONNECTION_COMMANDS,
   keys: { ...KEY_COMMANDS, ...LIFETIME_COMMANDS, ...SORT_COMMANDS, ...OBJECT_COMMANDS },
   strings: STRING_COMMANDS,
   bitmaps: BITMAP_COMMANDS,
@@ -57,7 +57,7 @@ export const PRIMARY_GROUPS: Readonly<Record<string, Commands>> = {
   HyperLogLogs: HYPERLOGLOG_COMMANDS,
   streams: { ...STREAM_COMMANDS, ...STREAM_GROUP_COMMANDS },
   "transactions and scripts": scriptCommands(findInScript),
-  messages: MESSAGE_COMMANDS,
+  messages: PUBLISH_COMMANDS,
 };
 
 export const PRIMARY_COMMANDS: ReadonlyMap<string, PrimaryCommand> = withRecords(

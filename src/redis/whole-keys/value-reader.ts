@@ -6,7 +6,7 @@ import type {
   PageItem,
   TextPlace,
   ValuePage,
-} from "../core/primary/value-pages.js";
+} from "../core/primary/value-excerpts.js";
 import { checkDatabase, type Place } from "./json-form.js";
 import type { RedisKeys } from "./redis-keys.js";
 

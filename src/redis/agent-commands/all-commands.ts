@@ -1,6 +1,6 @@
 // The table of all commands, from which the guide's list is generated. A subcommand is named as in `client|id`.
 
-import type { Words } from "../clients/services.js";
+import type { Words } from "../clients/shared-services.js";
 import {
   CONTAINERS,
   type CommandRecord,
@@ -13,15 +13,15 @@ import {
   PRIMARY_COMMANDS,
   PRIMARY_GROUPS,
   type PrimaryCommand,
-} from "../core/commands/command-table.js";
+} from "../core/commands/primary-commands.js";
 import { failSyntax, type Reply } from "../core/replies.js";
-import { type AgentCommand, type AgentCommands, type Answer, atOnce } from "./agent-command.js";
-import { CLIENT_COMMANDS } from "./clients.js";
-import { CONNECTION_COMMANDS } from "./connection.js";
+import { type AgentCommand, type AgentCommands, type Answer, outOfTurn } from "./agent-command.js";
+import { CLIENT_COMMANDS } from "./client-commands.js";
+import { CONNECTION_COMMANDS } from "./connection-commands.js";
 import { descriptionOf, keysIn, statusSet } from "./descriptions.js";
 import { MESSAGE_COMMANDS } from "./messages.js";
-import { SERVER_COMMANDS } from "./server.js";
-import { TRACKING_COMMANDS } from "./tracking.js";
+import { SERVER_COMMANDS } from "./server-commands.js";
+import { TRACKING_COMMANDS } from "./tracking-commands.js";
 import { TRANSACTION_COMMANDS } from "./transactions.js";
 
 function subcommandsOf(container: string): CommandRecord[] {
@@ -53,7 +53,7 @@ function list(words: Words): Reply {
 
 /** The error for an unknown subcommand refers to HELP, which lists the subcommands that this server has. */
 function helpOf(container: string): Answer {
-  return atOnce(() => {
+  return outOfTurn(() => {
     const names = subcommandsOf(container).map(({ name }) => name.slice(container.length + 1));
     const lines = names.filter((name) => name !== "help").map((name) => name.toUpperCase());
     const opening = `${container.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`;
@@ -62,15 +62,15 @@ function helpOf(container: string): Answer {
 }
 
 const DESCRIBING_COMMANDS: AgentCommands = {
-  command: atOnce(() => describe([])),
-  "command|info": atOnce((_, names) => describe(names)),
-  "command|count": atOnce(() => NAMES.length),
-  "command|list": atOnce((_, words) => list(words)),
-  "command|getkeys": atOnce((_, words) => keysIn(words).map(({ key }) => key)),
-  "command|getkeysandflags": atOnce((_, words) =>
+  command: outOfTurn(() => describe([])),
+  "command|info": outOfTurn((_, names) => describe(names)),
+  "command|count": outOfTurn(() => NAMES.length),
+  "command|list": outOfTurn((_, words) => list(words)),
+  "command|getkeys": outOfTurn((_, words) => keysIn(words).map(({ key }) => key)),
+  "command|getkeysandflags": outOfTurn((_, words) =>
     keysIn(words).map(({ key, flags }) => [key, statusSet(flags)]),
   ),
-  "command|docs": atOnce(() => ({ type: "map", items: [] })),
+  "command|docs": outOfTurn(() => ({ type: "map", items: [] })),
 };
 
 const AGENT_GROUPS: Readonly<Record<string, AgentCommands>> = {

@@ -1,6 +1,6 @@
 // Tells whether an agent's calls spend their time on the network or in queues, as they do when a CPU is saturated.
 //
-// Sending a connection's next batch early hides the network's delay. In a saturated cluster it only makes the calls
+// Sending a connection's next lane early hides the network's delay. In a saturated cluster it only makes the calls
 // smaller and more, and so lowers the throughput.
 
 /** The weight of the latest call in the mean. */

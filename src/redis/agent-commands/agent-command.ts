@@ -1,7 +1,7 @@
 // The commands that an agent answers itself.
 
 import type { Client } from "../clients/client.js";
-import type { CommandOf, SharedServices, Words } from "../clients/services.js";
+import type { CommandOf, SharedServices, Words } from "../clients/shared-services.js";
 import type { CommandName } from "../core/command-records.js";
 import type { Reply } from "../core/replies.js";
 
@@ -10,7 +10,7 @@ export type AgentCommand = CommandOf<Client>;
 export type Answer = Pick<AgentCommand, "waits" | "run">;
 export type AgentCommands = { readonly [Name in CommandName]?: Answer };
 
-export function atOnce(run: (client: Client, args: Words) => Reply): Answer {
+export function outOfTurn(run: (client: Client, args: Words) => Reply): Answer {
   return { waits: () => false, run };
 }
 

@@ -1,6 +1,6 @@
 // The filters of CLIENT LIST and CLIENT KILL. They test a client's line in the list, so they apply to all agents alike.
 
-import type { Words } from "../clients/services.js";
+import type { Words } from "../clients/shared-services.js";
 import { positiveOf } from "../core/commands/collections.js";
 import { DATABASE_COUNT } from "../core/data/stored-format.js";
 import { indexOf, integerIn } from "../core/numbers.js";
@@ -94,7 +94,7 @@ function testOf(option: string, name: string, value: string): Test {
   return (Object.hasOwn(NEGATABLE, name) && NEGATABLE[name]?.(value)) || failSyntax();
 }
 
-export function fieldsIn(line: string): ClientFields {
+export function clientFieldsIn(line: string): ClientFields {
   return Object.fromEntries(
     Array.from(line.matchAll(/([\w-]+)=(\S*)/g), (match) => match.slice(1)),
   );

@@ -24,7 +24,7 @@ const REPORT_MS = 20;
 const PROLONGING = new Set(["expire", "expireat", "pexpire", "pexpireat", "persist", "getex"]);
 
 /** The entries of the keys that have one hash. */
-interface Group {
+interface KeyReads {
   readonly units: string[];
   /** Whether it has answered a read since the cache was last trimmed. */
   isUsed: boolean;
@@ -36,7 +36,7 @@ export interface CachedRead {
   readonly keyExists: boolean;
   readonly endsAtMs: number;
   readonly permit: Permit;
-  readonly group: Group;
+  readonly group: KeyReads;
   isDropped: boolean;
 }
 
@@ -64,7 +64,7 @@ export class ReadCache {
   readonly #host: CacheHost;
   readonly #byUnit = new Map<string, CachedRead>();
   /** The oldest comes first. */
-  readonly #groups = new Map<number, Group>();
+  readonly #groups = new Map<number, KeyReads>();
   readonly #fillings = new Set<Filling>();
   readonly #unreported = new Set<string>();
 
@@ -136,7 +136,7 @@ export class ReadCache {
     }
   }
 
-  #groupOf(hash: number): Group {
+  #groupOf(hash: number): KeyReads {
     if (this.#groups.get(hash)?.units.length === MAX_ENTRIES_OF_KEY) this.#drop(hash);
     return this.#groups.getOrInsertComputed(hash, () => ({ units: [], isUsed: false }));
   }
@@ -144,14 +144,14 @@ export class ReadCache {
   #put(unit: string, entry: CachedRead): void {
     if (!this.#remove(unit)) entry.group.units.push(unit);
     this.#byUnit.set(unit, entry);
-    this.bytes += bytesOf(unit, entry);
+    this.bytes += heapBytesOf(unit, entry);
   }
 
   #remove(unit: string): boolean {
     const entry = this.#byUnit.get(unit);
     if (entry === undefined) return false;
     entry.isDropped = true;
-    this.bytes -= bytesOf(unit, entry);
+    this.bytes -= heapBytesOf(unit, entry);
     return this.#byUnit.delete(unit);
   }
 
@@ -179,6 +179,6 @@ export class ReadCache {
   }
 }
 
-function bytesOf(unit: string, { reply, headKey }: CachedRead): number {
+function heapBytesOf(unit: string, { reply, headKey }: CachedRead): number {
   return ENTRY_BYTES + 2 * unit.length + headKey.length + reply.length;
 }

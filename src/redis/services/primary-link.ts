@@ -1,7 +1,7 @@
-// Sends the commands of an agent's connections to the primary. The batches of one turn share a call.
+// Sends the commands of an agent's connections to the primary. The lanes of one turn share a call.
 //
 // Without a primary, the agent acts like a Redis that is out of reach, because clients retry after a timeout or a lost
-// connection, and take most errors as final. So a batch that has not been sent waits, and a write whose outcome is
+// connection, and take most errors as final. So a lane that has not been sent waits, and a write whose outcome is
 // unknown ends its connection.
 
 import { GossipError } from "../../base/core/errors.js";
@@ -25,34 +25,34 @@ const MAX_CALLS = 8;
 /** A call takes no further lane beyond this size. */
 const CALL_BYTES = 512 * 1_024;
 
-/** Where a batch has run among the messages. */
+/** Where a lane has run among the messages. */
 interface Order {
-  /** The number of the log's last entry after the batch. */
+  /** The number of the log's last entry after the lane. */
   readonly lastEntry: number;
   /** The primary's time at each unit that has run. */
   readonly micros: readonly number[];
 }
 
-/** What the primary has done with a lane's batch. */
-export interface Outcome {
+/** What the primary has done with a lane. */
+export interface LaneOutcome {
   /** The replies to a prefix of the units. The others have not run. */
   readonly replies: readonly string[];
   readonly order?: Order | undefined;
-  /** Whether a new primary has answered. It may have repeated the batch's reads after a later call's writes. */
+  /** Whether a new primary has answered. It may have repeated the lane's reads after a later call's writes. */
   readonly isFromSuccessor?: boolean;
   readonly filling?: Filling | undefined;
 }
 
-/** A source of batches. Each batch is known by the number of its call. */
-export interface Lane {
-  /** Whether the batch that {@link take} would return may write. */
+/** A source of lanes. Each lane is known by the number of its call. */
+export interface LaneSource {
+  /** Whether the lane that {@link take} would return may write. */
   readonly isWrite: boolean;
   /** Whether {@link onReplies} should get the order. A primary of release 0.12.0 tells none. */
   readonly needsOrder: boolean;
   /** Returns the packed ticket and units, or an empty text if nothing is left to send. */
   take(call: number): string;
-  onReplies(call: number, outcome: Outcome): void;
-  /** The batch may have run, or may still run. */
+  onReplies(call: number, outcome: LaneOutcome): void;
+  /** The lane may have run, or may still run. */
   onUnknown(): void;
   /** The units of this call, or else those that wait to be sent, have not run, and will not. */
   onRefused(failure: ErrorReply, call?: number): void;
@@ -60,7 +60,7 @@ export interface Lane {
 
 interface Call {
   readonly number: number;
-  readonly lanes: readonly Lane[];
+  readonly sources: readonly LaneSource[];
   readonly isWrite: boolean;
   /** The primary's token when the call was made. */
   readonly token: string | undefined;
@@ -68,7 +68,7 @@ interface Call {
   readonly sentAtMs: number;
 }
 
-export const NOT_RUN: Outcome = { replies: [] };
+export const NOT_RUN: LaneOutcome = { replies: [] };
 
 export interface LinkListener {
   readonly cache: ReadCache;
@@ -82,20 +82,20 @@ export class PrimaryLink {
   readonly store: AtomicStore;
   readonly linger: Linger;
   readonly outage: Outage;
-  /** It is empty for an operator's link, which may share an agent's address, and has no followers. */
+  /** It is empty for an operator's link, which may share an agent's address, and has no chained lanes. */
   readonly #startId: string;
   readonly #environment: Environment;
   readonly #listener: LinkListener | undefined;
-  #due = new Set<Lane>();
-  /** How long each due lane has waited in the current outage. */
-  #waitedMs = new WeakMap<Lane, number>();
-  /** The lanes that fail as soon as an outage begins. */
-  readonly #impatient = new Set<Lane>();
+  #due = new Set<LaneSource>();
+  /** How long each due source has waited in the current outage. */
+  #waitedMs = new WeakMap<LaneSource, number>();
+  /** The sources that fail as soon as an outage begins. */
+  readonly #impatient = new Set<LaneSource>();
   #isScheduled = false;
   #callCount = 0;
   #lastNumber = 0;
   /** A primary of release 0.12.0 does not. */
-  #runsFollowers = false;
+  #runsChainedLanes = false;
   #times = new CallTimes();
   #token: string | undefined;
 
@@ -117,13 +117,13 @@ export class PrimaryLink {
     this.#listener = listener;
   }
 
-  /** Whether a lane may have several batches in flight. */
-  get allowsFollowers(): boolean {
-    return this.#runsFollowers && !(this.#times.areQueueing && this.linger.isBusy);
+  /** Whether a source may have several lanes in flight. */
+  get allowsChaining(): boolean {
+    return this.#runsChainedLanes && !(this.#times.areQueueing && this.linger.isBusy);
   }
 
-  schedule(lane: Lane): void {
-    this.#due.add(lane);
+  schedule(source: LaneSource): void {
+    this.#due.add(source);
     this.#flushSoon();
   }
 
@@ -132,8 +132,8 @@ export class PrimaryLink {
    * the unit. It rejects with an `ErrorReply`.
    */
   ask(kind: UnitKind, words: readonly string[], isWrite = false): Promise<string> {
-    const { lane, answer } = this.#requestOf(kind, words, isWrite, 0);
-    this.schedule(lane);
+    const { source, answer } = this.#requestOf(kind, words, isWrite, 0);
+    this.schedule(source);
     return answer;
   }
 
@@ -144,10 +144,10 @@ export class PrimaryLink {
     isWrite: boolean,
     database: number,
   ): Promise<string> {
-    const { lane, answer } = this.#requestOf(kind, words, isWrite, database);
-    this.#impatient.add(lane);
-    this.schedule(lane);
-    return answer.finally(() => this.#impatient.delete(lane));
+    const { source, answer } = this.#requestOf(kind, words, isWrite, database);
+    this.#impatient.add(source);
+    this.schedule(source);
+    return answer.finally(() => this.#impatient.delete(source));
   }
 
   #requestOf(
@@ -155,29 +155,29 @@ export class PrimaryLink {
     words: readonly string[],
     isWrite: boolean,
     database: number,
-  ): { lane: Lane; answer: Promise<string> } {
+  ): { source: LaneSource; answer: Promise<string> } {
     const { promise, resolve, reject } = Promise.withResolvers<string>();
     let isRefused = false;
-    const lane: Lane = {
+    const source: LaneSource = {
       isWrite,
       needsOrder: false,
       take: () =>
         isRefused ? "" : packOne("") + encodeUnit(kind, { database, protocol: 2 }, words),
       onReplies: (_, { replies: [reply] }) => {
-        if (reply === undefined) this.schedule(lane);
+        if (reply === undefined) this.schedule(source);
         else if (reply[0] === "+") resolve(reply.slice(1));
         else reject(new Failure(reply.slice(1, -2)));
       },
       onUnknown: () => {
         if (this.store.isStopped) reject(unavailable("the agent has stopped"));
-        else this.schedule(lane);
+        else this.schedule(source);
       },
       onRefused: (failure) => {
         isRefused = true;
         reject(failure);
       },
     };
-    return { lane, answer: promise };
+    return { source, answer: promise };
   }
 
   #flushSoon(): void {
@@ -192,36 +192,36 @@ export class PrimaryLink {
     });
   }
 
-  /** Only a batch that has not been sent can be dropped when its connection closes, so an outage keeps them here. */
+  /** Only a lane that has not been sent can be dropped when its connection closes, so an outage keeps them here. */
   get #mayCall(): boolean {
     return this.#callCount < MAX_CALLS && (!this.outage.isRunning || this.store.isStopped);
   }
 
   /** Reads go in a call of their own, because the replies of a call that writes are replicated. */
   #flush(isWrite: boolean): void {
-    const lanes: Lane[] = [];
+    const sources: LaneSource[] = [];
     let request = "";
-    for (const lane of this.#due) {
+    for (const source of this.#due) {
       if (request.length >= CALL_BYTES) break;
-      if (lane.isWrite !== isWrite) continue;
-      this.#due.delete(lane);
-      const batch = lane.take(this.#lastNumber + 1);
-      if (batch === "") continue;
-      lanes.push(lane);
-      request += packOne(batch);
+      if (source.isWrite !== isWrite) continue;
+      this.#due.delete(source);
+      const lane = source.take(this.#lastNumber + 1);
+      if (lane === "") continue;
+      sources.push(source);
+      request += packOne(lane);
     }
     // A set that is emptied by many deletes keeps its old table alive.
     if (this.#due.size === 0) this.#due = new Set();
-    if (lanes.length > 0) this.#call(lanes, request, isWrite);
+    if (sources.length > 0) this.#call(sources, request, isWrite);
   }
 
-  #call(lanes: readonly Lane[], batches: string, isWrite: boolean): void {
+  #call(sources: readonly LaneSource[], lanes: string, isWrite: boolean): void {
     const cache = this.#listener?.cache;
-    const filling = cache?.isWanted && lanes.length > 0 ? cache.beginFilling() : undefined;
+    const filling = cache?.isWanted && sources.length > 0 ? cache.beginFilling() : undefined;
     const [number, sentAtMs] = [++this.#lastNumber, this.#environment.now()];
-    const call = { number, lanes, isWrite, token: this.#token, filling, sentAtMs };
-    let request = batches + markOf(MARK.call, [this.#startId, String(number)]);
-    if (lanes.some(({ needsOrder }) => needsOrder)) request += markOf(MARK.order);
+    const call = { number, sources, isWrite, token: this.#token, filling, sentAtMs };
+    let request = lanes + markOf(MARK.call, [this.#startId, String(number)]);
+    if (sources.some(({ needsOrder }) => needsOrder)) request += markOf(MARK.order);
     this.#callCount += 1;
     this.outage.onCall();
     this.store
@@ -239,25 +239,30 @@ export class PrimaryLink {
   }
 
   #onAnswer(call: Call, { value = "", permit }: GrantedAnswer): void {
-    const { number, lanes, filling } = call;
+    const { number, sources, filling } = call;
     const [token, ...replies] = unpack(value);
     if (filling !== undefined) filling.permit = permit;
     this.#callCount -= 1;
     this.outage.onAnswer();
     if (token === undefined)
       return this.#refuse(call, new Failure("ERR the holder of the keys runs no Redis server"));
-    const [ofCall, orders] = replies.slice(lanes.length);
+    const [ofCall, orders] = replies.slice(sources.length);
     const isFromSuccessor = token === "" || token !== call.token;
-    this.#runsFollowers = Boolean(ofCall);
+    this.#runsChainedLanes = Boolean(ofCall);
     if (isFromSuccessor) this.#times = new CallTimes();
     else this.#times.add(call.isWrite ? "write" : "read", this.#environment.now() - call.sentAtMs);
-    // Notify the lanes without replies first, so that they are first in the next call and do not starve.
-    for (const [index, lane] of lanes.entries())
-      if (!replies[index]) lane.onReplies(number, NOT_RUN);
-    for (const [index, lane] of lanes.entries()) {
+    // Notify the sources without replies first, so that they are first in the next call and do not starve.
+    for (const [index, source] of sources.entries())
+      if (!replies[index]) source.onReplies(number, NOT_RUN);
+    for (const [index, source] of sources.entries()) {
       if (!replies[index]) continue;
-      const order = orders && lane.needsOrder ? orderIn(orders, index) : undefined;
-      lane.onReplies(number, { replies: unpack(replies[index]), order, isFromSuccessor, filling });
+      const order = orders && source.needsOrder ? orderIn(orders, index) : undefined;
+      source.onReplies(number, {
+        replies: unpack(replies[index]),
+        order,
+        isFromSuccessor,
+        filling,
+      });
     }
     const isNew = token !== (this.#token ?? token);
     this.#token = token;
@@ -270,28 +275,28 @@ export class PrimaryLink {
     this.#callCount -= 1;
     if (code === "STORE_FULL") return this.#refuse(call, failureOf(error));
     this.outage.onFailure();
-    for (const lane of call.lanes) {
-      if (this.#impatient.has(lane)) lane.onRefused(unavailable(thrownText(error)));
-      else if (code === "STOPPED" || (call.isWrite && reason !== "not-sent")) lane.onUnknown();
-      else lane.onReplies(call.number, NOT_RUN);
+    for (const source of call.sources) {
+      if (this.#impatient.has(source)) source.onRefused(unavailable(thrownText(error)));
+      else if (code === "STOPPED" || (call.isWrite && reason !== "not-sent")) source.onUnknown();
+      else source.onReplies(call.number, NOT_RUN);
     }
     this.#flushSoon();
   }
 
-  #refuse({ number, lanes }: Call, failure: ErrorReply): void {
-    for (const lane of lanes) lane.onRefused(failure, number);
+  #refuse({ number, sources }: Call, failure: ErrorReply): void {
+    for (const source of sources) source.onRefused(failure, number);
     this.#flushSoon();
   }
 
   #onOutageTick(cause: string): void {
     this.#listener?.onOutage(cause);
-    for (const lane of this.#impatient) lane.onRefused(unavailable(cause));
-    for (const lane of [...this.#due]) {
-      const waitedMs = (this.#waitedMs.get(lane) ?? 0) + TICK_MS;
-      this.#waitedMs.set(lane, waitedMs % LIMITS.outageMs);
+    for (const source of this.#impatient) source.onRefused(unavailable(cause));
+    for (const source of [...this.#due]) {
+      const waitedMs = (this.#waitedMs.get(source) ?? 0) + TICK_MS;
+      this.#waitedMs.set(source, waitedMs % LIMITS.outageMs);
       if (waitedMs < LIMITS.outageMs) continue;
-      this.#due.delete(lane);
-      lane.onRefused(unavailable(cause));
+      this.#due.delete(source);
+      source.onRefused(unavailable(cause));
     }
     // A call without lanes finds out when the primary answers again.
     if (this.#callCount === 0) this.#call([], "", false);
