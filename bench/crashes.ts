@@ -1,6 +1,14 @@
 // Kills the processes of a store under load, and exits with 1 if a key is not linearizable. Needs faketime.
 //   --only NAMES  some of restart, lost-disk, old-disk and bad-release
 //   --rounds N    how often each incident happens
+// About 25 times a second, it reads one of some 300 keys at a random member, and then makes a random call to that key.
+// As often, all members call one of four keys at once.
+//   restart: four members have a dataDir. In turn, all or two of them get kill -9. They start again at random moments
+//     within 8 s, at new addresses.
+//   lost-disk: the same, and one member returns with an empty directory.
+//   old-disk: one of the four is killed. Half of the keys are deleted, and then 12,000 long keys, so that the first
+//     deletes are forgotten. All clocks advance three days in six steps, and the member returns.
+//   bad-release: without disks, two members join three older ones, and are killed together 1 to 60 s later.
 // The members listen on loopback, from port 21000 on. The timeline goes to stderr.
 
 import { execFileSync } from "node:child_process";
