@@ -8,11 +8,16 @@ import type { Environment } from "../../transport/host/environment.js";
 import { UNIT } from "../core/batch-format.js";
 import { unpack } from "../core/packing.js";
 import { SILENT_AGENT_MS } from "../core/primary/agents.js";
-import { CONFIRMED_BYTES } from "../core/primary/event-log.js";
+import { CONFIRMED_BYTES, KEPT_SECONDS } from "../core/primary/event-log.js";
 import type { PrimaryLink } from "./primary-link.js";
 import { SharedRuns } from "./shared-runs.js";
 
 const RETRY_MS = 1_000;
+/**
+ * After this long without an answer, the log is about to drop entries, so the subscribers are closed at once. At the
+ * heal, a client such as Celery would reset its other connections just as they pop a job.
+ */
+const GIVE_UP_MS = 1_000 * KEPT_SECONDS - SILENT_AGENT_MS / 3;
 
 export interface FollowerHost {
   readonly link: PrimaryLink;
@@ -30,15 +35,19 @@ export class EventFollower {
   /** The bytes of the entries that were delivered since the primary was last told the position. */
   #unconfirmedBytes = 0;
   readonly #fetches = new SharedRuns(async () => {
+    if (this.#isStopped) return;
+    this.#cancelGiveUp = this.#host.environment.setTimer(() => this.#giveUp(), GIVE_UP_MS);
     while (!this.#isStopped) {
       try {
         await this.#fetchAll();
+        this.#cancelGiveUp();
         return this.keepAlive();
       } catch {
         await this.#pause();
       }
     }
   });
+  #cancelGiveUp = (): void => {};
   #cancelTimer: (() => void) | undefined;
   #isStopped = false;
 
@@ -89,6 +98,13 @@ export class EventFollower {
   stop(): void {
     this.#isStopped = true;
     this.#cancelTimer?.();
+    this.#cancelGiveUp();
+  }
+
+  #giveUp(): void {
+    if (this.#position === undefined) return;
+    this.#position = undefined;
+    this.#host.onLost();
   }
 
   #pause(): Promise<void> {
@@ -104,6 +120,7 @@ export class EventFollower {
       this.#unconfirmedBytes = 0;
       // A first request may have to create the log.
       const answer = await link.ask(UNIT.follow, words, !asked?.id);
+      if (asked !== undefined && this.#position === undefined) continue;
       const [id = "", end, after, ...entries] = unpack(answer);
       this.#moveTo(id, Number(after));
       for (const [index, entry] of entries.entries())

@@ -159,13 +159,13 @@ test.each([
   },
 );
 
-test("a subscriber that was cut off for a minute gets a message from the last seconds of the cut", async () => {
+test("a subscriber that was cut off for 22 s gets a message from the last seconds of the cut", async () => {
   const { sim, run, connect, primary } = await startAgents(3);
   const [member] = otherThan(sim, primary());
   const subscriber = connect(member);
   await run(subscriber.call("SUBSCRIBE news"));
   sim.partition([member], otherThan(sim, member));
-  await sim.runForAsync(60_000);
+  await sim.runForAsync(22_000);
   await run(connect(primary()).call("PUBLISH news 1"));
   sim.heal();
   await sim.runForAsync(30_000);

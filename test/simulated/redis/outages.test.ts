@@ -128,3 +128,20 @@ test("a subscription in a split gets the messages that were published after it, 
   await run(confirmed);
   expect(subscriber.pushed).toEqual(["news after"]);
 });
+
+test("a subscriber is closed during a long split, and one that replaces it outlasts the heal", async () => {
+  const { sim, run, inside, outside, cutOff } = await withThirdAgent();
+  const [old, next] = [inside(), inside()];
+  await run(old.call("SUBSCRIBE news"));
+  cutOff();
+  await run(outside.call("PUBLISH news missed"));
+  await sim.runForAsync(30_000);
+  expect(old.isClosed).toBe(true);
+  const confirmed = next.call("SUBSCRIBE news");
+  await sim.runForAsync(10_000);
+  sim.heal();
+  await run(confirmed);
+  await run(outside.call("PUBLISH news after"));
+  await sim.runForAsync(100);
+  expect([next.isClosed, next.pushed]).toEqual([false, ["news after"]]);
+});

@@ -15,7 +15,7 @@ import { pack, uint32At, uint32Text, unpack } from "../packing.js";
 
 const LOG_KEY = "events";
 /** An unconfirmed entry is kept for this long, unless the log would exceed its size. */
-const KEPT_SECONDS = 30;
+export const KEPT_SECONDS = 30;
 const MAX_BYTES = 32 * 1_048_576;
 /** An agent fetches about this many bytes of entries at once. */
 const FETCHED_BYTES = 1_048_576;
