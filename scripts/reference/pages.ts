@@ -41,7 +41,7 @@ export const PAGES: readonly Page[] = [
   feature(
     "Members",
     "Members and their events.",
-    "guides/membership",
+    "start/membership",
     /^membership\/(core|member)|members\/(record|event-queue|list-watchers)/,
   ),
   feature(

@@ -9,11 +9,11 @@ import { testEach } from "../../support/test-sets.js";
 
 testEach({
   quick: [
-    ["docs/guides/membership.md", "addSeed(", /^peer0 peer1\npeer0 peer1\npeer1\n$/],
+    ["docs/start/membership.md", "addSeed(", /^peer0 peer1\npeer0 peer1\npeer1\n$/],
     ["docs/guides/shards.md", "peer.shards(", /^score: 1\n/],
   ],
   slow: [
-    ["docs/guides/membership.md", "events()", /^1\napi-1 has left\n$/],
+    ["docs/start/membership.md", "events()", /^1\napi-1 has left\n$/],
     ["docs/operate/monitoring.md", "gossip:end", /^store carts get ok [\d.]+ ms\n$/],
     ["docs/guides/shards.md", "merge:", /^ada bob\nada,bob\n/],
     ["docs/guides/shards.md", "job.isRunning", /^billing at 127\.0\.0\.1:\d+\n$/],

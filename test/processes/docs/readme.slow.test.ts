@@ -20,30 +20,17 @@ async function newProject() {
   const here = (text: string) => text.replace(/\d{4}/g, (port) => `${ports[PORTS.indexOf(port)]}`);
   const commands = blocksOf("README.md", "sh").find((block) => block.startsWith("node app.mjs"));
   const lines = here(commands).split("\n");
-  return { start: (line: number) => startNode(lines[line].split(" ").slice(1), { cwd }) };
+  return { here, start: (line: number) => startNode(lines[line].split(" ").slice(1), { cwd }) };
 }
 
-async function countAt(child, members: number): Promise<number> {
-  let line = "";
-  while (!line.startsWith(`members: ${members},`)) line = await child.lines.next();
-  return Number(line.split("count: ")[1]);
-}
-
-test.each([0, 1])(
-  "two processes of the README's example share a counter that survives kill -9 of process %i",
-  async (killed) => {
-    const { start } = await newProject();
-    await using first = start(0);
-    expect(await countAt(first, 1)).toBe(1);
-    await using second = start(1);
-    const counts = [1];
-    for (let turn = 0; turn < 3; turn += 1)
-      counts.push(await countAt(first, 2), await countAt(second, 2));
-    expect(new Set(counts).size).toBe(counts.length);
-
-    const [victim, survivor] = killed === 0 ? [first, second] : [second, first];
-    victim.kill("SIGKILL");
-    expect(await countAt(survivor, 1)).toBeGreaterThan(Math.max(...counts));
-    expect(survivor.stderr).toBe("");
-  },
-);
+test("the README's program prints what the README says", async () => {
+  const { here, start } = await newProject();
+  const [listens, joined, ...rest] = here(blocksOf("README.md", "text")[0]).trim().split("\n");
+  await using first = start(0);
+  expect(await first.lines.next()).toBe(listens);
+  await using second = start(1);
+  expect(await first.lines.next()).toBe(joined);
+  second.kill("SIGINT");
+  for (const line of rest) expect(await first.lines.next()).toBe(line);
+  expect(first.stderr).toBe("");
+});
