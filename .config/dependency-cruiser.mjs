@@ -57,6 +57,11 @@ const FOR_ADAPTERS = [
   "pubsub/channel-(gap|hub|index|messages)",
 ];
 
+const FEATURES = "registry|requests|topics|maps|presence|voters|shards|store|pubsub";
+/** The modules of `peer/` that may name a feature: those that build the features, and the API that offers them. */
+const NAMING_FEATURES =
+  "features|feature-host|voter-facts|peer|peer-view|adapter-host|engine/stats";
+
 const tests = "[.]test[.]tsx?$";
 const sources = "^src/(?:agent/|(?!agent/))";
 const published = { path: "^(src|dashboard)/", pathNot: tests };
@@ -127,6 +132,17 @@ export default {
       to: {
         path: "^src/(?!adapters/|base/)",
         pathNot: FOR_ADAPTERS.map((module) => `^src/${module}[.]ts$`),
+      },
+    },
+    {
+      name: "peer-knows-features-through-one-interface",
+      comment: "Add a member to Feature (src/mesh/feature.ts), and loop over `features.built`.",
+      severity: "error",
+      from: { path: "^src/peer/", pathNot: [tests, `^src/peer/(${NAMING_FEATURES})[.]ts$`] },
+      to: {
+        path: [`^src/(${FEATURES})/`, "^src/peer/(features|feature-host)[.]ts$"],
+        // The peer opens and closes the files of its data directory.
+        pathNot: "^src/(maps/map-file[.]ts$|store/disk/)",
       },
     },
     {

@@ -90,7 +90,6 @@ export type { EventsDropped, PeerEvent, TimedEvent } from "./peer/members/event-
 export type { AskLinksOptions } from "./peer/members/link-inquiry-waiters.js";
 export type { MemberChange, MovesOptions, WatchOptions } from "./peer/members/list-watchers.js";
 export type { SeedAttempt, SeedEnd } from "./peer/members/seeds.js";
-export type { SeenOptions } from "./peer/members/update-acks.js";
 export type { PeerHealth } from "./peer/network/peer-health.js";
 export type { InfoChange } from "./peer/options/info-validation.js";
 export type { FailureDetection, PeerOptions, ReadyMode } from "./peer/options/options.js";
@@ -121,6 +120,7 @@ export {
   type TaskOf,
 } from "./requests/request-definition.js";
 export type { AskOptions, QuestionReply, RequestOptions } from "./requests/requests.js";
+export type { SeenOptions } from "./requests/update-acks.js";
 export type { HealthCheckOptions } from "./routing/application-check.js";
 export type { OwnerRequestOptions } from "./routing/owner-request.js";
 export type {

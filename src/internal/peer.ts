@@ -79,7 +79,6 @@ export {
   NOTABLE_BLOCKS_MS,
   RECENT_BLOCKS_MS,
 } from "../peer/event-loop-watch.js";
-export { roomRemedy } from "../peer/member-warnings.js";
 export type { PeerEvent } from "../peer/members/event-queue.js";
 export type { SeedAttempt } from "../peer/members/seeds.js";
 export { AcceptErrors } from "../peer/network/accept-errors.js";
@@ -143,6 +142,7 @@ export { BLOCKED_REASON, SHUTDOWN_REASON } from "../routing/core/working-members
 export { stoppedShards } from "../shards/shard-stats.js";
 export { MAX_VALUE_BYTES } from "../store/core/model/store-frames.js";
 export { ITEM_BYTES } from "../store/core/model/store-record.js";
+export { roomRemedy } from "../store/peer-stores.js";
 export { DEFAULT_MAX_BYTES } from "../store/store-options.js";
 export type { Subscription, TopicEvent, TopicSubscription } from "../topics/subscription.js";
 export type { RetainedMessage } from "../topics/topic-stats.js";

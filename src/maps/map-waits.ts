@@ -91,14 +91,18 @@ export class MapWaits {
    */
   #supplied: Promise<void> | undefined;
 
+  /** Answers other members with the instance that `waits` returns. */
+  static serve(requests: Requests, waits: () => MapWaits): void {
+    requests.handlers.add(MAP_REQUEST, HANDLER_BOUNDS, (asked: Uint8Array, request) =>
+      waits().#answer(asked, request),
+    );
+  }
+
   constructor(context: MapWaitsContext) {
     this.#context = context;
     this.#callers = new Waits(context.environment);
     this.#arrivals = new Waits(context.environment);
     context.join.observe(() => this.#arrivals.look());
-    context.requests.handlers.add(MAP_REQUEST, HANDLER_BOUNDS, (asked: Uint8Array, request) =>
-      this.#answer(asked, request),
-    );
   }
 
   onProgress(): void {

@@ -8,7 +8,7 @@ import type { WaitOptions } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { StateStats } from "../base/values/state-stats.js";
 import type { ValuesContext } from "../base/values/state-values.js";
-import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
+import type { Feature, FeatureContext, LeaveSteps, MemberWarning } from "../mesh/feature.js";
 import type { AskMembers } from "../requests/ask-members.js";
 import type { Requests } from "../requests/requests.js";
 import type { MapId } from "./core/map-frames.js";
@@ -65,6 +65,13 @@ export class PeerMaps implements Feature {
 
   readonly leave: LeaveSteps = { flush: (onDone) => this.#handOver(onDone) };
 
+  /** Calls `build` when another member sends maps or asks for them, or at once if the disk may have some. */
+  static expect({ mesh, requests, file }: MapsContext, build: () => PeerMaps): void {
+    mesh.expect(mapCodec, build);
+    MapWaits.serve(requests, () => build().#parts.waits);
+    if (file !== undefined) build();
+  }
+
   constructor(context: MapsContext) {
     const { mesh, environment, file } = context;
     this.#context = context;
@@ -77,7 +84,6 @@ export class PeerMaps implements Feature {
       return Math.abs(systemMs - agreedMs) > MAX_CLOCK_ERROR_MS ? agreedMs : systemMs;
     };
     const maps = new Maps(mesh.context, this.#listener(), wallMs);
-    mesh.add(maps, mapCodec);
     this.#parts = {
       ...context,
       maps,
@@ -86,6 +92,7 @@ export class PeerMaps implements Feature {
       watchers: () => (this.#isStopped ? undefined : this.#watchers),
       observers: new PrefixObservers(),
     };
+    mesh.add(maps);
     file?.keep(maps.store, (saved) => maps.load(saved, environment.now()));
   }
 
@@ -100,8 +107,15 @@ export class PeerMaps implements Feature {
     return figures;
   }
 
-  get fileFault(): string | undefined {
-    return this.#context.file?.fault;
+  *advice(): Generator<MemberWarning> {
+    const { file, limits } = this.#context;
+    if (file?.fault !== undefined)
+      yield { problem: file.fault, remedy: "repair its data directory" };
+    for (const { name, bytes = 0 } of this.stats()) {
+      const percent = Math.floor((100 * bytes) / limits.maxMapBytes);
+      const problem = `the map "${name}" is ${percent}% full`;
+      if (percent >= 80) yield { problem, remedy: "raise limits.maxMapBytes" };
+    }
   }
 
   open<Schema extends StandardSchema | undefined, Value>(

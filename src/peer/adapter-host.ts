@@ -2,6 +2,7 @@
 
 import type { GossipError } from "../base/core/errors.js";
 import type { PubSubContext } from "../pubsub/pubsub-context.js";
+import type { Features } from "./features.js";
 import type { Peer } from "./peer.js";
 import type { AdapterDrain, PeerRuntime } from "./peer-runtime.js";
 
@@ -31,7 +32,7 @@ export interface RegistryTable {
  */
 export class AdapterHost {
   readonly #peer: Peer;
-  readonly #runtime: PeerRuntime;
+  readonly #runtime: PeerRuntime<Features>;
 
   constructor(peer: Peer) {
     this.#peer = peer;
@@ -45,7 +46,7 @@ export class AdapterHost {
 
   /** Whether the application's modules may be hot-reloaded, so that a repeated registration replaces the earlier one. */
   get expectsReloads(): boolean {
-    return this.#runtime.features.requests.handlers.mayReplace;
+    return this.#runtime.expectsReloads;
   }
 
   /** Whether the peer has joined its cluster, and so knows the number of members. */

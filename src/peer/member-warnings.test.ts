@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Warnings } from "../membership/core/table/warnings.js";
 import { memberWarnings } from "./member-warnings.js";
 
-test("a member's warnings carry structured fields for an unreachable member, an outage and refused writes", () => {
+test("a member's warnings carry structured fields for an unreachable member, an outage and advice", () => {
   const table = new Warnings(() => {});
   table.raise("member-unreachable", "b:1", "no route: open it", 0);
   table.raise("clock-wrong", "c:1", "a wrong clock", 0);
@@ -10,11 +10,9 @@ test("a member's warnings carry structured fields for an unreachable member, an 
     warnings: table.messages(0),
     unreachableByWarning: () => table.subjectsOf("member-unreachable"),
   };
-  const core = { holder: { budget: { refusals: 1 } } };
-  const full = { name: "s", core, directory: { holders: new Map() } };
-  const stores = { warnings: [], outages: [], members: new Map([["s", full]]) };
+  const stores = { advice: () => [{ problem: "it was full", isHarmless: true }] };
   const voters = { warnings: [], outages: ["it has stopped. If they are gone, run: a command"] };
-  const features = { maps: { stats: () => [] }, shards: { warnings: [] }, stores, voters };
+  const features = { built: [stores, voters] };
   expect(memberWarnings(engine, features)).toEqual([
     { problem: "no route", remedy: "open it", unreachable: "b:1" },
     { problem: "a wrong clock", remedy: "see its log" },

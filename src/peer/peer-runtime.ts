@@ -1,5 +1,5 @@
-// The implementation behind a `Peer`. It constructs the membership engine and all features, and coordinates their
-// start, leave and stop.
+// The implementation behind a `Peer`. It constructs the membership engine, and coordinates its start, leave and stop
+// with those of the features.
 
 import { Callbacks, kept } from "../base/callbacks.js";
 import type { PeerInfo } from "../base/core/members/record.js";
@@ -9,21 +9,17 @@ import type { MemberEvent } from "../membership/core/table/member.js";
 import { shownEvent } from "../membership/core/table/one-off.js";
 import type { EngineListener } from "../membership/driver/driver.js";
 import { Join } from "../mesh/core/join.js";
-import type { Feature, LeaveStage } from "../mesh/feature.js";
+import type { Feature, FeatureSet, LeaveStage } from "../mesh/feature.js";
 import { LEGACY_BASE } from "../mesh/legacy-base.js";
 import type { MeshBase } from "../mesh/mesh.js";
 import { Mesh } from "../mesh/mesh.js";
-import { AnyRequests } from "../requests/any-request.js";
 import { CallReports } from "../routing/call-reports.js";
-import { weightOf } from "../routing/core/owner-candidates.js";
 import { BLOCKED_REASON, DEFAULT_NOTICE_MS } from "../routing/core/working-members.js";
 import { Ownership } from "../routing/ownership.js";
 import { SetupChecks } from "./checks/setup-checks.js";
 import type { EngineApi } from "./engine/engine.js";
-import type { PeerStats } from "./engine/stats.js";
+import { type PeerStats, unbuiltStats } from "./engine/stats.js";
 import { EventLoopWatch } from "./event-loop-watch.js";
-import type { FeatureHost, Features } from "./features.js";
-import { newFeatures } from "./features.js";
 import { joinFactsOf } from "./join-facts.js";
 import { EventReaders } from "./members/event-queue.js";
 import { GoingAlone } from "./members/going-alone.js";
@@ -31,18 +27,15 @@ import { LinkInquiryWaiters } from "./members/link-inquiry-waiters.js";
 import { ListWatchers } from "./members/list-watchers.js";
 import { MemberList } from "./members/member-list.js";
 import { Seeds } from "./members/seeds.js";
-import { UpdateAcks } from "./members/update-acks.js";
 import { whyNotJoined } from "./network/peer-health.js";
 import { hasFixedPort, hasFormerMembers, type PeerSetup } from "./network/peer-setup.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import { checkInfo } from "./options/info-validation.js";
 import { Readiness } from "./readiness.js";
 import type { RedisFigures } from "./redis-figures.js";
-import { serveSelfReport } from "./self-report.js";
 import { StartWarning } from "./start-warning.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
-import { expectsSuccessor } from "./successors.js";
-import { voterFactsOf } from "./voter-facts.js";
+import { isAloneOnFixedHost } from "./successors.js";
 
 const LEAVE_STAGES: readonly LeaveStage[] = ["handOver", "finish", "flush", "depart"];
 
@@ -51,7 +44,8 @@ const LEAVE_STAGES: readonly LeaveStage[] = ["handOver", "finish", "flush", "dep
  */
 export type AdapterDrain = (deadline: AbortSignal, cure: string) => Promise<void>;
 
-export class PeerRuntime {
+/** Only the public classes name `Features`. All other code sees a `FeatureSet`. */
+export class PeerRuntime<Features extends FeatureSet = FeatureSet> {
   readonly setup: PeerSetup;
   readonly callbacks: Callbacks;
   readonly engine: EngineApi;
@@ -65,9 +59,7 @@ export class PeerRuntime {
   readonly members: MemberList;
   readonly ownership: Ownership;
   readonly readiness: Readiness;
-  readonly anyRequests: AnyRequests;
   readonly seeds: Seeds;
-  readonly updateAcks: UpdateAcks;
   readonly watchers: ListWatchers;
   readonly checks: SetupChecks = new SetupChecks(this);
   /** Set by an agent that serves Redis's protocol. */
@@ -78,13 +70,10 @@ export class PeerRuntime {
   readonly beforeEnd = new Set<() => void>();
   /** The callbacks that a graceful shutdown awaits, so that adapters can finish their running work. */
   readonly drains = new Set<AdapterDrain>();
-  /**
-   * The peer's components, in the order in which they are stopped. The runtime also calls them in each stage of a
-   * leave, and collects their statistics.
-   */
-  readonly #parts: readonly Feature[];
-  readonly #values: ValuesContext;
-  readonly #goingAlone: GoingAlone;
+  readonly values: ValuesContext;
+  readonly goingAlone: GoingAlone;
+  /** Whether the application's modules may be hot-reloaded. */
+  expectsReloads = false;
   readonly #startWarning: StartWarning = new StartWarning(this);
   /** When the first graceful shutdown began. A later one, as in a hook, counts its grace period from then too. */
   shutdownBeganAtMs: number | undefined;
@@ -100,24 +89,26 @@ export class PeerRuntime {
    * False while the other members do not have this peer in their member lists. This peer then returns no owner for any
    * key, because the other members have taken over its keys.
    */
-  #isListed = true;
+  isListed = true;
   /** False until all seeds and seed sources given in the peer's options have been added. */
   #areSeedsAdded = false;
   #leaveStage: LeaveStage | undefined;
   #onLeaveEnded: () => void = () => {};
   #leaving: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
+  /** Called when the peer first offers to hold something that it must hand over. */
+  onFirstShare = (): void => {};
   /** Called when the peer has stopped. */
   onStopped = (): void => {};
 
-  constructor(setup: PeerSetup) {
+  constructor(setup: PeerSetup, newFeatures: (runtime: PeerRuntime) => Features) {
     const { options, environment } = setup;
     const { limits, isDev } = options;
     const address = advertisedAddress(options, setup.port);
     const members = () => this.members.live();
     this.setup = setup;
     this.info = options.info;
-    this.#values = new ValuesContext(options);
+    this.values = new ValuesContext(options);
     this.callbacks = setup.callbacks ?? new Callbacks();
     this.events = new EventReaders(limits.maxQueuedEvents, environment.wallClockMs);
     this.eventLoop = new EventLoopWatch(environment, options.logger, address);
@@ -134,7 +125,7 @@ export class PeerRuntime {
     const hasMemory = hasFormerMembers(this.setup) || setup.mapFile?.hasMaps === true;
     this.seeds = new Seeds(this.engine, limits.maxSeeds, environment, { hasMemory, isDev });
     this.members = new MemberList(this.engine, this.callReports, () => this.checkWake());
-    this.#goingAlone = new GoingAlone({
+    this.goingAlone = new GoingAlone({
       options,
       environment,
       join: this.join,
@@ -149,22 +140,11 @@ export class PeerRuntime {
       members,
       mayOwn: (member) => this.engine.mayOwn(member),
       isJoining: () =>
-        this.#hasGone || this.readiness.isJoining || !this.#isListed || this.join.isSeeking,
+        this.#hasGone || this.readiness.isJoining || !this.isListed || this.join.isSeeking,
       minMembers: options.minMembers,
     });
     this.watchers = new ListWatchers({ members, ownership: this.ownership, environment });
-    const host = this.#featureHost(address);
-    this.features = newFeatures(host);
-    this.anyRequests = new AnyRequests({ ...host, ...this.features });
-    this.updateAcks = new UpdateAcks({
-      ...host,
-      ...this.features,
-      neighbours: () => this.engine.linkDetails().map((link) => link.address),
-      versionOf: (member) => this.engine.detail(member)?.version ?? 0,
-    });
-    const { readiness, callReports, ownership, watchers, updateAcks } = this;
-    const features = Object.values(this.features).reverse();
-    this.#parts = [...features, readiness, callReports, ownership, watchers, updateAcks];
+    this.features = newFeatures(this);
   }
 
   /**
@@ -187,7 +167,6 @@ export class PeerRuntime {
     for (const source of options.seedSources)
       this.seeds.poll(source, this.setup, () => this.members.live());
     this.#areSeedsAdded = true;
-    serveSelfReport(this, this.features.requests);
     this.engine.start();
     keeper?.keep(() => this.engine.snapshot());
     this.readiness.begin();
@@ -236,21 +215,22 @@ export class PeerRuntime {
 
   /** Collects the statistics of the engine and of all other components. */
   stats(): PeerStats {
-    const { keeper, network } = this.setup;
+    const { keeper, network, options } = this.setup;
     const stats = this.engine.stats();
     const ofNetwork = network.figures();
-    const queues = this.#parts.map((part) => part.queues);
+    const parts = [unbuiltStats(options.limits), ...this.#parts(this.features.built)];
+    const queues = parts.map((part) => part.queues);
     const own = {
       ...(keeper?.figures ?? NO_SNAPSHOTS),
       queues: Object.assign({}, stats.queues, ...queues, ofNetwork.queues, {
         events: this.events.fill,
       }),
       callsReported: { ...this.callReports.counts },
-      invalidStateReads: this.#values.invalidReads,
+      invalidStateReads: this.values.invalidReads,
       eventsDropped: this.events.dropped,
       callbacksFailed: this.callbacks.failed,
     };
-    return Object.assign({}, stats, ofNetwork, ...this.#parts.map((part) => part.figures), own);
+    return Object.assign({}, stats, ofNetwork, ...parts.map((part) => part.figures), own);
   }
 
   /** Aborted when a leave or a graceful shutdown begins. */
@@ -285,8 +265,11 @@ export class PeerRuntime {
    * later leave also waits for a successor. Returns how much of the extra time has passed.
    */
   async awaitSuccessor(over: AbortSignal, extraMs = 0): Promise<number> {
-    if (!expectsSuccessor(this)) return 0;
-    return await this.features.stores.awaitSuccessors(over, this.checks.backedStores, extraMs);
+    // No successor can find a peer without seeds.
+    if (this.setup.options.isDev || !this.hasSeeds) return 0;
+    const terms = { over, extraMs, keepsDisk: () => isAloneOnFixedHost(this) };
+    const waits = this.features.all().flatMap((feature) => feature.awaitSuccessor?.(terms) ?? []);
+    return Math.max(0, ...(await Promise.all(waits)));
   }
 
   /**
@@ -307,9 +290,15 @@ export class PeerRuntime {
     return this.#stopping;
   }
 
+  /** The peer's components, in the order in which they end. Even an unused feature must end, to refuse later work. */
+  #parts(features = this.features.all()): Feature[] {
+    const { readiness, callReports, ownership, watchers } = this;
+    return [...features.toReversed(), readiness, callReports, ownership, watchers];
+  }
+
   #watchWait(): void {
     this.#startWarning.watch();
-    this.#goingAlone.look();
+    this.goingAlone.look();
   }
 
   #newJoin(): Join {
@@ -325,48 +314,6 @@ export class PeerRuntime {
       if (this.#areSeedsAdded && !this.isStopping && join.isSeeking) this.#watchWait();
     });
     return join;
-  }
-
-  #featureHost(address: string): FeatureHost {
-    const { options, environment, mapFile } = this.setup;
-    const { mesh, join, callbacks, members, readiness } = this;
-    return {
-      mesh,
-      join,
-      address,
-      environment,
-      callbacks,
-      mapFile,
-      storeFolder: this.setup.storeFolder,
-      memoryLimitBytes: options.memoryLimitBytes,
-      metadataOf: (member, key) => members.live().get(member)?.info.metadata?.[key]?.toString(),
-      isDev: options.isDev,
-      isOneOff: options.isOneOff,
-      isWitnessAt: (member) => members.isWitnessAt(member),
-      limits: options.limits,
-      logger: options.logger,
-      leaveTimeoutMs: options.timing.leaveTimeoutMs,
-      stallMs: options.probeTimeoutMs,
-      values: this.#values,
-      hasFormerMembers: hasFormerMembers(this.setup),
-      hasFixedPort: hasFixedPort(this.setup),
-      members: (where) => members.live(where),
-      waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
-      refusalOf: (claim) => this.ownership.refusalOf(address, claim),
-      hasMinMembersWithout: (addresses) => this.ownership.hasMinMembersWithout(addresses),
-      ...voterFactsOf(this, () => this.#goingAlone.onSeedsForgotten()),
-      hasBacking: (store) => this.checks.backedStores.has(store),
-      noticeMs: () => this.noticeMs,
-      isServiceEnding: () => this.isShuttingDown || this.setup.isProduction === true,
-      isLastMember: () => !hasFormerMembers(this.setup) && this.seeds.areClosed,
-      standing: () => ({
-        isJoined: join.hasJoined() && !readiness.isJoining,
-        isListening: !join.hasJoined() && join.stage === "agreed" && !readiness.isJoining,
-        mayTakeOver: this.#isListed && this.ownership.hasMinMembers,
-        id: options.ownerId,
-        weight: readiness.isTakingWork ? weightOf(this) : 0,
-      }),
-    };
   }
 
   #newReadiness(address: string): Readiness {
@@ -414,18 +361,16 @@ export class PeerRuntime {
     return {
       onCoreChanged: () => {
         this.members.onChanged();
-        this.updateAcks.onCoreChanged();
         this.#checkListed();
-        this.features.voters.checkAnswered();
+        for (const feature of this.features.built) feature.onCoreChanged?.();
         this.readiness.checkWake();
       },
       onMemberEvent: (event) => this.#onMemberEvent(event),
       onStalled: (durationMs) => this.eventLoop.onLate(durationMs),
       onSeedOutcome: (outcome) => {
         this.seeds.onOutcome(outcome);
-        this.#goingAlone.onSeedOutcome();
-        this.features.stores.onSeedOutcome();
-        this.features.voters.onChanged();
+        this.goingAlone.onSeedOutcome();
+        for (const feature of this.features.built) feature.onSeedOutcome?.();
       },
       onLeaveEnded: () => this.#onLeaveEnded(),
       onLinkInquiryEnded: (end) => this.linkRequests.onEnded(end),
@@ -436,13 +381,13 @@ export class PeerRuntime {
     this.setup.observer?.onMemberEvent(event);
     this.setup.keeper?.onChange();
     this.members.onEvent(event);
-    this.features.shards.cutShutdowns.onMemberEvent(event, this.setup.environment.now());
+    for (const feature of this.features.built) feature.onMemberEvent?.(event);
     const { address, status, reason } = event.member;
     this.mesh.setBlocked(address, status === "live" && reason === BLOCKED_REASON);
     const judgedAnew = this.callReports.onMemberEvent(event);
     this.#onOwnersChanged();
     this.events.onEvent(this.callReports.judgedEvent(shownEvent(event)));
-    if (event.type === "member-failed") this.#goingAlone.onFailed(event.member);
+    if (event.type === "member-failed") this.goingAlone.onFailed(event.member);
     if (judgedAnew.length > 0) this.#onDegradedChanged(judgedAnew);
   }
 
@@ -462,8 +407,8 @@ export class PeerRuntime {
 
   #checkListed(): void {
     const isListed = this.engine.whyUnlisted === undefined;
-    if (isListed === this.#isListed) return;
-    this.#isListed = isListed;
+    if (isListed === this.isListed) return;
+    this.isListed = isListed;
     this.#onOwnersChanged();
   }
 
@@ -474,7 +419,7 @@ export class PeerRuntime {
   #onOwnersChanged(): void {
     this.ownership.onChanged();
     this.watchers.onChanged();
-    this.features.shards.onStandingChanged();
+    for (const feature of this.features.built) feature.onStandingChanged?.();
     this.readiness.look();
   }
 
@@ -504,7 +449,7 @@ export class PeerRuntime {
     this.#leaveStage = stage;
     if (stage === "finish") this.callReports.stop();
     this.#onOwnersChanged();
-    const steps = this.#parts.flatMap((part) => part.leave?.[stage] ?? []);
+    const steps = this.#parts().flatMap((part) => part.leave?.[stage] ?? []);
     let left = steps.length;
     for (const step of steps) {
       step(() => {
@@ -518,13 +463,13 @@ export class PeerRuntime {
     const { options, network, keeper, cordonFile, mapFile, storeFolder } = this.setup;
     const mapsSaved = mapFile?.close();
     this.mesh.stop();
-    for (const part of this.#parts) part.stop?.();
+    for (const part of this.#parts()) part.stop?.();
     const saved = Promise.all([mapsSaved, storeFolder?.settled()]);
     const snapshotKept = keeper?.close(cordonFile?.settled(), saved);
     this.engine.stop();
     this.#onLeaveEnded();
     this.seeds.stop();
-    this.#goingAlone.stop();
+    this.goingAlone.stop();
     this.#startWarning.stop();
     this.checks.stop();
     this.eventLoop.stop();

@@ -18,6 +18,7 @@ import { type StoreStats, storeStatsOf } from "../store/store-stats.js";
 import type { TopicStats } from "../topics/topic-stats.js";
 import type { ExplainedStep } from "./engine/explained-step.js";
 import type { PeerStats } from "./engine/stats.js";
+import type { Features } from "./features.js";
 import { outagesOf, warningsOf } from "./member-warnings.js";
 import type { PeerEvent } from "./members/event-queue.js";
 import type { MemberChange, MovesOptions, WatchOptions } from "./members/list-watchers.js";
@@ -27,10 +28,10 @@ import type { PeerRuntime } from "./peer-runtime.js";
 
 /** The read-only methods of a {@link Peer}. Give this type to code that must not change the peer. */
 export class PeerView {
-  readonly #runtime: PeerRuntime;
+  readonly #runtime: PeerRuntime<Features>;
 
   /** @internal */
-  constructor(runtime: PeerRuntime) {
+  constructor(runtime: PeerRuntime<Features>) {
     this.#runtime = runtime;
   }
 
@@ -39,7 +40,7 @@ export class PeerView {
    *
    * @internal
    */
-  get runtime(): PeerRuntime {
+  get runtime(): PeerRuntime<Features> {
     return this.#runtime;
   }
 
@@ -265,7 +266,7 @@ export class PeerView {
    * Reschedules any timers that failed to fire, and returns the runtime. Methods such as `health` and `stats` read the
    * peer's state through this getter.
    */
-  get #watched(): PeerRuntime {
+  get #watched(): PeerRuntime<Features> {
     this.#runtime.checkWake();
     return this.#runtime;
   }

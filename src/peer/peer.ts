@@ -35,6 +35,7 @@ import {
   type RequestOptions,
   SEND_OPTIONS,
 } from "../requests/requests.js";
+import type { SeenOptions } from "../requests/update-acks.js";
 import { askOwner, type OwnerRequestOptions, type OwnerSource } from "../routing/owner-request.js";
 import { requestFilter } from "../routing/ownership.js";
 import { Shards, type ShardsOptions } from "../shards/shards.js";
@@ -50,8 +51,8 @@ import type { PatternOptions } from "../topics/peer-topics.js";
 import type { Confirmation, Subscription } from "../topics/subscription.js";
 import type { Topic, TopicOptions } from "../topics/topic.js";
 import type { Environment } from "../transport/host/environment.js";
+import { Features } from "./features.js";
 import type { AskLinksOptions } from "./members/link-inquiry-waiters.js";
-import type { SeenOptions } from "./members/update-acks.js";
 import {
   type HostedSetup,
   type PeerParts,
@@ -93,7 +94,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   readonly environment: Environment;
   /** @internal */
   readonly limits: Limits;
-  readonly #runtime: PeerRuntime;
+  readonly #runtime: PeerRuntime<Features>;
   readonly #onRequestFailed = (error: unknown): void =>
     warnOfRefusal(this.logger, "a request", error);
 
@@ -104,7 +105,7 @@ export class Peer extends PeerView implements AsyncDisposable {
       const message = "new Peer() cannot start a peer: write await Peer.start(options)";
       throw new GossipError("INVALID_OPTION", message);
     }
-    const runtime = new PeerRuntime(setup);
+    const runtime = new PeerRuntime(setup, (parts) => new Features(parts));
     super(runtime);
     this.environment = setup.environment;
     this.limits = setup.options.limits;
@@ -163,7 +164,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   update(change: InfoChange, options?: SeenOptions): Promise<void> | void {
     if (options !== undefined) knownOptions("update", options, SEEN_OPTIONS);
     this.setInfo(changedInfo(this.#runtime.info, change));
-    if (options !== undefined) return kept(this.#runtime.updateAcks.seen(options));
+    if (options !== undefined) return kept(this.#runtime.features.updateAcks.seen(options));
   }
 
   /**
@@ -386,8 +387,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     ...[value, options = {}]: RequestArguments<Task, AnyRequestOptions<Result>>
   ): Promise<AnswerOf<Result>> {
     const send = async (): Promise<unknown> => {
-      const { features, anyRequests } = this.#asking;
-      const { requests } = features;
+      const { requests, anyRequests } = this.#asking.features;
       const known = withWhere("requestAny", options, ANY_REQUEST_OPTIONS);
       return await anyRequests.request(requests.prepare(name, value, known), known);
     };
@@ -733,7 +733,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   /**
    * Returns the runtime, or throws STOPPED if the peer is past the hand-over of a leave, is stopping, or has stopped.
    */
-  get #running(): PeerRuntime {
+  get #running(): PeerRuntime<Features> {
     if (!this.#runtime.isEnding) return this.#runtime;
     throw stopped();
   }
@@ -742,12 +742,12 @@ export class Peer extends PeerView implements AsyncDisposable {
    * Like `#running`, but also succeeds while a leaving peer waits for its handlers, because those handlers may need to
    * send requests.
    */
-  get #asking(): PeerRuntime {
+  get #asking(): PeerRuntime<Features> {
     return this.#runtime.features.requests.isFinishingWork ? this.#runtime : this.#running;
   }
 
   /** Like `#running`, for methods that return a promise: STOPPED becomes a rejection instead of a synchronous throw. */
-  async #whileRunning<T>(act: (running: PeerRuntime) => Promise<T>): Promise<T> {
+  async #whileRunning<T>(act: (running: PeerRuntime<Features>) => Promise<T>): Promise<T> {
     return await act(this.#running);
   }
 }

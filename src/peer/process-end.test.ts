@@ -12,11 +12,11 @@ const EVENTS = ["SIGTERM", "SIGINT", "exit", "uncaughtException"];
 /** Lets a store's last holder listen for the signals. `steps` records what it does, and the exit code. */
 function lastHolder({ isProduction = true, isTerminal = false, leave = async () => {} } = {}) {
   const steps = [];
-  const stores = { saveLastCopies() {}, hasCopies: true, isAwaitingSuccessor: false };
+  const stores = { hasShare: true, isAwaitingSuccessor: false };
   const shutdown = new AbortController();
   const runtime = {
     setup: { isProduction, options: { address: "127.0.0.1:7946" } },
-    features: { stores, shards: {} },
+    features: { built: [stores] },
     drains: new Set(),
     shutdown: shutdown.signal,
     announceShutdown: () => shutdown.abort(),

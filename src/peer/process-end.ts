@@ -73,7 +73,7 @@ export const holders = processWide("holding-peers", () => new Holders());
  */
 export function leaveOnStopSignal(peer: LeavingPeer): void {
   const { runtime } = peer;
-  runtime.features.shards.onFirstHost = () => holders.add(peer);
+  runtime.onFirstShare = () => holders.add(peer);
   runtime.onStopped = () => holders.delete(peer);
 }
 

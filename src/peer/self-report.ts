@@ -7,8 +7,7 @@ import { parseAddress, parseListenAddress } from "../base/core/members/address.j
 import { monotonicMs, pause } from "../base/platform-timers.js";
 import { VERSION } from "../gen/version.js";
 import type { CrashLoop } from "../membership/core/table/crash-history.js";
-import { DIAGNOSIS_QUESTION } from "../requests/core/message.js";
-import type { Requests } from "../requests/requests.js";
+import { type FeatureSet, factsOf, type MemberWarning } from "../mesh/feature.js";
 import { AddressFilter } from "../transport/connections/address-filter.js";
 import { PortProbe } from "../transport/connections/port-probe.js";
 import { sourcesOf } from "../transport/dns/custom-lookup.js";
@@ -16,8 +15,7 @@ import { NameResolver } from "../transport/dns/name-resolver.js";
 import type { SetupChecks, SetupReport } from "./checks/setup-checks.js";
 import type { PeerStats } from "./engine/stats.js";
 import type { Blocks, EventLoopWatch } from "./event-loop-watch.js";
-import type { Features } from "./features.js";
-import { type MemberWarning, memberWarnings } from "./member-warnings.js";
+import { memberWarnings } from "./member-warnings.js";
 import type { HealthSources } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
 import { isUnspecified } from "./options/options.js";
@@ -77,22 +75,22 @@ interface Reporter extends HealthSources {
   readonly setup: PeerSetup;
   readonly eventLoop: EventLoopWatch;
   readonly checks: SetupChecks;
-  readonly features: Features;
+  readonly features: FeatureSet;
   readonly redis: RedisFigures | undefined;
   stats(): PeerStats;
 }
 
 /**
- * Registers the request handler that produces this member's report for `gossip doctor`. Each report dials other
+ * Returns the function that produces this member's report for `gossip doctor`. Each report dials other
  * members, so concurrent requests share one report. That also limits the dials that remote requests can trigger.
  */
-export function serveSelfReport(peer: Reporter, requests: Requests): void {
+export function selfReporter(peer: Reporter): (signal: AbortSignal) => Promise<SelfReport> {
   let shared: SharedReport | undefined;
-  requests.handlers.add(DIAGNOSIS_QUESTION, {}, async (_, { signal }): Promise<SelfReport> => {
+  return async (signal) => {
     const askedAt = peer.setup.environment.wallClockMs();
     if (shared === undefined || shared.isOver) shared = new SharedReport(peer);
     return { ...(await shared.awaitFor(signal)), askedAt };
-  });
+  };
 }
 
 /** A report in progress, shared by concurrent requests. It is aborted only when all those requests are aborted. */
@@ -129,7 +127,7 @@ async function selfReport(
     longestBlockMs(signal),
     unreachableMembers(peer, names, signal),
     exposedIp(peer, names, signal),
-    peer.features.voters.arbiter?.check(),
+    ...peer.features.built.map((feature) => feature.probe?.()),
   ]).finally(() => names.close());
   const { certificateExpiresAt, queues } = peer.stats();
   const warningDetails = memberWarnings(peer.engine, peer.features).map((warning) => ({
@@ -149,7 +147,7 @@ async function selfReport(
   const sourceFaults = peer.seeds.latest.flatMap(({ seed, source }) =>
     source?.error === undefined ? [] : [shortened(`${seed}: ${source.error}`)],
   );
-  const losses = peer.features.shards.latestLosses
+  const losses = (factsOf(peer.features).losses ?? [])
     .filter(({ at }) => environment.wallClockMs() - at < LOSS_REPORTED_MS)
     .map(({ message, at }) => ({ message: shortened(message), at }));
   return {

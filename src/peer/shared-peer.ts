@@ -53,9 +53,7 @@ export function sharedPeer(options: PeerOptions): Promise<Peer> {
   }
   const start = startAfter(previousEnd, options).then(
     (peer) => {
-      const { features, setup } = peer.runtime;
-      features.requests.handlers.mayReplace = setup.options.isDev;
-      features.shards.mayReplace = setup.options.isDev;
+      peer.runtime.expectsReloads = peer.runtime.setup.options.isDev;
       shared.peer = peer;
       return peer;
     },

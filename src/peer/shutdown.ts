@@ -8,6 +8,7 @@ import {
   setInterval,
   waitAtMost,
 } from "../base/platform-timers.js";
+import type { Feature } from "../mesh/feature.js";
 import { DEFAULT_NOTICE_MS, SHUTDOWN_REASON } from "../routing/core/working-members.js";
 import { isOnLoopback } from "./options/options.js";
 import type { PeerRuntime } from "./peer-runtime.js";
@@ -89,10 +90,9 @@ export class Shutdown {
     if (!awaitsSuccessor) this.skipSuccessorWait();
     this.add(first);
     this.#deadlines = this.#plan();
-    const saving = setInterval(
-      () => this.peer?.runtime.features.stores.saveLastCopies(),
-      SAVE_PERIOD_MS,
-    );
+    const saving = setInterval(() => {
+      for (const feature of this.#features) feature.saveEarly?.();
+    }, SAVE_PERIOD_MS);
     this.ended = this.#run().finally(() => {
       clearInterval(saving);
       this.skipSuccessorWait();
@@ -112,7 +112,7 @@ export class Shutdown {
 
   /** Ends a last holder's wait for a successor, and prevents a later wait. Returns whether the peer was waiting. */
   skipSuccessorWait(): boolean {
-    const wasWaiting = this.peer?.runtime.features.stores.isAwaitingSuccessor === true;
+    const wasWaiting = this.#features.some((feature) => feature.isAwaitingSuccessor);
     const wasOver = this.#successorWait.signal.aborted;
     this.#successorWait.abort();
     return wasWaiting && !wasOver;
@@ -120,6 +120,10 @@ export class Shutdown {
 
   leftMs(step: Step): number {
     return this.#deadlines.leftMs(step);
+  }
+
+  get #features(): readonly Feature[] {
+    return this.peer?.runtime.features.built ?? [];
   }
 
   /** The longest `timeoutMs` of the parts. It limits the steps that they share. */
@@ -164,7 +168,7 @@ export class Shutdown {
     const runtime = this.peer?.runtime;
     const periodMs = runtime?.setup.options.gracePeriodMs ?? DEFAULT_GRACE_PERIOD_MS;
     const beganAtMs = runtime?.shutdownBeganAtMs ?? this.#beganAtMs;
-    const hasShare = runtime?.features.shards.hasHosted || runtime?.features.stores.hasCopies;
+    const hasShare = this.#features.some((feature) => feature.hasShare);
     if (hasShare) return new Deadlines(beganAtMs, periodMs, "handOver");
     const hasCleanUp = this.#parts.some(({ cleanUp }) => cleanUp) || runtime?.drains.size;
     return new Deadlines(beganAtMs, periodMs, hasCleanUp ? "cleanUp" : "leave");
@@ -208,13 +212,15 @@ export class Shutdown {
   async #handOver(): Promise<void> {
     const { peer } = this;
     if (peer === undefined) return;
-    const { shards } = peer.runtime.features;
+    const abandonHandlers = (): void => {
+      for (const feature of this.#features) feature.abandonHandlers?.();
+    };
     const ends = (work: Promise<void>, step: Step, share = 1): Promise<boolean> =>
       waitAtMost(this.#deadlines.leftMs(step, share * this.#timeoutMs), () => work);
-    if (!(await ends(peer.handlersSettled(), "drain"))) shards.abandonHandlers();
+    if (!(await ends(peer.handlersSettled(), "drain"))) abandonHandlers();
     const handedOver = peer.handOver();
     // Shards accept requests until they move, so new handlers may have started since the previous wait.
-    if (!(await ends(handedOver, "drain", HANDLERS_SHARE))) shards.abandonHandlers();
+    if (!(await ends(handedOver, "drain", HANDLERS_SHARE))) abandonHandlers();
     await ends(handedOver, "handOver", 1 - HANDLERS_SHARE);
   }
 }

@@ -165,11 +165,6 @@ export interface HandlersContext extends FeatureContext {
 }
 
 export class Handlers {
-  /**
-   * Whether registering a handler replaces an earlier one of the same name instead of throwing. Hot reloading needs
-   * this.
-   */
-  mayReplace = false;
   readonly counts = { answered: 0, failed: 0 };
   readonly directory: HandlerDirectory;
   readonly #context: HandlersContext;
@@ -249,7 +244,7 @@ export class Handlers {
    * still answered.
    */
   #checkReplacement(name: string): void {
-    if (!this.mayReplace) {
+    if (!this.#context.mayReplace()) {
       const message = `"${name}" already has a handler: remove that one first`;
       throw new GossipError("INVALID_OPTION", message);
     }

@@ -1,6 +1,7 @@
 // Tracks recently failed members, to decide whether this peer is on the larger side of a split, and whether a failed
 // member may only be paused.
 
+import type { Service, ServiceFacts } from "../mesh/core/service.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PortProbeOutcome } from "../transport/transport.js";
 
@@ -21,15 +22,18 @@ interface Failure {
   port: "untried" | "accepting" | "dead";
 }
 
-export class FailedMembers {
+/** It runs from the peer's start, because a failure may precede the first shard. */
+export class FailedMembers implements Service {
+  onGraceEnded = (): void => {};
+  readonly facts: ServiceFacts = {
+    "member-dead": ({ address, status }, now) => this.onDead(address, status, now),
+  };
   readonly #context: FeatureContext;
-  readonly #onGraceEnded: () => void;
   /** The recent failures by address, oldest first. */
   readonly #failures = new Map<string, Failure>();
 
-  constructor(context: FeatureContext, onGraceEnded: () => void) {
+  constructor(context: FeatureContext) {
     this.#context = context;
-    this.#onGraceEnded = onGraceEnded;
   }
 
   onDead(address: string, status: "failed" | "left", now: number): void {
@@ -78,7 +82,7 @@ export class FailedMembers {
     const onEnd = (outcome: PortProbeOutcome): void => {
       if (outcome === "accepted") return;
       failure.port = "dead";
-      this.#onGraceEnded();
+      this.onGraceEnded();
     };
     failure.port = "accepting";
     this.#context.environment.transport.probePort(address, PROBE_TIMEOUT_MS, onEnd, GRACE_MS);

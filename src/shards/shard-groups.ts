@@ -9,17 +9,18 @@ import { SILENT_LOGGER } from "../base/logger.js";
 import { pause, withTimeout } from "../base/time/timeouts.js";
 import { Waits } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
+import type { MemberEvent } from "../membership/core/table/member.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
-import type { Service, ServiceFacts } from "../mesh/core/service.js";
-import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
+import type { Service } from "../mesh/core/service.js";
+import type { Feature, FeatureContext, FeatureFacts, LeaveSteps } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { checkTimeout, type Requests } from "../requests/requests.js";
 import type { PeerVoters } from "../voters/peer-voters.js";
 import type { Standing } from "./core/shard-candidate.js";
 import { ShardDirectory } from "./core/shard-directory.js";
-import type { GroupId } from "./core/shard-entries.js";
+import { CANDIDATES_TABLE, CLAIMS_TABLE, type GroupId } from "./core/shard-entries.js";
 import { CutShutdowns } from "./cut-shutdowns.js";
-import { FailedMembers } from "./failed-members.js";
+import type { FailedMembers } from "./failed-members.js";
 import { PIECE_REQUEST, PIECE_SCHEMA, type PieceRequest } from "./hand-over.js";
 import { ReplaceableGroup } from "./replaceable-group.js";
 import { groupText } from "./shard-faults.js";
@@ -69,9 +70,12 @@ export interface GroupsContext extends FeatureContext {
   readonly registry: PeerRegistry;
   readonly voters: PeerVoters;
   readonly requests: Requests;
+  readonly failed: FailedMembers;
   /** A stall shorter than this cannot make other members declare this peer failed. */
   readonly stallMs: number;
   standing(): Standing;
+  /** Called when this peer first offers to hold a store, a set of shards or a singleton. */
+  onFirstShare(): void;
 }
 
 /** The statistics about shards and singletons in {@link Peer.stats}. */
@@ -93,10 +97,6 @@ export class ShardGroups implements Feature, Service {
    * makes all its changes through the registry, and the registry triggers those updates itself.
    */
   readonly timesOutAlone = true;
-  /**
-   * Whether registering a group replaces an earlier one of the same name instead of throwing. Hot reloading needs this.
-   */
-  mayReplace = false;
   readonly context: GroupsContext;
   readonly directory: ShardDirectory;
   /**
@@ -108,9 +108,7 @@ export class ShardGroups implements Feature, Service {
     this.context.mesh.context.membership.statusOf(address),
   );
   /** Whether this peer has offered to hold a store, a set of shards or a singleton. */
-  hasHosted = false;
-  onFirstHost = (): void => {};
-  readonly #failed: FailedMembers;
+  hasShare = false;
   readonly #hosts = new Map<GroupId, ShardHost>();
   /**
    * The `ShardHost` objects that a hot reload has created, but that are not active yet. Each moves to `#hosts` when the
@@ -120,8 +118,7 @@ export class ShardGroups implements Feature, Service {
   readonly #replaceables = new WeakMap<object, ReplaceableGroup>();
   readonly #stopped = new AbortController();
   #requestCount = 0;
-  /** The latest reports of lost state, each with its wall-clock time. */
-  readonly latestLosses: { readonly message: string; readonly at: number }[] = [];
+  readonly #latestLosses: { readonly message: string; readonly at: number }[] = [];
   #losses = 0;
   #faults = 0;
   #hasLeft = false;
@@ -135,14 +132,15 @@ export class ShardGroups implements Feature, Service {
     },
   };
 
-  readonly facts: ServiceFacts = {
-    "member-dead": ({ address, status }, now) => this.#failed.onDead(address, status, now),
-  };
+  /** Calls `build` when another member offers to hold shards, so that the directory sees every entry. */
+  static expect({ registry }: Pick<GroupsContext, "registry">, build: () => ShardGroups): void {
+    registry.core.expect([CANDIDATES_TABLE, CLAIMS_TABLE], build);
+  }
 
   constructor(context: GroupsContext) {
-    this.#failed = new FailedMembers(context, () => {
+    context.failed.onGraceEnded = () => {
       for (const host of this.#hosts.values()) host.onChanged(undefined);
-    });
+    };
     this.context = context;
     this.waits = new Waits(context.environment);
     this.directory = new ShardDirectory(context.registry.core, (group, shard) => {
@@ -168,9 +166,12 @@ export class ShardGroups implements Feature, Service {
     return { shardsOpen, shardMoves: this.directory.moves, ...counts };
   }
 
-  /** Descriptions of the current problems with this peer's shards and singletons that need an operator's attention. */
   get warnings(): string[] {
     return [...this.#hosts.values()].flatMap((host) => host.warning ?? []);
+  }
+
+  describe(): FeatureFacts {
+    return { losses: this.#latestLosses };
   }
 
   stats(): readonly ShardStats[] {
@@ -213,13 +214,13 @@ export class ShardGroups implements Feature, Service {
     if (onError !== undefined) checkFunction("onError", onError);
     if (this.#isLeaving) throw stopped();
     const earlier = this.#hosts.get(group);
-    if (earlier !== undefined && !this.mayReplace) {
+    if (earlier !== undefined && !this.context.mayReplace()) {
       throw new GossipError(
         "INVALID_OPTION",
         `this peer already runs ${groupText(group)}: stop that first`,
       );
     }
-    if (!this.hasHosted) this.#begin();
+    if (!this.hasShare) this.#begin();
     const listener = onError && !lifecycle.isInternal ? keepContext(onError) : onError;
     const report = (error: GossipError): void => this.report(error, listener);
     const hosted = { ...lifecycle, group, count, timeoutMs, report };
@@ -280,7 +281,10 @@ export class ShardGroups implements Feature, Service {
     if (this.#hasLeft) this.waits.checkSoon();
   }
 
-  /** Called when this peer's phase or health, or the member list, has changed. */
+  onMemberEvent(event: MemberEvent): void {
+    this.cutShutdowns.onMemberEvent(event, this.context.environment.now());
+  }
+
   onStandingChanged(): void {
     for (const host of this.#hosts.values()) host.wake();
   }
@@ -290,10 +294,7 @@ export class ShardGroups implements Feature, Service {
     await Promise.all([...this.#hosts.values()].map((host) => host.handedOver()));
   }
 
-  /**
-   * Stops waiting for running handlers. The process is about to exit, and waiting for a slow handler would lose the
-   * state of its whole shard.
-   */
+  /** Waiting for a slow handler would lose the state of its whole shard. */
   abandonHandlers(): void {
     const reason = new Error("the time for requests in a shutdown is over");
     for (const host of this.#hosts.values()) host.shards.abandonHandlers(reason);
@@ -318,7 +319,7 @@ export class ShardGroups implements Feature, Service {
     if (isLoss) {
       this.#losses += 1;
       const loss = { message: error.message, at: this.context.environment.wallClockMs() };
-      if (this.latestLosses.push(loss) > MAX_KEPT_LOSSES) this.latestLosses.shift();
+      if (this.#latestLosses.push(loss) > MAX_KEPT_LOSSES) this.#latestLosses.shift();
     }
     logger.error({ code: error.code }, error.message, error.code);
     if (onError !== undefined) void callbacks.run("onError", () => onError(error), logger);
@@ -351,9 +352,8 @@ export class ShardGroups implements Feature, Service {
       ...this.context,
       directory: this.directory,
       cutShutdowns: this.cutShutdowns,
-      failed: this.#failed,
     };
-    if (!this.mayReplace || hosted.isInternal) return new ShardHost(context, hosted);
+    if (!this.context.mayReplace() || hosted.isInternal) return new ShardHost(context, hosted);
     const replaceable = new ReplaceableGroup(hosted);
     const host = new ShardHost(context, replaceable.hosted);
     this.#replaceables.set(host, replaceable);
@@ -406,8 +406,8 @@ export class ShardGroups implements Feature, Service {
   }
 
   #begin(): void {
-    this.hasHosted = true;
-    this.onFirstHost();
+    this.hasShare = true;
+    this.context.onFirstShare();
     this.context.requests.handlers.add(
       PIECE_REQUEST,
       { schema: PIECE_SCHEMA },

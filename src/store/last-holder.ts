@@ -6,12 +6,10 @@ import { copiesWithKeys } from "./store-leave.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 
-/** The terms on which a shutdown waits for successors. */
+/** A shutdown's wait for successors. */
 export interface SuccessorWait {
   /** Aborted when the shutdown can wait no longer. */
   readonly over: AbortSignal;
-  /** The stores whose keys are also in a backing store. They need no successor. */
-  readonly backedStores: ReadonlySet<string>;
   /** The stores that are waiting now. */
   readonly waiting: Set<StoreState>;
 }
@@ -23,12 +21,12 @@ export interface SuccessorWait {
  */
 export async function awaitSuccessor(
   store: StoreState,
-  { address: own, logger, environment }: Pick<StoresContext, "address" | "logger" | "environment">,
-  { over: signal, backedStores, waiting }: SuccessorWait,
+  { address: own, logger, environment, hasBacking }: StoresContext,
+  { over: signal, waiting }: SuccessorWait,
   extraMs = 0,
 ): Promise<number> {
   const { directory, rules } = store;
-  if (signal.aborted || rules.whenFull === "evict" || backedStores.has(directory.name))
+  if (signal.aborted || rules.whenFull === "evict" || hasBacking(directory.name))
     return environment.now();
   const isSuccessor = (address: string): boolean =>
     address !== own && directory.weightOf(address) > 0;

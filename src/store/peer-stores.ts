@@ -1,13 +1,21 @@
 // The life cycle of a peer's stores: opens them for the application, and hands them over when the peer leaves.
 
+import { shownStoreName } from "../base/core/store-names.js";
 import { knownOptions } from "../base/input/call-options.js";
 import { optionText } from "../base/input/wrong-input.js";
 import { warnOnce } from "../base/logger.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ValueOptions } from "../base/values/value-options.js";
-import type { Feature, LeaveSteps } from "../mesh/feature.js";
+import type {
+  Feature,
+  FeatureFacts,
+  LeaveSteps,
+  MemberWarning,
+  SuccessorTerms,
+} from "../mesh/feature.js";
 import { groupText } from "../shards/shard-faults.js";
 import { checkFunction } from "../shards/shard-groups.js";
+import { storeCodec } from "./codec/store-codec.js";
 import { awaitSuccessor, type SuccessorWait } from "./last-holder.js";
 import { Store } from "./store.js";
 import { copiesWithKeys } from "./store-leave.js";
@@ -33,6 +41,15 @@ export class PeerStores implements Feature {
     },
   };
 
+  /** Calls `build` at another member's first frame, or at once if the disk may have journals that others wait for. */
+  static expect(
+    { mesh, storeFolder }: Pick<StoresContext, "mesh" | "storeFolder">,
+    build: () => PeerStores,
+  ): void {
+    mesh.expect(storeCodec, build);
+    if (storeFolder !== undefined) build();
+  }
+
   constructor(context: StoresContext) {
     this.table = new StoreService(context).table;
     this.members = this.table.members;
@@ -40,7 +57,7 @@ export class PeerStores implements Feature {
   }
 
   /** Whether this peer keeps a copy of any shard. */
-  get hasCopies(): boolean {
+  get hasShare(): boolean {
     return this.members.values().some(({ core }) => core.copies.all.size > 0);
   }
 
@@ -53,24 +70,43 @@ export class PeerStores implements Feature {
     return this.table.used.flatMap(({ outage }) => outage ?? []);
   }
 
-  /** Descriptions of other current problems that need an operator's attention. */
   get warnings(): string[] {
     return this.table.used.flatMap(({ warnings }) => warnings);
   }
 
-  /**
-   * Waits for a successor in each store of which this peer is the last holder, and then for `extraMs` more.
-   * Aborting `over` ends the wait. Returns how much of the extra time has passed. After this call, a leave also waits
-   * for successors.
-   */
-  async awaitSuccessors(
-    over: AbortSignal,
-    backedStores: ReadonlySet<string>,
-    extraMs: number,
-  ): Promise<number> {
+  *advice(): Generator<MemberWarning> {
+    for (const { name, core, directory } of this.members.values()) {
+      if (!core.holder?.budget.refusals) continue;
+      yield {
+        problem: `the store "${name}" has refused writes for lack of room`,
+        remedy: roomRemedy(directory.holders.size),
+        // A store that is still full has its own finding.
+        isHarmless: true,
+      };
+    }
+  }
+
+  describe(): FeatureFacts {
+    const { address, hasBacking } = this.#context;
+    const { holder = [], caller = [] } = Object.groupBy(this.members.values(), ({ role }) => role);
+    return {
+      calledStores: caller.map(({ name }) => name),
+      heldStores: holder.map(({ name, core, rules, directory: { holders } }) => ({
+        name: shownStoreName(name),
+        hasKeys: (core.holder?.keyCount ?? 0) > 0,
+        hasOtherHolder: holders.size > Number(holders.has(address)),
+        hasBacking: hasBacking(name),
+        isEvicting: rules.whenFull === "evict",
+      })),
+    };
+  }
+
+  /** Waits in each store of which this peer is the last holder. After this call, a leave also waits for successors. */
+  async awaitSuccessor({ over, extraMs, keepsDisk }: SuccessorTerms): Promise<number> {
+    if (this.#areSavedAtStop && keepsDisk()) return 0;
     const { environment } = this.#context;
     const beganAtMs = environment.now();
-    const wait: SuccessorWait = { over, backedStores, waiting: new Set() };
+    const wait: SuccessorWait = { over, waiting: new Set() };
     this.#successorWait = wait;
     const endedAtMs = await Promise.all(
       this.table.used.map((member) => awaitSuccessor(member, this.#context, wait, extraMs)),
@@ -79,7 +115,7 @@ export class PeerStores implements Feature {
   }
 
   /** Whether a graceful stop saves all stores to a data directory. */
-  get areSavedAtStop(): boolean {
+  get #areSavedAtStop(): boolean {
     const hasFault = this.table.used.some(({ journal }) => journal?.fault !== undefined);
     return this.#context.storeFolder !== undefined && !hasFault;
   }
@@ -88,8 +124,8 @@ export class PeerStores implements Feature {
     for (const { waits } of this.members.values()) waits.checkSoon();
   }
 
-  /** Called repeatedly while a shutdown lasts, because this peer may become a store's last holder at any time. */
-  saveLastCopies(): void {
+  /** This peer may become a store's last holder at any time during its shutdown. */
+  saveEarly(): void {
     for (const member of this.members.values()) member.saveLastCopies();
   }
 
@@ -151,7 +187,7 @@ export class PeerStores implements Feature {
 
   async #handOver(member: StoreMember): Promise<void> {
     await member.handOver();
-    // Check again, because the other holders may have begun to shut down since `awaitSuccessors` returned.
+    // Check again, because the other holders may have begun to shut down since `awaitSuccessor` returned.
     if (this.#successorWait && copiesWithKeys(member).length > 0)
       await awaitSuccessor(member, this.#context, this.#successorWait);
   }
@@ -160,4 +196,13 @@ export class PeerStores implements Feature {
     if (this.members.size === 0) onDone();
     else void Promise.all(Array.from(this.members.values(), step)).then(onDone);
   }
+}
+
+/**
+ * Returns advice for a full store. It suggests adding holders only if the store already has more than three. With up to
+ * three holders, a store has only the capacity of a single holder, and a fourth holder adds little.
+ */
+export function roomRemedy(holders: number): string {
+  const remedy = "raise maxBytes or the holders' memory, or give keys a shorter lifetime";
+  return holders > 3 ? `${remedy}, or add holders` : remedy;
 }

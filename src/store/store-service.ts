@@ -4,7 +4,6 @@ import type { ReadyLink } from "../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../mesh/core/service.js";
 import { STORES_QUESTION } from "../requests/core/message.js";
 import { CANDIDATES_TABLE, CLAIMS_TABLE, readClaimKey } from "../shards/core/shard-entries.js";
-import { storeCodec } from "./codec/store-codec.js";
 import { FrameLoad } from "./core/channels/frame-load.js";
 import {
   ACCEPTING_TABLE,
@@ -69,7 +68,7 @@ export class StoreService implements Service<StoreFrame> {
   constructor(context: StoresContext) {
     this.#context = newMemberContext(context, this, this.#members);
     this.table = new StoreTable(this.#context, this.#members, () => this.#observe());
-    context.mesh.add(this, storeCodec);
+    context.mesh.add(this);
     const offers = new JournalOffers(this.table);
     context.registry.core.observe(JOURNALS_TABLE, (name, owner, value, now) => {
       this.#members.get(name)?.core.gate.onAnnouncement(owner, now);

@@ -10,6 +10,7 @@ import { checkSchema, type StandardSchema } from "../base/values/standard-schema
 import { checkName, type ReceivedValue, type ValueOptions } from "../base/values/value-options.js";
 import type { MemberMap } from "../membership/member-map.js";
 import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
+import { SUBSCRIPTION_TABLES } from "../registry/core/recent-subscriptions.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { patternFault, type Selector, selectorOf } from "./core/model/topic-patterns.js";
 import { FOUND_WITHIN_MS, HEAD_KEPT_MS } from "./core/model/topic-timing.js";
@@ -41,6 +42,8 @@ export interface PeerTopicsContext extends FeatureContext {
   /** Whether the peer's data directory lists members that the peer knew before its process restarted. */
   readonly hasFormerMembers: boolean;
   readonly hasFixedPort: boolean;
+  /** When the peer started, by the monotonic clock. */
+  readonly startedAtMs: number;
   members(): MemberMap;
 }
 
@@ -91,18 +94,24 @@ export class PeerTopics implements Feature {
     },
   };
 
+  /** Calls `build` when another member publishes or subscribes. */
+  static expect({ mesh, registry }: PeerTopicsContext, build: () => PeerTopics): void {
+    mesh.expect(topicCodec, build);
+    registry.core.expect([SUBSCRIPTION_TABLES.topics, SUBSCRIPTION_TABLES.patterns], build);
+  }
+
   constructor(context: PeerTopicsContext) {
     const { mesh, join, registry, limits, environment, logger } = context;
     const counters = new TopicCounters(limits.maxTopics);
-    const now = environment.now();
     // Decide how long to wait before assuming that this peer is alone. Even without seeds it may still find a cluster:
     // it may reach members that are saved in its data directory, or be contacted by members that remember its address.
     const foundWithinMs = context.hasFixedPort ? FOUND_WITHIN_MS : 0;
-    const aloneAtMs = now + (context.hasFormerMembers ? HEAD_KEPT_MS : foundWithinMs);
+    const aloneAtMs =
+      context.startedAtMs + (context.hasFormerMembers ? HEAD_KEPT_MS : foundWithinMs);
     const onRoom = (): void => this.publisher.onRoom();
     const parts = { ...mesh.context, registry: registry.core, join, aloneAtMs, onRoom };
-    const topics = new Topics(parts, now);
-    mesh.add(topics, topicCodec);
+    const topics = new Topics(parts, context.startedAtMs);
+    mesh.add(topics);
     this.core = topics;
     this.publisher = new Publisher(context, topics, counters);
     this.#context = context;

@@ -6,7 +6,7 @@ import { thrownCode } from "../base/core/thrown.js";
 import { Waits } from "../base/time/waits.js";
 import type { Lease } from "../leases/lease.js";
 import type { Service, ServiceFacts } from "../mesh/core/service.js";
-import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
+import type { Feature, FeatureContext, FeatureFacts, LeaveSteps } from "../mesh/feature.js";
 import type { Registry } from "../registry/core/registry.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { Arbiter, arbiterWarning } from "./arbiter.js";
@@ -91,6 +91,15 @@ export class PeerVoters implements Feature, Service {
     },
     "member-blocked": () => this.onChanged(),
   };
+
+  /**
+   * Calls `build` at the first ballot of any member, because every member passes ballots on. With a data directory or an
+   * arbiter, calls it at once: the saved lists are read during the start, and `gossip doctor` tests the arbiter.
+   */
+  static expect({ registry, storeFolder, arbiter }: VotersContext, build: () => PeerVoters): void {
+    registry.core.expect([BALLOTS_TABLE], build);
+    if (storeFolder !== undefined || arbiter !== undefined) build();
+  }
 
   constructor(context: VotersContext) {
     const { arbiter, storeFolder, isDev, registry, mesh, join } = context;
@@ -234,8 +243,19 @@ export class PeerVoters implements Feature, Service {
     this.onChanged(group);
   }
 
-  /** Called when the membership layer has changed its state. */
-  checkAnswered(): void {
+  describe(): FeatureFacts {
+    return { arbiter: this.arbiter?.id };
+  }
+
+  probe(): Promise<unknown> | undefined {
+    return this.arbiter?.check();
+  }
+
+  onSeedOutcome(): void {
+    this.onChanged();
+  }
+
+  onCoreChanged(): void {
     if (this.#watches.size === 0 || this.#context.isUnanswered() === this.#isUnanswered) return;
     this.#isUnanswered = !this.#isUnanswered;
     this.onChanged();

@@ -181,7 +181,7 @@ test("neither live nor failed one-off members count when a majority is computed"
   const isMajority = (live: string[], dead: string[]) => {
     const membership = { liveMembers: () => new Map(live.map((address) => [address, {}])) };
     const isWitnessAt = (address: string) => address !== "script";
-    const failed = new FailedMembers({ mesh: { context: { membership } }, isWitnessAt }, () => {});
+    const failed = new FailedMembers({ mesh: { context: { membership } }, isWitnessAt });
     for (const address of dead) failed.onDead(address, "failed", 0);
     return failed.isMajority(0);
   };

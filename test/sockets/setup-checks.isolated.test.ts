@@ -29,7 +29,9 @@ async function start(variables = {}, options = {}) {
 }
 
 test("in production, a peer without seeds or a dataDir does not start, unless it ignores the check", async () => {
-  await expect(start({ GOSSIP_SEEDS: "" })).rejects.toThrow(/GOSSIP_SEEDS.*GOSSIP_DATA_DIR/);
+  await expect(start({ GOSSIP_SEEDS: "" })).rejects.toThrow(
+    /would form a cluster of its own: set GOSSIP_SEEDS.*GOSSIP_DATA_DIR/,
+  );
   await start({ GOSSIP_SEEDS: "", NODE_ENV: "test" });
   await start({ GOSSIP_SEEDS: "" }, { dataDir: testFolder() });
   await start({ GOSSIP_SEEDS: "" }, { seeds: ["127.0.0.1:1"] });
@@ -63,6 +65,12 @@ test.each([
   [["agent"], { NODE_ENV: "production" }, 0],
 ])("without seeds, gossip %j with %j ends with %i", async ([command, ...words], env, code) => {
   expect(await gossip([command, "--check", ...words], { env })).toMatchObject({ code });
+});
+
+test("the refusal of an agent with a store says that its keys are at risk", async () => {
+  const env = { NODE_ENV: "production" };
+  const { stdout, stderr } = await gossip(["agent", "--check", "--store", "carts"], { env });
+  expect(stdout + stderr).toContain("keys of its own");
 });
 
 test("a misspelt name in GOSSIP_IGNORE_CHECKS causes a warning", () => {

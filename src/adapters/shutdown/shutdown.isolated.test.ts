@@ -30,7 +30,7 @@ function stubPeer(onStep, setup) {
         return servedMs;
       },
       drains: new Set(setup.adapterDrain && [setup.adapterDrain]),
-      features: { stores: { saveLastCopies() {} }, shards: { hasHosted: setup.isHolder ?? true } },
+      features: { built: [{ hasShare: setup.isHolder ?? true }] },
       announceShutdown() {},
     },
     members: () => new Map(),

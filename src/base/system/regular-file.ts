@@ -1,5 +1,6 @@
 // Reads files up to a size limit, and replaces files atomically. Only regular files are accepted: a pipe may block for
 // ever, and a device may never reach its end, or may have side effects when it is opened.
+// It does not use write-file-atomic, which follows symbolic links and needs `fsync`.
 
 import { randomBytes } from "node:crypto";
 import { constants, type Stats } from "node:fs";

@@ -30,6 +30,8 @@ interface LinkDemand {
 
 /** Tracks the ready links by address, and requests the missing ones. */
 export class ReadyLinks {
+  /** When this peer's first link became ready. */
+  firstReadyAtMs = Number.POSITIVE_INFINITY;
   readonly #use: UseLink;
   readonly #links = new Map<number, ReadyLink>();
   /**
@@ -86,6 +88,7 @@ export class ReadyLinks {
   }
 
   add(link: ReadyLink, now: number): void {
+    this.firstReadyAtMs = Math.min(this.firstReadyAtMs, now);
     this.#links.set(link.linkId, link);
     const others = this.#byAddress.get(link.address) ?? [];
     this.#byAddress.set(link.address, [...others, link]);

@@ -12,6 +12,8 @@ export interface CheckSettings {
   readonly isQuiet?: boolean;
   /** Whether the peer needs seeds or a data directory. */
   readonly isProduction?: boolean;
+  /** Whether the process opens a store as it starts. */
+  readonly hasStore?: boolean;
   readonly ignored: readonly string[];
 }
 

@@ -1,13 +1,6 @@
 // The checks of a production set-up: the condition of each check, its risk and its remedy.
 
-/** A store that this peer holds. */
-export interface HeldStore {
-  readonly name: string;
-  readonly hasKeys: boolean;
-  readonly hasOtherHolder: boolean;
-  readonly hasBacking: boolean;
-  readonly isEvicting: boolean;
-}
+import type { HeldStore } from "../../mesh/feature.js";
 
 /** What the checks know about a peer and its process at one moment. */
 export interface SetupFacts {

@@ -4,13 +4,7 @@ import { expect, test, vi } from "vitest";
 import { SetupChecks } from "./setup-checks.js";
 
 const OWN = "10.0.0.1:7946";
-const STORE = {
-  name: "auth",
-  role: "holder",
-  core: { holder: { keyCount: 1 } },
-  rules: { whenFull: "refuse" },
-  directory: { holders: new Set([OWN]) },
-};
+const STORE = { name: "auth", hasKeys: true };
 
 /** Returns the checks of a correctly configured peer, with the given overrides. */
 function checksOf({
@@ -24,14 +18,10 @@ function checksOf({
   const own = { address: OWN, keys: ["key"], logger: { warn } };
   const checks = new SetupChecks({
     setup: { options: { ...own, ...options }, checks: { isEnabled: true, ignored } },
-    engine: { address: OWN },
     members: { others: "none" },
     join: {},
     hasSeeds,
-    features: {
-      voters: {},
-      stores: { members: new Map(store && [["auth", { ...STORE, ...store }]]) },
-    },
+    features: { built: [{ describe: () => ({ heldStores: store && [{ ...STORE, ...store }] }) }] },
     shutdown: { aborted: isShuttingDown },
   });
   const failed = () => checks.report().failedChecks.map(({ check }) => check);
@@ -41,8 +31,8 @@ function checksOf({
 test.each([
   ["a mistake, during its shutdown", [], { store: {}, isShuttingDown: true }],
   ["a store's only copy", ["no-backup"], { store: {} }],
-  ["a cache's only copy", [], { store: { rules: { whenFull: "evict" } } }],
-  ["a second holder", [], { store: { directory: { holders: new Set([OWN, "other:1"]) } } }],
+  ["a cache's only copy", [], { store: { isEvicting: true } }],
+  ["a second holder", [], { store: { hasOtherHolder: true } }],
 ])("a peer with %s fails the checks %j", (_, expected, changes) => {
   expect(checksOf(changes).failed()).toEqual(expected);
 });

@@ -1,22 +1,14 @@
 // Runs the checks of the set-up on a running peer, and warns once of each mistake. It changes nothing about the peer.
 
-import { shownStoreName } from "../../base/core/store-names.js";
 import { warnOnce } from "../../base/logger.js";
 import { printable } from "../../base/printable-text.js";
 import { machineId } from "../../base/system/machine-id.js";
 import type { Clock } from "../../base/time/clock.js";
 import { waitInSteps } from "../../base/time/timeouts.js";
-import type { PeerStores } from "../../store/peer-stores.js";
-import type { PeerVoters } from "../../voters/peer-voters.js";
+import { type FeatureSet, factsOf } from "../../mesh/feature.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { CheckSettings } from "./check-settings.js";
-import {
-  CHECK_NAMES,
-  type FailedCheck,
-  failedChecks,
-  type HeldStore,
-  type SetupFacts,
-} from "./check-table.js";
+import { CHECK_NAMES, type FailedCheck, failedChecks, type SetupFacts } from "./check-table.js";
 import { findLauncher } from "./launcher.js";
 
 /** The checks run once in each period, and the duration of a mistake is counted in periods. */
@@ -52,11 +44,10 @@ interface Checked {
     readonly environment: Clock;
     readonly checks?: CheckSettings | undefined;
   };
-  readonly engine: { readonly address: string };
   readonly members: { readonly others: "none" | "present" | "failed" | "left" };
   readonly join: { readonly hasGoneAlone: boolean };
   readonly hasSeeds: boolean;
-  readonly features: { readonly stores: PeerStores; readonly voters: PeerVoters };
+  readonly features: FeatureSet;
   readonly shutdown: AbortSignal;
 }
 
@@ -83,12 +74,16 @@ export class SetupChecks {
   begin(): void {
     if (!this.#isEnabled) return;
     this.#launcher = findLauncher();
-    if (this.#peer.setup.checks?.isQuiet) return;
+    if (!this.#peer.setup.checks?.isQuiet) this.#check();
+  }
+
+  /** Repeats the checks from now on. Their results change only at a peer that holds something. */
+  onFirstShare(): void {
+    if (!this.#isEnabled || this.#peer.setup.checks?.isQuiet) return;
     this.#cancel = waitInSteps(this.#peer.setup.environment, PERIOD_MS, () => {
       this.#check();
       return true;
     });
-    this.#check();
   }
 
   stop(): void {
@@ -97,21 +92,20 @@ export class SetupChecks {
 
   report(): SetupReport {
     const { hasSeeds, hasDataDir } = this.#facts();
-    const stores = [...this.#peer.features.stores.members.values()];
-    const called = stores.filter(({ role }) => role === "caller");
+    const { arbiter, calledStores = [] } = factsOf(this.#peer.features);
     return {
       isChecked: this.#isEnabled,
       isAgent: this.isAgent,
       failedChecks: this.#failed().slice(0, MAX_REPORTED),
       machineId: machineId(),
-      arbiter: this.#peer.features.voters.arbiter?.id,
+      arbiter,
       hasSeeds,
       hasGoneAlone: this.#peer.join.hasGoneAlone,
       hasDataDir,
       backedStores: [...this.backedStores].slice(0, MAX_REPORTED),
       skipsSuccessorWait: this.#peer.setup.options.successorWaitMs === 0,
       ignoredChecks: CHECK_NAMES.filter((check) => this.#isIgnored(check)),
-      calledStores: called.slice(0, MAX_REPORTED).map(({ name }) => name),
+      calledStores: calledStores.slice(0, MAX_REPORTED),
     };
   }
 
@@ -128,18 +122,6 @@ export class SetupChecks {
 
   #isIgnored(check: string): boolean {
     return this.#peer.setup.checks?.ignored.includes(check) ?? true;
-  }
-
-  #heldStores(): HeldStore[] {
-    const { features, engine } = this.#peer;
-    const held = [...features.stores.members.values()].filter(({ role }) => role === "holder");
-    return held.map(({ name, core, rules, directory: { holders } }) => ({
-      name: shownStoreName(name),
-      hasKeys: (core.holder?.keyCount ?? 0) > 0,
-      hasOtherHolder: holders.size > Number(holders.has(engine.address)),
-      hasBacking: this.backedStores.has(name),
-      isEvicting: rules.whenFull === "evict",
-    }));
   }
 
   #check(): void {
@@ -169,7 +151,7 @@ export class SetupChecks {
       hasDataDir: options.dataDir !== undefined,
       isAlone: others !== "present",
       launcher: this.#launcher,
-      stores: this.#heldStores(),
+      stores: factsOf(this.#peer.features).heldStores ?? [],
     };
   }
 }

@@ -11,7 +11,7 @@ export function refuseUnsafeStart(options: ResolvedOptions): void {
   // This default applies if the options did not come from `optionsFromEnv`. A peer on loopback is exempt, because it
   // probably belongs to a test or a small example.
   const isDeployed = process.env["NODE_ENV"] === "production" && !isOnLoopback(address);
-  const { isProduction = isDeployed, ignored } = checkSettingsOf(address);
+  const { isProduction = isDeployed, hasStore, ignored } = checkSettingsOf(address);
   if (!isOnLoopback(address) && (keys ?? tls) === undefined && !ignored.includes(NO_KEYS)) {
     const message = `${address} is beyond loopback, so without keys anyone who reaches it could read and change the data: set GOSSIP_KEYS (the option keys) at all members to the same output of "gossip keys generate", or use certificates. Behind a service mesh or with legacy peers, set GOSSIP_IGNORE_CHECKS=${NO_KEYS}`;
     throw new GossipError("INVALID_OPTION", message);
@@ -19,6 +19,9 @@ export function refuseUnsafeStart(options: ResolvedOptions): void {
   if (!isProduction || options.isOneOff || ignored.includes(NO_SEEDS)) return;
   if (options.seeds.length + options.seedSources.length > 0 || options.dataDir !== undefined)
     return;
-  const message = `in production a peer needs seeds or a data directory, or else each replica would have keys of its own, and a restart would lose them: set GOSSIP_SEEDS to the replicas' DNS name or addresses, or GOSSIP_DATA_DIR for a single process. On a laptop, or if the program adds its seeds later, set GOSSIP_IGNORE_CHECKS=${NO_SEEDS}`;
+  const risk = hasStore
+    ? "have keys of its own, and a restart would lose them"
+    : "form a cluster of its own";
+  const message = `in production a peer needs seeds or a data directory, or else each replica would ${risk}: set GOSSIP_SEEDS to the replicas' DNS name or addresses, or GOSSIP_DATA_DIR for a single process. On a laptop, or if the program adds its seeds later, set GOSSIP_IGNORE_CHECKS=${NO_SEEDS}`;
   throw new GossipError("INVALID_OPTION", message);
 }

@@ -10,6 +10,7 @@ import type { MapFigures } from "../../maps/peer-maps.js";
 import type { ExchangeOutcomes } from "../../membership/core/detection/pending-probes.js";
 import type { CallOutcome } from "../../membership/core/table/availability.js";
 import type { FrameCounts } from "../../membership/driver/frame-counters.js";
+import type { Feature } from "../../mesh/feature.js";
 import type { PresenceFigures } from "../../presence/peer-presence.js";
 import type { RequestFigures, RequestQueue } from "../../requests/requests.js";
 import type { OwnershipFigures } from "../../routing/ownership.js";
@@ -145,4 +146,23 @@ export function queuesOf(
     rumors: fill("rumors", limits.maxMembers),
     unsentBytes: fill("unsentBytes", limits.maxUnsentBytes),
   };
+}
+
+/** The statistics of the features that a peer has not built. */
+export function unbuiltStats(limits: Limits): Feature {
+  const figures: MapFigures & ShardFigures = {
+    mapKeys: 0,
+    mapBytes: 0,
+    mapFill: 0,
+    mapFileFaults: 0,
+    shardsOpen: 0,
+    shardMoves: 0,
+    shardFaults: 0,
+    stateLosses: 0,
+  };
+  const queues: Record<TopicQueue, QueueFill> = {
+    topics: { length: 0, limit: limits.maxTopics },
+    retainedBytes: { length: 0, limit: limits.maxRetainedBytes },
+  };
+  return { figures, queues };
 }

@@ -209,6 +209,9 @@ export class WorkerEngine {
       this.#cached(`${name} ${of}`, () => this.#channel.call("membership", name, [of])) as Read<
         Membership[Name]
       >;
+    // A leave builds the unused features, and their first update reads the clock even if the worker has died.
+    const offsetMs = (clock: "wallMs" | "commonMs"): number =>
+      this.#channel.isClosed && !this.#answers.has(`${clock} 0`) ? 0 : ask(clock, 0);
     return {
       address: this.#order.address,
       statusOf: (address) => ask("statusOf", address),
@@ -220,8 +223,8 @@ export class WorkerEngine {
       overlay: () => ask("overlay"),
       // Each clock is the monotonic clock plus an offset. All threads of a process share the monotonic clock, so only
       // the offset (the value at time 0) is fetched from the worker.
-      wallMs: (now) => ask("wallMs", 0) + now,
-      commonMs: (now) => ask("commonMs", 0) + now,
+      wallMs: (now) => offsetMs("wallMs") + now,
+      commonMs: (now) => offsetMs("commonMs") + now,
       neighbours: () => this.#neighbours,
     };
   }

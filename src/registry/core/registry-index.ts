@@ -33,6 +33,7 @@ interface Table {
 export class RegistryIndex {
   readonly #tables = new Map<string, Table>();
   readonly #observers = new PrefixObservers<RegistryObserver>();
+  readonly #expected = new Map<string, () => unknown>();
 
   /** The names of the tables that have entries. */
   tables(): Iterable<string> {
@@ -65,6 +66,11 @@ export class RegistryIndex {
     return this.#observers.add(table, prefix, observer);
   }
 
+  /** Calls `addObservers` when one of these tables gets its first entry, in time for them to see that entry. */
+  expect(tables: readonly string[], addObservers: () => unknown): void {
+    for (const table of tables) this.#expected.set(table, addObservers);
+  }
+
   /**
    * Applies all of a member's changes before calling any observer, so that no observer sees an intermediate state that
    * the member never had.
@@ -84,13 +90,19 @@ export class RegistryIndex {
   }
 
   #set(name: string, key: string, owner: string, value: string): void {
-    const table: Table = this.#tables.get(name) ?? { entries: new Map(), keys: new SortedKeys() };
+    const table = this.#tables.get(name) ?? this.#newTable(name);
     const held = table.entries.get(key);
-    this.#tables.set(name, table);
     if (held === undefined) table.keys.add(key);
     if (held !== undefined && !("owner" in held)) held.set(owner, value);
     else if (held === undefined || held.owner === owner) table.entries.set(key, { owner, value });
     else table.entries.set(key, new Map([[held.owner, held.value]]).set(owner, value));
+  }
+
+  #newTable(name: string): Table {
+    this.#expected.get(name)?.();
+    const table: Table = { entries: new Map(), keys: new SortedKeys() };
+    this.#tables.set(name, table);
+    return table;
   }
 
   #delete(name: string, key: string, owner: string): void {

@@ -141,7 +141,7 @@ export class TruthChecker implements StepObserver {
       );
     }
     for (const [name, { length, limit }] of Object.entries(queues)) {
-      const extra = name === "retainedBytes" ? unconfirmedBytesOf(peer) : 0;
+      const extra = name === "retainedBytes" && length > limit ? unconfirmedBytesOf(peer) : 0;
       if (length <= limit + extra || MAY_BE_MORE.has(name)) continue;
       const message = `${peer.address} holds ${length} in ${name}, and may hold ${limit}`;
       this.#context.violate("limits", message, { observer: peer.address });

@@ -80,7 +80,6 @@ export class Topics implements Service<TopicFrame> {
    */
   readonly #fullBatches: LogBatch[] = [];
   readonly #spareWriters: BatchWriter[] = [];
-  #joinedAtMs = Number.POSITIVE_INFINITY;
   #sweepAtMs = Number.POSITIVE_INFINITY;
   /**
    * The wall-clock time minus the monotonic time `now`, as of the latest `update`. A decrease means that the wall clock
@@ -126,7 +125,6 @@ export class Topics implements Service<TopicFrame> {
 
   readonly facts: ServiceFacts = {
     "link-ready": ({ link }, now) => {
-      this.#joinedAtMs = Math.min(this.#joinedAtMs, now);
       this.#overlay.onLinkReady(link, now);
       this.queue.channels.wake(link.address);
     },
@@ -168,8 +166,8 @@ export class Topics implements Service<TopicFrame> {
       table: this.table,
       remote: this.#remote,
       isRead,
-      joinedAtMs: () => this.#joinedAtMs,
-      isJoining: (at) => at < this.#joinedAtMs + JOIN_MS && context.join.isLearning,
+      joinedAtMs: () => context.links.firstReadyAtMs,
+      isJoining: (at) => at < context.links.firstReadyAtMs + JOIN_MS && context.join.isLearning,
       latestGeneration: (origin, at) => this.#latestGeneration(origin, at),
     };
     this.#local = new LocalSubscribers({ ...shared, query: (log, at) => this.#query(log, at) });

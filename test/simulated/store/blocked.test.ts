@@ -67,7 +67,8 @@ test("a leaving store holder keeps its shard copies while the only other possibl
   sim.leave(sim.peer(1));
   await sim.runForAsync(5);
   const acknowledged = [];
-  for (const index of range(60)) store.set(`k${index}`, 0).then(() => acknowledged.push(index));
+  for (const index of range(60))
+    void store.set(`k${index}`, 0).then(() => acknowledged.push(index));
   await sim.runForAsync(200);
   expect(sim.peer(1).peer.runtime.features.stores.members.get("s").core.copies.all.size).toBe(
     SHARDS,

@@ -57,7 +57,7 @@ testEach({
     };
     for (const _ of range(6)) await readAll();
     sim.partition(sim.peers.slice(0, 3), sim.peers.slice(3));
-    for (const key of KEYS) store.increment(key).then(() => written.add(key));
+    for (const key of KEYS) void store.increment(key).then(() => written.add(key));
     for (const _ of range(50)) await readAll();
     expect([written.size, [...stale]]).toEqual([KEYS.length, []]);
   },

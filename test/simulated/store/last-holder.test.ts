@@ -150,7 +150,7 @@ test.each([
       sim,
       olds: [old],
     } = cluster;
-    old.peer.runtime.features.stores.saveLastCopies();
+    old.peer.runtime.features.stores.saveEarly();
     await sim.runForAsync(1_000);
     await settle(sim, open(old, storeOptions).delete(KEYS[0]));
     await end(cluster);
@@ -173,7 +173,7 @@ test.each([
     const { sim, olds, start, keptCount } = cluster;
     start();
     await sim.runForAsync(3_000);
-    olds[0].peer.runtime.features.stores.saveLastCopies();
+    olds[0].peer.runtime.features.stores.saveEarly();
     await sim.runForAsync(1_000);
     await settle(sim, open(olds[0]).delete(KEYS[0]));
     await end(cluster);
@@ -191,7 +191,7 @@ test.each([
   start();
   await sim.runForAsync(3_000);
   prepare(cluster);
-  olds[0].peer.runtime.features.stores.saveLastCopies();
+  olds[0].peer.runtime.features.stores.saveEarly();
   await sim.runForAsync(600);
   const written = await settle(sim, Promise.all(KEYS.map((key) => open(olds[0]).set(key, 1))));
   expect(written).not.toContain(false);

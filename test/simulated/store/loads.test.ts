@@ -133,7 +133,7 @@ test("a getOrSet call made just as one loader stores the key's value returns wit
     return after(sim, 0.6, 1);
   };
   const slowLoad = () => after(sim, 2_000).then(load);
-  for (const loader of [slowLoad, load, hang, recover, hang]) call(loader);
+  for (const loader of [slowLoad, load, hang, recover, hang]) void call(loader);
   await sim.runForAsync(3_000);
   expect(onLateCall).toHaveBeenCalledTimes(10);
 });
@@ -148,7 +148,7 @@ test("concurrent getOrSet calls all fail with STORE_FULL if the loaded value doe
 
 test("getOrSet calls finish within a second after the crash of the member that was loading their keys", async () => {
   const { sim, stores, store, run } = await cluster(3);
-  for (const index of range(9)) stores[2].getOrSet(`k${index}`, hang);
+  for (const index of range(9)) void stores[2].getOrSet(`k${index}`, hang);
   await sim.runForAsync(100);
   const startMs = sim.nowMs;
   sim.crash(sim.peer(2));

@@ -176,7 +176,7 @@ test.each([
 test("store.clear() removes the keys of earlier updates that were not awaited, and only those with its prefix", async () => {
   const { store, run } = await cluster(3);
   const keys = [...range(50).map((index) => `cart/${index}`), "other"];
-  for (const key of keys) store.update(key, add);
+  for (const key of keys) void store.update(key, add);
   await run(store.clear({ prefix: "cart/" }));
   expect((await run(Promise.all(keys.map((key) => store.get(key))))).filter(Boolean)).toEqual([1]);
 });

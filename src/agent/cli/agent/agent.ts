@@ -64,7 +64,7 @@ async function agent(flags: AgentFlags, texts: FlagTexts): Promise<void> {
   const { listen, redis, stores } = given.settings;
   const holdsKeys = redis !== undefined || Object.keys(stores).length > 0;
   const isProduction = holdsKeys && process.env["NODE_ENV"] === "production";
-  setChecks(listen, process.env, { isEnabled: false, isProduction });
+  setChecks(listen, process.env, { isEnabled: false, isProduction, hasStore: holdsKeys });
   if (flags.check === true) return await showAndCheck(given, flags);
   // Loaded lazily, so that client commands start without loading the peer.
   const { runAgent } = await import("./agent-run.js");

@@ -86,6 +86,7 @@ async function run(words: readonly string[], flags: RunFlags, self: Command): Pr
     isEnabled: true,
     isQuiet: isTrial,
     isProduction: isProduction || !isOnLoopback(listen),
+    hasStore: true,
   };
   if (!dev) setChecks(listen, process.env, checks);
   if (flags.check === true) return await showAndCheck(given, flags);

@@ -37,14 +37,12 @@ export class OwnLogs {
    * The generation that this peer's next new topic log gets. It starts at `#recordGeneration`, which is the generation
    * in this peer's own member record.
    */
-  #generation: number;
-  #recordGeneration: number;
+  #generation = 0;
+  #recordGeneration = 0;
 
   constructor(context: TopicsContext, table: LogTable) {
     this.#context = context;
     this.#table = table;
-    this.#recordGeneration = context.membership.generation();
-    this.#generation = this.#recordGeneration;
   }
 
   /**

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Requests } from "../../requests/requests.js";
+import type { Requests } from "./requests.js";
 import { UpdateAcks } from "./update-acks.js";
 
 /** Creates a request context. Each request gets its own abort signal. */

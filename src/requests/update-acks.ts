@@ -1,14 +1,14 @@
 // Implements the `seenBy` option of `Peer.update`. The updating peer sends a request to other members, and each member
 // replies as soon as it has received the update.
 
-import { type FailureReason, GossipError } from "../../base/core/errors.js";
-import { optionText } from "../../base/input/wrong-input.js";
-import { Waits } from "../../base/time/waits.js";
-import type { FeatureContext } from "../../mesh/feature.js";
-import type { AskMembers } from "../../requests/ask-members.js";
-import { SEEN_QUESTION } from "../../requests/core/message.js";
-import { REQUEST_TIMEOUT_MS } from "../../requests/core/message-timing.js";
-import type { RequestOptions, Requests } from "../../requests/requests.js";
+import { type FailureReason, GossipError } from "../base/core/errors.js";
+import { optionText } from "../base/input/wrong-input.js";
+import { Waits } from "../base/time/waits.js";
+import type { Feature, FeatureContext } from "../mesh/feature.js";
+import type { AskMembers } from "./ask-members.js";
+import { SEEN_QUESTION } from "./core/message.js";
+import { REQUEST_TIMEOUT_MS } from "./core/message-timing.js";
+import type { RequestOptions, Requests } from "./requests.js";
 
 /**
  * Options of {@link Peer.update}, to wait until other members have the update. A timeout or an abort ends the wait, and
@@ -44,7 +44,7 @@ const EXCUSED_REASONS: ReadonlySet<FailureReason> = new Set([
 ]);
 
 /** Asks other members to confirm this peer's updates, and confirms their updates when they ask. */
-export class UpdateAcks {
+export class UpdateAcks implements Feature {
   readonly #context: UpdateAcksContext;
   /**
    * The pending waits, of two kinds: requests from other members that wait until their update has arrived here, and our
