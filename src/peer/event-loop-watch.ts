@@ -4,8 +4,10 @@
 // that run anyway. Those timers fire about once a second, so they miss the beginning of a blocked period. A faster
 // sampling timer also runs for as long as somebody reads the event loop delay.
 
+import { StallMeter } from "../base/core/timing/stall-meter.js";
 import type { KindLogger } from "../base/logger.js";
 import type { Clock } from "../base/time/clock.js";
+import { pause } from "../base/time/timeouts.js";
 
 /**
  * The interval between samples of the event loop delay. Each sample wakes the process, and a 10 ms interval would be
@@ -53,12 +55,13 @@ export class EventLoopWatch {
   readonly #clock: Clock;
   readonly #logger: KindLogger;
   readonly #address: string;
+  readonly #stalls = new StallMeter(MIN_BLOCK_MS);
   #blocks: Block[] = [];
   #loggedUntilMs = Number.NEGATIVE_INFINITY;
   #isStopped = false;
   #cancelSample: (() => void) | undefined;
   #sampleDueAtMs = Number.POSITIVE_INFINITY;
-  #readAtMs = 0;
+  #sampleUntilMs = 0;
   #window = { startMs: 0, delaysMs: [] as number[], previousP99Ms: 0 };
 
   constructor(clock: Clock, logger: KindLogger, address: string) {
@@ -72,27 +75,29 @@ export class EventLoopWatch {
    * which returns 0.
    */
   get p99Ms(): number {
-    this.#readAtMs = this.#clock.now();
-    if (this.#cancelSample === undefined && !this.#isStopped) {
-      this.#window = { startMs: this.#readAtMs, delaysMs: [], previousP99Ms: 0 };
-      this.#scheduleSample();
-    }
+    this.#sampleFor(UNREAD_MS);
     return Math.max(this.#window.previousP99Ms, p99Of(this.#window.delaysMs));
+  }
+
+  /** Samples the delay for a while, and returns the longest block in that time, or 0. */
+  async longestBlockMs(forMs: number, signal: AbortSignal): Promise<number> {
+    const beganAtMs = this.#clock.now();
+    this.#sampleFor(forMs);
+    await pause(this.#clock, forMs, signal);
+    // The sample's timer may be overdue too, and not have run yet.
+    this.onLate(0);
+    return this.#blocksAfter(beganAtMs).longestMs;
   }
 
   get recentBlocks(): Blocks {
     return this.#blocksAfter(this.#clock.now() - RECENT_BLOCKS_MS);
   }
 
-  /**
-   * Records that a timer fired `lateMs` late, because the event loop was blocked. Several timers may report the same
-   * blocked period, which is counted only once.
-   */
+  /** Records that a timer fired `lateMs` late, because the event loop was blocked. */
   onLate(lateMs: number): void {
     const now = this.#clock.now();
-    const dueAtMs = Math.min(now - lateMs, this.#sampleDueAtMs);
-    const durationMs = now - Math.max(dueAtMs, this.#blocks.at(-1)?.endMs ?? dueAtMs);
-    if (durationMs < MIN_BLOCK_MS || this.#isStopped) return;
+    const durationMs = this.#stalls.measure(Math.min(now - lateMs, this.#sampleDueAtMs), now);
+    if (durationMs === 0 || this.#isStopped) return;
     this.blockedMs += durationMs;
     this.#blocks = this.#blocks.filter(({ endMs }) => now - endMs < RECENT_BLOCKS_MS);
     this.#blocks.push({ endMs: now, durationMs });
@@ -126,6 +131,14 @@ export class EventLoopWatch {
     };
   }
 
+  #sampleFor(durationMs: number): void {
+    const now = this.#clock.now();
+    this.#sampleUntilMs = Math.max(this.#sampleUntilMs, now + durationMs);
+    if (this.#cancelSample !== undefined || this.#isStopped) return;
+    this.#window = { startMs: now, delaysMs: [], previousP99Ms: 0 };
+    this.#scheduleSample();
+  }
+
   #scheduleSample(): void {
     this.#sampleDueAtMs = this.#clock.now() + SAMPLE_MS;
     this.#cancelSample = this.#clock.setTimer(() => this.#sample(), SAMPLE_MS);
@@ -140,7 +153,7 @@ export class EventLoopWatch {
       this.#window = { startMs: now, delaysMs: [], previousP99Ms: p99Of(delaysMs) };
     this.#cancelSample = undefined;
     this.#sampleDueAtMs = Number.POSITIVE_INFINITY;
-    if (now - this.#readAtMs < UNREAD_MS) this.#scheduleSample();
+    if (now < this.#sampleUntilMs) this.#scheduleSample();
     this.onLate(delayMs);
   }
 }

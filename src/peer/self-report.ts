@@ -4,7 +4,6 @@
 import { networkInterfaces } from "node:os";
 import { onAbort } from "../base/abort-listeners.js";
 import { parseAddress, parseListenAddress } from "../base/core/members/address.js";
-import { monotonicMs, pause } from "../base/platform-timers.js";
 import { VERSION } from "../gen/version.js";
 import type { CrashLoop } from "../membership/core/table/crash-history.js";
 import { type FeatureSet, factsOf, type MemberWarning } from "../mesh/feature.js";
@@ -24,7 +23,6 @@ import type { RedisFigures } from "./redis-figures.js";
 import { seekingText } from "./start-warning.js";
 
 const WATCH_MS = 3_000;
-const TICK_MS = 50;
 /**
  * Limits the reachability test in a large cluster. With the members in a ring sorted by address, each member dials this
  * many members before itself and this many after itself. Each tested pair is thus dialled in both directions.
@@ -124,7 +122,7 @@ async function selfReport(
   const { options, environment } = peer.setup;
   const names = new NameResolver(options.lookup && sourcesOf(options.lookup));
   const [blockedMs, unreachable, exposedAt] = await Promise.all([
-    longestBlockMs(signal),
+    peer.eventLoop.longestBlockMs(WATCH_MS, signal),
     unreachableMembers(peer, names, signal),
     exposedIp(peer, names, signal),
     ...peer.features.built.map((feature) => feature.probe?.()),
@@ -168,16 +166,6 @@ async function selfReport(
 
 function shortened(text: string): string {
   return text.slice(0, MAX_TEXT_LENGTH);
-}
-
-async function longestBlockMs(signal: AbortSignal): Promise<number> {
-  const endMs = monotonicMs() + WATCH_MS;
-  let longestMs = 0;
-  for (let lastMs = monotonicMs(); lastMs < endMs && !signal.aborted; lastMs = monotonicMs()) {
-    await pause(TICK_MS, signal);
-    longestMs = Math.max(longestMs, monotonicMs() - lastMs - TICK_MS);
-  }
-  return Math.round(longestMs);
 }
 
 /**

@@ -1,5 +1,6 @@
 // Tracks recently failed members, to decide whether this peer is on the larger side of a split, and whether a failed
-// member may only be paused.
+// member may only be paused. Unlike `CrashWitness`, it takes a port that does not answer for dead. That only ends a
+// wait for state, and would be no proof for a vote.
 
 import type { Service, ServiceFacts } from "../mesh/core/service.js";
 import type { FeatureContext } from "../mesh/feature.js";

@@ -1,6 +1,7 @@
 // Timeouts and pauses on the peer's own clock, which may be simulated.
 
 import { onAbort } from "../abort-listeners.js";
+import { StallMeter } from "../core/timing/stall-meter.js";
 import type { Clock } from "./clock.js";
 
 type Timers = Pick<Clock, "setTimer">;
@@ -67,10 +68,11 @@ export function waitInSteps(
 ): () => void {
   let cancel: () => void;
   let isCancelled = false;
+  const stalls = new StallMeter(STALL_MS);
   const begin = (step: number): void => {
     const dueAtMs = clock.now() + stepMs;
     cancel = clock.setTimer(() => {
-      if (goesOn(step, clock.now() > dueAtMs + STALL_MS) && !isCancelled) begin(step + 1);
+      if (goesOn(step, stalls.measure(dueAtMs, clock.now()) > 0) && !isCancelled) begin(step + 1);
     }, stepMs);
   };
   begin(1);

@@ -4,6 +4,7 @@
 // Invariant: a link's frames are handled in order. Every batch of a shard transfer and every `writes` frame is
 // acknowledged.
 
+import { StallMeter } from "../../base/core/timing/stall-meter.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Program } from "./atomic/atomic-view.js";
 import { LastCopyHandoff } from "./backup/last-copy-handoff.js";
@@ -88,8 +89,11 @@ export class StoreCore {
   readonly channels: Channels;
   /** Whether the core has received input since `nextAtMs` was last called. */
   #hasInput = true;
-  /** Until this time, late frames are put down to a stall of this process. */
-  #catchesUpUntilMs = 0;
+  /**
+   * It sees only this store's overdue timers. Late writes skip `CallerCheck` after a stall, so a more sensitive detector
+   * would let more of them through.
+   */
+  readonly #stalls: StallMeter;
   readonly #timers = new Timers();
   readonly #leases: Leases;
   readonly #prefetch: LeasePrefetch;
@@ -98,6 +102,7 @@ export class StoreCore {
 
   constructor(host: StoreHost, prefetch: LeasePrefetch) {
     const timers = this.#timers;
+    this.#stalls = new StallMeter(host.silenceMs);
     this.usage = {
       recordBytes: 0,
       heldBytes: 0,
@@ -183,8 +188,8 @@ export class StoreCore {
     this.#hasInput = true;
     channel.endBurst();
     this.#context.silence.onHeard(link.address);
-    this.#noteStall(now);
-    channel.onFrame(frame, now < this.#catchesUpUntilMs, now);
+    this.#stalls.measure(this.#timers.nextAtMs, now);
+    channel.onFrame(frame, now < this.#stalls.endedAtMs + this.#context.silenceMs, now);
     this.#handle(channel, this.usage.isAtomic ? channel.joiner.join(frame) : frame, now);
   }
 
@@ -255,17 +260,8 @@ export class StoreCore {
   onTimeout(now: number): void {
     if (now < this.#timers.nextAtMs) return;
     this.#hasInput = true;
-    this.#noteStall(now);
+    this.#stalls.measure(this.#timers.nextAtMs, now);
     this.#timers.fire(now);
-  }
-
-  /**
-   * Detects a stall of this process, from this store's overdue timers only. Late writes skip `CallerCheck` after a
-   * stall, so a more sensitive detector would let more of them through.
-   */
-  #noteStall(now: number): void {
-    const { silenceMs } = this.#context;
-    if (now > this.#timers.nextAtMs + silenceMs) this.#catchesUpUntilMs = now + silenceMs;
   }
 
   #isForged(frame: FrameBody, now: number): boolean {

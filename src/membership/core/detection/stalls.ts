@@ -1,6 +1,7 @@
 // Detects that this process or its machine has stalled, by noticing an overdue timer. The stalled time must not count
 // towards the timeouts of other members.
 
+import { StallMeter } from "../../../base/core/timing/stall-meter.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { LocalHealth } from "./local-health.js";
 
@@ -15,20 +16,21 @@ export class Stalls implements Module {
    * When the membership protocol's timer is due to fire. An input that arrives much later than this reveals a stall.
    */
   dueAtMs = Number.POSITIVE_INFINITY;
-  /** When the latest stall ended. */
-  #untilMs = Number.NEGATIVE_INFINITY;
+  readonly #meter: StallMeter;
 
   readonly facts: FactHandlers = {
     // Acks normally improve a peer's local health score, but a peer that is alone receives none. So count each ping
     // period without a stall as a timely ack.
     period: (_, now) => {
       const { table, health, timing } = this.#context;
-      if (table.liveCount === 1 && now - this.#untilMs > timing.pingPeriodMs) health.onTimely();
+      if (table.liveCount === 1 && now - this.#meter.endedAtMs > timing.pingPeriodMs)
+        health.onTimely();
     },
   };
 
   constructor(context: StallsContext) {
     this.#context = context;
+    this.#meter = new StallMeter(context.timing.stallMs);
   }
 
   /**
@@ -36,12 +38,9 @@ export class Stalls implements Module {
    * every input to the membership protocol.
    */
   onInput(now: number): void {
-    // Measure from the end of the last stall if that is later. A deadline stays overdue until its timer runs, so the
-    // same stall could otherwise be counted twice.
-    const durationMs = now - Math.max(this.dueAtMs, this.#untilMs);
+    const durationMs = this.#meter.measure(this.dueAtMs, now);
     this.dueAtMs = Number.POSITIVE_INFINITY;
-    if (durationMs < this.#context.timing.stallMs) return;
-    this.#untilMs = now;
+    if (durationMs === 0) return;
     const { counters, health, outbox } = this.#context;
     counters.stalls += 1;
     health.onOwnFault();

@@ -5,6 +5,9 @@
 // Invariant: a suspect counts as blocked only after two confirmations. A member that gets no answer from two or more
 // members publishes nothing. Time is counted in timer ticks, so a stall of this process cannot make another member
 // appear silent.
+//
+// The membership probes cannot answer this question. They overtake a link's queued messages, and a worker thread may
+// answer them for a blocked application. These pings wait in the same queues as the store's calls.
 
 import { bytesOfText } from "../../../base/core/byte-text.js";
 import { thrownCode } from "../../../base/core/thrown.js";
