@@ -100,7 +100,7 @@ export class AtomicStore {
     return this.#member.stage !== "running";
   }
 
-  /** After this time, a call to any other store would fail. A batch waits on, for up to 15 minutes. */
+  /** After this time, a call to any other store would fail. A batch waits on, for up to a minute. */
   get timeoutMs(): number {
     return this.#member.rules.timeoutMs;
   }

@@ -2,7 +2,7 @@
 // proto/gossip/v1/gossip.proto). Each message type has a table of its protobuf tags.
 
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
-import { BATCH_TIMEOUT_MS } from "../core/copy/receipts.js";
+import { MAX_TIMEOUT_MS } from "../core/copy/receipts.js";
 import type { Operation, OperationName } from "../core/model/operation.js";
 import { isBatch, isCacheable, OPERATIONS } from "../core/model/operation.js";
 import type {
@@ -75,7 +75,7 @@ export function callOf(item: ItemFields, from: Caller): Call {
     operation,
     id: item.number(CALL.id),
     claimId: item.number(CALL.claimId),
-    timeoutMs: Math.min(item.number(CALL.timeoutMs), BATCH_TIMEOUT_MS),
+    timeoutMs: Math.min(item.number(CALL.timeoutMs), MAX_TIMEOUT_MS),
     ageMs: item.number(CALL.ageMs),
     oldestId: item.number(CALL.oldestId) || from.oldestId,
     readId: item.number(CALL.readId),

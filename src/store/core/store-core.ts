@@ -21,7 +21,7 @@ import { StampClock } from "./clocks/stamp-clock.js";
 import type { StoreContext, StoreHost } from "./context/store-context.js";
 import { newId, stampAt } from "./context/store-context.js";
 import type { Usage } from "./copy/copy.js";
-import { BATCH_TIMEOUT_MS } from "./copy/receipts.js";
+import { MAX_TIMEOUT_MS } from "./copy/receipts.js";
 import { MissingHolders } from "./directory/missing-holders.js";
 import { Holder } from "./holder/holder.js";
 import type { MoveQueue } from "./holder/move-queue.js";
@@ -142,7 +142,7 @@ export class StoreCore {
     this.#leases = new Leases(this.#context, prefetch);
     this.cache = new NearCache(this.#context, this.#leases);
     // A batch is retried for as long as its receipt lasts, because nothing can tell its outcome after that.
-    const rules = this.usage.isAtomic ? { timeoutMs: BATCH_TIMEOUT_MS } : host.rules;
+    const rules = this.usage.isAtomic ? { timeoutMs: MAX_TIMEOUT_MS } : host.rules;
     this.calls = new Calls({ ...this.#context, rules }, this.cache, (operation, now) =>
       this.holder?.readAtOnce(operation, now),
     );

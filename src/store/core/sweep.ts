@@ -4,7 +4,6 @@
 import { nextTickMs } from "../../base/core/timing/ticks.js";
 import type { LocalCopies, LocalCopy } from "./backup/local-copies.js";
 import type { StoreContext } from "./context/store-context.js";
-import { BATCH_TIMEOUT_MS, MAX_TIMEOUT_MS } from "./copy/receipts.js";
 import type { Holder } from "./holder/holder.js";
 import { clockAt } from "./model/store-frames.js";
 
@@ -49,7 +48,7 @@ export class Sweep {
 
   #expire({ copy }: LocalCopy, now: number): number {
     this.#context.stamps.see(copy.highestStamp, now);
-    copy.receipts.dropIdle(now, copy.usage.isAtomic ? BATCH_TIMEOUT_MS : MAX_TIMEOUT_MS);
+    copy.receipts.dropIdle(now);
     return copy.records.expire(copy.expiryClock(clockAt(now)));
   }
 }

@@ -32,35 +32,19 @@ test.each([2_000, 20_000])(
   },
 );
 
-test("a job that was popped as a split began reaches its worker after 100 s", async () => {
-  const { sim, run, inside, outside, primary } = await withThirdAgent();
-  const worker = inside();
-  await run(outside.call("RPUSH jobs a b"));
-  const member = sim.running.find((each) => each !== primary());
-  const others = sim.running.filter((each) => each !== member);
-  sim.cut(others, [member]);
-  const popped = worker.call("BRPOP jobs 1");
-  await sim.runForAsync(100_000);
-  sim.heal();
-  expect(await run(popped)).toEqual([["*", "$jobs", "$b"]]);
-  expect(await run(outside.call("LRANGE jobs 0 -1"))).toEqual([["*", "$a"]]);
-});
-
-test("in a long split, an unsent command gets LOADING after 90 s, and a write that was sent ends its connection after 15 minutes", async () => {
+test("in a long split, a write that was sent ends its connection, and any other command gets LOADING after 90 s", async () => {
   const { sim, run, inside, outside, cutOff } = await withThirdAgent();
-  const [writer, later] = [inside(), inside()];
+  const [writer, reader, later] = [inside(), inside(), inside()];
   cutOff();
   void writer.call("INCR sent");
-  await sim.runForAsync(20_000);
+  const read = reader.call("GET a");
+  await sim.runForAsync(70_000);
+  const write = later.call("INCR unsent");
   const startMs = sim.nowMs;
-  const refusal = await run(later.call("INCR unsent"), 100_000);
-  expect(refusal).toEqual([expect.stringMatching(/^-LOADING .*forget/)]);
+  const loading = [expect.stringMatching(/^-LOADING .*forget/)];
+  expect(await run(Promise.all([read, write]), 100_000)).toEqual([loading, loading]);
   expect(sim.nowMs - startMs).toBeCloseTo(90_000, -3);
-  for (const member of sim.running) sim.pause(member);
-  sim.runFor(800_000);
-  for (const member of sim.running) sim.resume(member);
-  await sim.runForAsync(5_000);
-  expect([writer.isClosed, later.isClosed]).toEqual([true, false]);
+  expect([writer, reader, later].map(({ isClosed }) => isClosed)).toEqual([true, false, false]);
   sim.heal();
   await run(later.call("SET healed 1"));
   expect(await run(outside.call("EXISTS unsent"))).toEqual([":0"]);

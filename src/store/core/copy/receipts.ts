@@ -13,11 +13,6 @@ import { ITEM_BYTES } from "../model/store-record.js";
 export const RECEIPT_FRAME_BYTES = 1_000_000;
 export const MAX_TIMEOUT_MS = 60_000;
 /**
- * How long a batch of an atomic store is retried. Linux repeats a TCP segment for as long, so a reply that a split has
- * held up, such as a popped job, still reaches a client that would get it from Redis.
- */
-export const BATCH_TIMEOUT_MS = 900_000;
-/**
  * While the stored write results (receipts) of all its copies exceed this size, a holder admits only one write at a
  * time for each caller and shard.
  */
@@ -173,9 +168,9 @@ export class Receipts {
   }
 
   /** Drops the stored write results of the callers whose calls have all timed out by now. */
-  dropIdle(now: number, timeoutMs = MAX_TIMEOUT_MS): void {
+  dropIdle(now: number): void {
     for (const [caller, { usedAtMs, nextId, byId }] of this.#accounts) {
-      if (now - usedAtMs < timeoutMs) continue;
+      if (now - usedAtMs < MAX_TIMEOUT_MS) continue;
       this.release({ caller, oldestId: Infinity });
       assert(byId.size === 0, "an idle caller leaves no receipt");
       this.#accounts.delete(caller);
