@@ -21,7 +21,7 @@ import { withWhere } from "../membership/member-filter.js";
 import type { Presence } from "../presence/presence.js";
 import type { AnyRequestOptions } from "../requests/any-request.js";
 import type { HandlerOptions, HandlerRemoval, RequestHandler } from "../requests/handlers.js";
-import { Question } from "../requests/question.js";
+import { QuestionReplies } from "../requests/question.js";
 import type {
   AnswerOf,
   RequestArguments,
@@ -458,7 +458,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     const { requests } = features;
     const known = withWhere("ask", options, ASK_OPTIONS);
     const prepared = requests.prepare(name, value, known);
-    return new Question<AnswerOf<Result>>(requests, prepared, members.lasting(known.where));
+    return new QuestionReplies<AnswerOf<Result>>(requests, prepared, members.lasting(known.where));
   }
 
   /**

@@ -23,7 +23,7 @@ interface Reader {
 const DONE = { value: undefined, done: true } as const;
 
 /** Iterates over the replies to one question. The constructor sends the question. */
-export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answer>> {
+export class QuestionReplies<Answer = unknown> implements AsyncItems<QuestionReply<Answer>> {
   readonly #definition: AnyDefinition;
   readonly #giveUp: () => void;
   readonly #replies: Reply[] = [];

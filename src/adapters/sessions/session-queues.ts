@@ -1,7 +1,7 @@
 // Runs the queued writes to each session in call order. Consecutive queued writes of the same kind are merged, because
 // the latest replaces the earlier ones. So parallel requests neither conflict nor queue up at the database.
 
-interface Batch {
+interface MergedWrite {
   write: () => Promise<void>;
   readonly kind: string;
   readonly done: Promise<void>;
@@ -10,7 +10,7 @@ interface Batch {
 
 /** The pending writes of each session. */
 export class SessionQueues {
-  readonly #latest = new Map<string, Batch>();
+  readonly #latest = new Map<string, MergedWrite>();
 
   /** Queues a write. It replaces the last queued write if that write has the same kind and has not started. */
   add(id: string, kind: string, write: () => Promise<void>): Promise<void> {
@@ -28,7 +28,7 @@ export class SessionQueues {
       }
     };
     const done = (previous?.done ?? Promise.resolve()).then(run, run);
-    const batch: Batch = { write, kind, done, hasBegun: false };
+    const batch: MergedWrite = { write, kind, done, hasBegun: false };
     this.#latest.set(id, batch);
     return done;
   }

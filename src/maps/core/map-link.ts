@@ -3,7 +3,7 @@
 // a request.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
-import { ReplicaLink } from "../../mesh/core/replica-links.js";
+import { ReplicationLink } from "../../mesh/core/replication-links.js";
 import {
   MAX_HEADS,
   type MapDelta,
@@ -69,7 +69,7 @@ export interface Fetch extends MapDelta {
 }
 
 /** The state of map replication on one link. */
-export class MapLink extends ReplicaLink<Fetch> {
+export class MapLink extends ReplicationLink<Fetch> {
   pausedUntilMs = Number.NEGATIVE_INFINITY;
   /**
    * `process` is the id of the remote peer's process. `hasClock`, below, is true once that process has sent its clock

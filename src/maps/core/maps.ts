@@ -4,7 +4,7 @@
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { LiveMembers } from "../../mesh/core/live-members.js";
-import { ReplicaLinks } from "../../mesh/core/replica-links.js";
+import { ReplicationLinks } from "../../mesh/core/replication-links.js";
 import type {
   Service,
   ServiceContext,
@@ -53,7 +53,7 @@ export class Maps implements Service<MapFrame> {
   readonly #wallMs: (now: number) => number;
   readonly #sleep: SleepWatch;
   readonly #members: LiveMembers;
-  readonly #links: ReplicaLinks<MapLink>;
+  readonly #links: ReplicationLinks<MapLink>;
   /**
    * The local writes since the last `update`, which normally pushes them to the neighbours. If the writes exceed
    * `PAGE_BYTES`, `update` announces only the new version vector, and each neighbour fetches the writes at its own
@@ -101,7 +101,7 @@ export class Maps implements Service<MapFrame> {
     this.#listener = listener;
     this.#members = new LiveMembers(context.membership);
     const onChange = (): void => listener.onProgress();
-    this.#links = new ReplicaLinks(context, {
+    this.#links = new ReplicationLinks(context, {
       open: (link, now) => this.#open(link, now),
       onChange,
     });

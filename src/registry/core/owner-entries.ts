@@ -14,7 +14,7 @@ const MIN_LOG_BYTES = 4_096;
  */
 const MAX_LOG_BYTES = 1_024 * 1_024;
 
-interface Batch {
+interface LoggedChanges {
   readonly from: number;
   readonly changes: readonly Change[];
   readonly byteLength: number;
@@ -31,14 +31,14 @@ export interface Delta {
 }
 
 /**
- * The registry entries of one member. An instance holds either the member's own entries, or another member's replica of
+ * The registry entries of one member. An instance holds either the member's own entries, or another member's copy of
  * them.
  */
 export class OwnerEntries {
   head: Head;
   byteLength = 0;
   readonly #tables = new Map<string, Map<string, string>>();
-  #log: Batch[] = [];
+  #log: LoggedChanges[] = [];
   #logBytes = 0;
   #maxLogBytes = MAX_LOG_BYTES;
 

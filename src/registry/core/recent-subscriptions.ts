@@ -37,7 +37,7 @@ const MAX_BYTES_OF_ALL = 64 * KEPT_BYTES;
 interface Entry {
   readonly change: Change;
   /**
-   * The sequence number of the registry write that added this subscription. A replica of the subscriber's entries
+   * The sequence number of the registry write that added this subscription. A copy of the subscriber's entries
    * contains the subscription once it has reached this number.
    */
   readonly seq: number;

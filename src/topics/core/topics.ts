@@ -11,10 +11,10 @@ import { type SpreadContext, TopicSpread } from "./broadcast/topic-spread.js";
 import { ArrivingGroups, type LogBatch } from "./model/batch-groups.js";
 import { HybridClock } from "./model/hybrid-clock.js";
 import {
-  type Batch,
   BatchWriter,
   batchOf,
   compacted,
+  type MessageBatch,
   type MessageContent,
 } from "./model/message-batch.js";
 import type { DirectRun, LogId, Retention, SpreadFrame, TopicFrame } from "./model/topic-frames.js";
@@ -332,7 +332,7 @@ export class Topics implements Service<TopicFrame> {
     return { target, head, writer };
   }
 
-  #closeStage(stage: Stage, now: number): Batch {
+  #closeStage(stage: Stage, now: number): MessageBatch {
     if (this.#spareWriters.length < MAX_SPARE_WRITERS) this.#spareWriters.push(stage.writer);
     return takeBatch(stage, now);
   }
@@ -476,7 +476,7 @@ export class Topics implements Service<TopicFrame> {
   }
 }
 
-function takeBatch({ writer, head }: Stage, now: number): Batch {
+function takeBatch({ writer, head }: Stage, now: number): MessageBatch {
   const first = head - writer.count + 1;
   return batchOf(writer.take(), first, now, now);
 }

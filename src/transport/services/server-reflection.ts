@@ -54,7 +54,7 @@ const INVALID_ARGUMENT = 3;
 /**
  * What one reflection request asks for. If the request sets several fields, the last wins, as in any protobuf oneof.
  */
-interface Question {
+interface ReflectionRequest {
   readonly tag: number;
   /** A file or symbol name. For an extension, the name of the extended message. */
   readonly name: string;
@@ -77,20 +77,20 @@ export class ServerReflection {
 
   /** Answers a request, possibly with an error response. Returns undefined if the request is malformed. */
   answer(message: Uint8Array): Uint8Array | undefined {
-    let question: Question | undefined;
+    let asked: ReflectionRequest | undefined;
     try {
-      question = readQuestion(message);
+      asked = readRequest(message);
     } catch {
       return undefined;
     }
     const writer = new ByteWriter();
     writer.bytes(RESPONSE.request, message);
-    this.#answerTo(question, writer);
+    this.#answerTo(asked, writer);
     return writer.kept();
   }
 
-  #answerTo(question: Question | undefined, writer: ByteWriter): void {
-    const { tag, name = "" } = question ?? {};
+  #answerTo(asked: ReflectionRequest | undefined, writer: ByteWriter): void {
+    const { tag, name = "" } = asked ?? {};
     switch (tag) {
       case REQUEST.listServices:
         this.#writeServices(writer);
@@ -144,20 +144,20 @@ export class ServerReflection {
  * Decodes a reflection request. Returns undefined if it asks for nothing, and throws if the bytes are not valid
  * protobuf.
  */
-function readQuestion(message: Uint8Array): Question | undefined {
+function readRequest(message: Uint8Array): ReflectionRequest | undefined {
   const reader = new ByteReader(message);
-  let question: Question | undefined;
+  let asked: ReflectionRequest | undefined;
   while (reader.position < message.length) {
     const tag = reader.uint32();
     if (tag === REQUEST.fileByExtension) {
       const end = reader.size() + reader.position;
-      question = { tag, name: new NativeFields(reader, end).text(FIRST_TEXT) };
+      asked = { tag, name: new NativeFields(reader, end).text(FIRST_TEXT) };
       reader.position = end;
     } else if (Object.values(REQUEST).some((known) => known === tag)) {
-      question = { tag, name: reader.text(reader.size()) };
+      asked = { tag, name: reader.text(reader.size()) };
     } else reader.skip(tag);
   }
-  return question;
+  return asked;
 }
 
 /** Writes a nested message that has a single text field. */

@@ -3,7 +3,7 @@
 import { expect, test, vi } from "vitest";
 import { Simulator } from "../../../src/simulator/index.js";
 import { MoveQueue } from "../../../src/store/core/holder/move-queue.js";
-import { ShardReplicas } from "../../../src/store/core/holder/shard-replicas.js";
+import { RemoteCopies } from "../../../src/store/core/holder/remote-copies.js";
 import { settle } from "../support/settle.js";
 import { range, SHARDS } from "./cluster.js";
 
@@ -91,7 +91,7 @@ test("every queued move leaves the queue when it ends, so that no batch waits fo
 test.each([
   [
     "their backups are not in sync",
-    () => vi.spyOn(ShardReplicas.prototype, "isInSync").mockReturnValue(false),
+    () => vi.spyOn(RemoteCopies.prototype, "isInSync").mockReturnValue(false),
     (sim) => sim.peer(0).peer.cordon(),
   ],
   ["their backups leave", () => undefined, (sim) => sim.peer(0).peer.leave()],

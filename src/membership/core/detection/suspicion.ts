@@ -36,7 +36,7 @@ export interface Declaration {
 }
 
 /** An unanswered indirect probe. */
-interface Question {
+interface IndirectProbe {
   readonly seq: number;
   deadlineMs: number;
 }
@@ -93,7 +93,7 @@ export class Suspicion {
   #connectedSinceMs: number;
   /** The probe result, "silent" or "refused", that each watcher reported when it confirmed the suspicion. */
   readonly #confirmations = new Map<string, Confirmation>();
-  readonly #questions = new Map<string, Question>();
+  readonly #indirectProbes = new Map<string, IndirectProbe>();
   /** The watchers that did not answer our indirect probe in time. */
   readonly #unresponsiveWatchers = new Set<string>();
   #hasAskedAgain = false;
@@ -151,7 +151,7 @@ export class Suspicion {
    * are already in flight.
    */
   onIndirectProbe(now: number): void {
-    if (this.#questions.size > 0) return;
+    if (this.#indirectProbes.size > 0) return;
     this.#askAtMs = Math.max(this.#askAtMs, now + COORDINATOR_PATIENCE_MS);
   }
 
@@ -162,11 +162,11 @@ export class Suspicion {
   onIndirectResult(watcher: string, { seq, result }: IndirectResult, now: number): boolean {
     const { history, isolation, clear } = this.#context;
     const { address } = this.#record;
-    const question = this.#questions.get(watcher);
-    if (question?.seq !== seq) return false;
-    this.#questions.delete(watcher);
+    const probe = this.#indirectProbes.get(watcher);
+    if (probe?.seq !== seq) return false;
+    this.#indirectProbes.delete(watcher);
     history.add(address, { type: "indirect-result", watcher, result }, now);
-    if (now <= question.deadlineMs) isolation.onTimely(watcher, now - 1);
+    if (now <= probe.deadlineMs) isolation.onTimely(watcher, now - 1);
     if (result === "reachable") {
       // Another watcher reaches the member and we do not, so the fault may be ours.
       isolation.onOwnFault(now);
@@ -192,7 +192,7 @@ export class Suspicion {
   onSlept(now: number): void {
     this.onHeardAgain(now);
     this.#confirmations.clear();
-    this.#questions.clear();
+    this.#indirectProbes.clear();
     this.#unresponsiveWatchers.clear();
     this.#refusedAtMs = Number.POSITIVE_INFINITY;
     this.#recheckAtMs = now;
@@ -210,7 +210,7 @@ export class Suspicion {
     this.#askAtMs += durationMs;
     this.#askAllAtMs += durationMs;
     this.dueAtMs = Math.min(this.dueAtMs, this.#recheckAtMs);
-    for (const question of this.#questions.values()) question.deadlineMs += durationMs;
+    for (const probe of this.#indirectProbes.values()) probe.deadlineMs += durationMs;
   }
 
   /**
@@ -254,9 +254,9 @@ export class Suspicion {
    */
   #expireIndirectProbes(now: number): void {
     const { table, checks } = this.#context;
-    for (const [watcher, { deadlineMs }] of this.#questions) {
+    for (const [watcher, { deadlineMs }] of this.#indirectProbes) {
       if (now < deadlineMs) continue;
-      this.#questions.delete(watcher);
+      this.#indirectProbes.delete(watcher);
       this.#unresponsiveWatchers.add(watcher);
       if (table.get(watcher)?.isSuspected !== true) checks.begin(watcher, undefined, now);
     }
@@ -269,8 +269,8 @@ export class Suspicion {
   #ask(watchers: ReadonlySet<string>, now: number): void {
     const { history, timing, health, ask } = this.#context;
     const { address } = this.#record;
-    const asked = [this.#questions, this.#confirmations, this.#unresponsiveWatchers];
-    let room = now < this.#askAllAtMs ? FIRST_ASKED - this.#questions.size : watchers.size;
+    const asked = [this.#indirectProbes, this.#confirmations, this.#unresponsiveWatchers];
+    let room = now < this.#askAllAtMs ? FIRST_ASKED - this.#indirectProbes.size : watchers.size;
     for (const watcher of watchers) {
       if (room <= 0) return;
       if (asked.some((those) => those.has(watcher))) continue;
@@ -279,7 +279,7 @@ export class Suspicion {
       if (seq === undefined) continue;
       // Allow 2.5 probe timeouts for the answer, because the watcher must first complete its own probe of the member.
       const deadlineMs = now + 2.5 * timing.probeTimeoutMs * health.factor;
-      this.#questions.set(watcher, { seq, deadlineMs });
+      this.#indirectProbes.set(watcher, { seq, deadlineMs });
       history.add(address, { type: "asked", watcher }, now);
     }
   }
@@ -318,7 +318,7 @@ export class Suspicion {
       this.#askAllAtMs = Math.min(this.#askAllAtMs, now);
       this.#giveSecondChance();
       this.#ask(watchers, now);
-      if (this.#questions.size > 0) return;
+      if (this.#indirectProbes.size > 0) return;
     }
     const isAgreed = (watchers.size === 0 || isConfirmed) && !this.#mayBeDeaf(watchers);
     const cause = isRefused ? "port-closed" : "silent";
@@ -355,7 +355,7 @@ export class Suspicion {
   #isAckedByNone(watchers: ReadonlySet<string>, now: number): boolean {
     this.#refusedAtMs = Math.min(this.#refusedAtMs, now);
     if (now >= this.#refusedAtMs + ACK_PATIENCE_MS) return true;
-    return watchers.isDisjointFrom(this.#questions);
+    return watchers.isDisjointFrom(this.#indirectProbes);
   }
 
   /**
@@ -397,7 +397,7 @@ export class Suspicion {
   }
 
   #nextAtMs(now: number): number {
-    const deadlinesMs = Array.from(this.#questions.values(), ({ deadlineMs }) => deadlineMs);
+    const deadlinesMs = Array.from(this.#indirectProbes.values(), ({ deadlineMs }) => deadlineMs);
     const ackedByMs = this.#refusedAtMs + ACK_PATIENCE_MS;
     // Ignore deadlines that have passed. They need no timer, because every later call of `evaluate` checks them.
     const stepsMs = [this.#askAtMs, this.#askAllAtMs, this.#decideAtMs, ackedByMs];

@@ -299,8 +299,8 @@ export class LinkControl implements Module {
       return false;
     }
     const isPass = type === "symbols-request" || type === "records-request";
-    const isQuestion = type === "indirect-probe" || type === "probe" || type === "silent-original";
-    if (!isPass && !isQuestion) return true;
+    const asksForWork = type === "indirect-probe" || type === "probe" || type === "silent-original";
+    if (!isPass && !asksForWork) return true;
     const records = isPass ? this.#context.table.fingerprint.count : 0;
     if (this.#requestRates.take(link.id, records, now)) return true;
     this.#context.rejections.add("frame-too-often", link.address ?? "");

@@ -22,7 +22,7 @@ const RESERVE_BYTES = 4 * 1_024 * 1_024;
 export interface OpenShard {
   readonly copy: Copy;
   readonly jobs: { readonly backups: readonly Channel[]; forget(record: StoreRecord): boolean };
-  readonly replicas: { readonly isServing: boolean; readonly isSettled: boolean } | undefined;
+  readonly remotes: { readonly isServing: boolean; readonly isSettled: boolean } | undefined;
 }
 
 type Context = Pick<StoreContext, "shardCount" | "isPaused" | "missing" | "directory">;
@@ -39,8 +39,8 @@ export class Tombstones {
    * Whether the holder may purge the shard's records. The shard must be serving and not paused. A shard is paused after
    * its holder has stalled, because another member may have taken the shard over.
    */
-  mayForget({ copy, replicas }: OpenShard, now: number): boolean {
-    return replicas?.isServing === true && !this.#context.isPaused(copy.shard, now);
+  mayForget({ copy, remotes }: OpenShard, now: number): boolean {
+    return remotes?.isServing === true && !this.#context.isPaused(copy.shard, now);
   }
 
   /** The bytes of the shard's delete tombstones that are kept even when values need the space. */
@@ -92,8 +92,8 @@ export class Tombstones {
    * How long ago a holder with a copy last disappeared from the cluster. Returns 0 while the registry shows that some
    * member has a stale copy of the shard.
    */
-  #missingForMs({ replicas }: OpenShard, now: number): number {
-    return replicas?.isSettled === true ? this.#context.missing.latestForMs(now) : 0;
+  #missingForMs({ remotes }: OpenShard, now: number): number {
+    return remotes?.isSettled === true ? this.#context.missing.latestForMs(now) : 0;
   }
 
   /** Forgets the oldest tombstones, until the remaining ones fit in `keptBytes` or are younger than `keptMs`. */

@@ -50,13 +50,13 @@ const CONGESTED_BYTES = 4 * 1_024 * 1_024;
 
 /** The frames that are still being filled, and have not been queued for sending. */
 interface OpenBatches {
-  calls: Batch<CallsFrame> | undefined;
-  answers: Batch<AnswersFrame> | undefined;
-  writes: Batch<WritesFrame> | undefined;
+  calls: QueuedFrame<CallsFrame> | undefined;
+  answers: QueuedFrame<AnswersFrame> | undefined;
+  writes: QueuedFrame<WritesFrame> | undefined;
 }
 
 /** A frame that waits to be sent, or to be acknowledged. */
-export interface Batch<Body extends FrameBody = FrameBody> {
+export interface QueuedFrame<Body extends FrameBody = FrameBody> {
   readonly body: Body;
   bytes: number;
   /** Notified when the frame is acknowledged. Undefined for a frame that needs no acknowledgement. */
@@ -100,8 +100,8 @@ export class Channel {
   #isDue = false;
   readonly #context: ChannelContext;
   readonly #senderClock = new SenderClock();
-  readonly #unsent = new LinkedQueue<Batch>();
-  readonly #unacknowledged = new LinkedQueue<Batch>();
+  readonly #unsent = new LinkedQueue<QueuedFrame>();
+  readonly #unacknowledged = new LinkedQueue<QueuedFrame>();
   readonly #open: OpenBatches = { calls: undefined, answers: undefined, writes: undefined };
   #burstBytes = 0;
   #unsentBytes = 0;
@@ -193,9 +193,9 @@ export class Channel {
    */
   dropCallsBefore(oldestId: number): void {
     for (let left = this.isCongested ? this.#unsent.size : 0; left > 0; left -= 1) {
-      const batch = this.#takeUnsent();
-      const { body } = batch;
-      if (body.kind !== "calls" || body.calls.some(({ id }) => id >= oldestId)) this.#queue(batch);
+      const queued = this.#takeUnsent();
+      const { body } = queued;
+      if (body.kind !== "calls" || body.calls.some(({ id }) => id >= oldestId)) this.#queue(queued);
     }
   }
 
@@ -225,14 +225,14 @@ export class Channel {
    * Adds a write's record and its receipt (the result, stored to deduplicate retries) to the same replication frame,
    * and returns that frame.
    */
-  addWrite(record: StoreRecord | undefined, receipt?: Receipt): Batch {
+  addWrite(record: StoreRecord | undefined, receipt?: Receipt): QueuedFrame {
     this.#closeIfFull("writes");
     this.#open.writes ??= this.#begin<WritesFrame>({ kind: "writes", records: [], receipts: [] });
-    const batch = this.#open.writes;
-    if (record !== undefined) batch.body.records.push(record);
-    if (receipt !== undefined) batch.body.receipts.push(receipt);
-    batch.bytes += (record ? sizeOf(record) : 0) + (receipt ? sizeOfReceipt(receipt) : 0);
-    return batch;
+    const queued = this.#open.writes;
+    if (record !== undefined) queued.body.records.push(record);
+    if (receipt !== undefined) queued.body.receipts.push(receipt);
+    queued.bytes += (record ? sizeOf(record) : 0) + (receipt ? sizeOfReceipt(receipt) : 0);
+    return queued;
   }
 
   /**
@@ -240,7 +240,7 @@ export class Channel {
    * batch that spans frames starts a new frame. The backup acknowledges a frame with `continues` before it stores the
    * contents, so that frame must carry no other write.
    */
-  addAtomically(records: readonly StoreRecord[], receipts: readonly Receipt[]): Batch {
+  addAtomically(records: readonly StoreRecord[], receipts: readonly Receipt[]): QueuedFrame {
     let bytes = this.#open.writes?.bytes ?? 0;
     for (const record of records) bytes += sizeOf(record);
     for (const receipt of receipts) bytes += sizeOfReceipt(receipt);
@@ -252,14 +252,14 @@ export class Channel {
     };
     for (const record of records) add(record);
     for (const receipt of receipts) add(undefined, receipt);
-    return this.#open.writes as Batch;
+    return this.#open.writes as QueuedFrame;
   }
 
   onAck(now: number, ack?: AckFrame): void {
-    const batch = this.#unacknowledged.shift();
-    if (batch === undefined) return;
-    batch.isAcknowledged = true;
-    for (const listener of batch.listeners ?? []) listener.onAck(now, ack);
+    const queued = this.#unacknowledged.shift();
+    if (queued === undefined) return;
+    queued.isAcknowledged = true;
+    for (const listener of queued.listeners ?? []) listener.onAck(now, ack);
   }
 
   endBurst(): void {
@@ -282,10 +282,10 @@ export class Channel {
     if (calls) this.#close("calls");
     if (writes) this.#close("writes");
     while (this.#burstBytes < BURST_BYTES && this.#unsent.size > 0 && this.#context.hasRoom()) {
-      const batch = this.#takeUnsent();
-      if (batch.listeners !== undefined) this.#unacknowledged.push(batch);
-      this.#burstBytes += batch.bytes;
-      this.#context.send(batch.body, now, batch.bytes);
+      const queued = this.#takeUnsent();
+      if (queued.listeners !== undefined) this.#unacknowledged.push(queued);
+      this.#burstBytes += queued.bytes;
+      this.#context.send(queued.body, now, queued.bytes);
     }
   }
 
@@ -305,7 +305,7 @@ export class Channel {
     if ((this.#open[kind]?.bytes ?? 0) >= FRAME_BYTES) this.#close(kind);
   }
 
-  #begin<Body extends FrameBody>(body: Body): Batch<Body> {
+  #begin<Body extends FrameBody>(body: Body): QueuedFrame<Body> {
     const listeners = body.kind === "writes" ? [] : undefined;
     this.#onDue();
     return { body, bytes: 0, listeners, isAcknowledged: false };
@@ -313,20 +313,20 @@ export class Channel {
 
   /** Queues the frame of that kind that is still being filled. */
   #close(kind: keyof OpenBatches): void {
-    const batch = this.#open[kind];
-    if (batch === undefined) return;
+    const queued = this.#open[kind];
+    if (queued === undefined) return;
     this.#open[kind] = undefined;
-    if (!this.isOver) this.#queue(batch);
+    if (!this.isOver) this.#queue(queued);
   }
 
-  #queue(batch: Batch): void {
-    this.#unsent.push(batch);
-    this.#unsentBytes += batch.bytes;
+  #queue(queued: QueuedFrame): void {
+    this.#unsent.push(queued);
+    this.#unsentBytes += queued.bytes;
   }
 
-  #takeUnsent(): Batch {
-    const batch = this.#unsent.shift() as Batch;
-    this.#unsentBytes -= batch.bytes;
-    return batch;
+  #takeUnsent(): QueuedFrame {
+    const queued = this.#unsent.shift() as QueuedFrame;
+    this.#unsentBytes -= queued.bytes;
+    return queued;
   }
 }

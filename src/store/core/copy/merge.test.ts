@@ -61,27 +61,27 @@ function expectEitherWay(a: Side, b: Side, expected: StoreRecord[], losses = {})
 describe("merging a record that one copy lacks", () => {
   const records = [record(10)];
 
-  test("a merge keeps a record that only one replica has, if the other replica has never seen it", () => {
+  test("a merge keeps a record that only one copy has, if the other copy has never seen it", () => {
     expectEitherWay({ records, marks: [mark(1, 10)] }, { marks: [mark(1, 9)] }, records);
   });
 
-  test("a merge drops and counts an old copy's record if the other replica started empty after that record was written", () => {
+  test("a merge drops and counts an old copy's record if the other copy started empty after that record was written", () => {
     expectEitherWay({ records, isOld: true }, { since: 15 }, [], { outdated: 1 });
   });
 
-  test("a merge drops a record if the other replica has seen that record and has since removed it", () => {
+  test("a merge drops a record if the other copy has seen that record and has since removed it", () => {
     expectEitherWay({ records }, { marks: [mark(1, 10)] }, []);
   });
 
-  test("a merge drops a replica's record as a possible loss if the replica missed a later delete whose key is no longer known", () => {
+  test("a merge drops a copy's record as a possible loss if the copy missed a later delete whose key is no longer known", () => {
     expectEitherWay({ records }, { marks: [mark(2, 20, 10)] }, [], { doubted: 1 });
   });
 
-  test("a merge keeps a replica's record if the only delete that the replica missed is older than the record", () => {
+  test("a merge keeps a copy's record if the only delete that the copy missed is older than the record", () => {
     expectEitherWay({ records }, { marks: [mark(2, 20, 9)] }, records);
   });
 
-  test("a merge keeps a replica's tombstone even if the replica missed a later delete whose key is no longer known", () => {
+  test("a merge keeps a copy's tombstone even if the copy missed a later delete whose key is no longer known", () => {
     const tombstones = [record(10, { kind: "deleted" })];
     expectEitherWay({ records: tombstones }, { marks: [mark(2, 20, 20)] }, tombstones);
   });
@@ -111,7 +111,7 @@ describe("merging two versions of a key", () => {
     },
   );
 
-  test("in a merge, an older version of a key wins if its replica has already seen the newer version", () => {
+  test("in a merge, an older version of a key wins if its copy has already seen the newer version", () => {
     expectEitherWay({ records: [early], marks }, { records: [late] }, [early]);
   });
 
@@ -122,7 +122,7 @@ describe("merging two versions of a key", () => {
     expectEitherWay({ records: [touched] }, { records: [deleted] }, [deleted]);
   });
 
-  test("a merge undoes a write that assumed its key was absent, if an older replica has a value for that key", () => {
+  test("a merge undoes a write that assumed its key was absent, if an older copy has a value for that key", () => {
     expectEitherWay({ records: [early], since: 4 }, { records: [guess], since: 5 }, [early], {
       undone: 1,
     });
@@ -152,7 +152,7 @@ test.each([
     0,
   ],
 ])(
-  "in a merge, a value that predates the oldest history that the other replica remembers %s",
+  "in a merge, a value that predates the oldest history that the other copy remembers %s",
   (_, own, other, tooOld) => {
     const records = [record(10)];
     const expected = tooOld > 0 ? [] : records;
@@ -160,7 +160,7 @@ test.each([
   },
 );
 
-test("a merge counts no loss for dropping a value that predates the other replica's remembered history, if both replicas saw a later write", () => {
+test("a merge counts no loss for dropping a value that predates the other copy's remembered history, if both copies saw a later write", () => {
   const marks = [mark(2, 30)];
   const returning = { records: [record(10)], isRecovered: true, marks };
   expectEitherWay(returning, { foldedUntil: 20, marks }, []);
@@ -175,7 +175,7 @@ test("a copy loaded from disk treats all of its records as seen, even a tombston
 describe("merging a clear", () => {
   const clear = record(20, { kind: "deleted", key: keyOfPrefix("k"), term: 2 });
 
-  test("merging a clear(prefix) removes the other replica's values only if they have the prefix and predate the clear", () => {
+  test("merging a clear(prefix) removes the other copy's values only if they have the prefix and predate the clear", () => {
     const spared = [record(10, { key: "other" }), record(30, { key: "k2" })];
     expectEitherWay({ records: [clear] }, { records: [record(11), ...spared] }, [clear, ...spared]);
   });
@@ -187,7 +187,7 @@ describe("merging a clear", () => {
     expect(merged({ records: shared }, other).records).toEqual([clear, spared]);
   });
 
-  test("a merge keeps a write that assumed its key was absent, if clear(prefix) had already removed the other replica's value", () => {
+  test("a merge keeps a write that assumed its key was absent, if clear(prefix) had already removed the other copy's value", () => {
     const records = [clear, record(30, { term: 2, guessedSince: 5 })];
     expectEitherWay({ records: [record(10)] }, { records, since: 5 }, records);
   });
@@ -212,7 +212,7 @@ describe("the expiry time of a version that both copies have", () => {
       1_000,
     ],
     [
-      "a merge prefers a running replica's expiry time for a value to an expiry time that was loaded from disk",
+      "a merge prefers a running copy's expiry time for a value to an expiry time that was loaded from disk",
       { isRecovered: true },
       {},
       1_101,

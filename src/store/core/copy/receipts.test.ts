@@ -19,7 +19,7 @@ test("a stored write result is found only by its own caller and call id", () => 
   expect([receipts.find(2, 5), receipts.find(1, 6)]).toEqual([undefined, undefined]);
 });
 
-test("a write result received from another replica expires according to its original age, unless its caller has a newer stored result", () => {
+test("a write result received from another copy expires according to its original age, unless its caller has a newer stored result", () => {
   const idsAfter = (id: number): number[] => {
     const receipts = holding(receipt(5));
     receipts.add({ ...receipt(id), ageMs: 59_000 }, 0);

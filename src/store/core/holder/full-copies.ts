@@ -2,7 +2,7 @@
 // in sync, a take-over needs the holder's copy or one of theirs, so the holder names them in its listing.
 
 import type { Unsynced } from "../directory/store-directory.js";
-import type { Replica } from "./replica.js";
+import type { RemoteCopy } from "./remote-copy.js";
 import type { ShardBackups } from "./shard-backups.js";
 
 export class FullCopies {
@@ -19,15 +19,15 @@ export class FullCopies {
 
   /** Returns what the holder's listing must say. `isSilent` selects the members that may return with their copies. */
   review(
-    replicas: ReadonlyMap<string, Replica>,
-    chosen: readonly Replica[],
+    remotes: ReadonlyMap<string, RemoteCopy>,
+    chosen: readonly RemoteCopy[],
     isSilent: (address: string) => boolean,
   ): Unsynced | undefined {
     const [addresses, backups] = [this.#addresses, this.#backups];
     if (backups.isAlone) addresses.clear();
     for (const address of addresses)
-      if (replicas.get(address)?.isReleased ?? !isSilent(address)) addresses.delete(address);
-    for (const replica of chosen) if (backups.isInSync(replica)) addresses.add(replica.address);
+      if (remotes.get(address)?.isReleased ?? !isSilent(address)) addresses.delete(address);
+    for (const remote of chosen) if (backups.isInSync(remote)) addresses.add(remote.address);
     if (chosen.some(({ address }) => addresses.has(address))) this.#unsynced = undefined;
     else if (this.#unsynced?.others.length !== addresses.size)
       this.#unsynced = { afterRound: backups.lastSyncedRound, others: [...addresses] };

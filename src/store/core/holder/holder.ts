@@ -29,10 +29,10 @@ import type { Job } from "./job-queue.js";
 import { Losses } from "./losses.js";
 import type { MoveQueue } from "./move-queue.js";
 import { Mover } from "./mover.js";
+import type { RemoteCopiesParts, RemoteCopyFrame } from "./remote-copies.js";
+import { RemoteCopies } from "./remote-copies.js";
 import type { JobsParts } from "./shard-jobs.js";
 import { ShardJobs } from "./shard-jobs.js";
-import type { ReplicaFrame, ReplicasParts } from "./shard-replicas.js";
-import { ShardReplicas } from "./shard-replicas.js";
 import { StandbyHeir } from "./standby-heir.js";
 
 /** The state of a held shard, from when it first opens until its claim ends. */
@@ -41,7 +41,7 @@ interface HeldShard {
   readonly claimId: number;
   readonly jobs: ShardJobs;
   /** The state of the shard's replication to its backups. Undefined while the shard is closed. */
-  replicas: ShardReplicas | undefined;
+  remotes: RemoteCopies | undefined;
 }
 
 /** This member as a holder of one store. */
@@ -85,7 +85,7 @@ export class Holder implements Waiter {
     this.#leases = leases;
     leases.keepers = () => [
       ...new Set(
-        [...this.#open.values()].flatMap(({ replicas }) => replicas?.keepers.addresses ?? []),
+        [...this.#open.values()].flatMap(({ remotes }) => remotes?.keepers.addresses ?? []),
       ),
     ];
     this.readers = new Readers(context, (shard) => this.#resumed.add(shard));
@@ -177,8 +177,8 @@ export class Holder implements Waiter {
   onMemberChanged(address?: string): void {
     this.#isReviewDue ||= address === undefined;
     this.mover.onMemberChanged();
-    for (const [shard, { replicas }] of this.#open)
-      if (address === undefined || replicas?.has(address) === true) this.#dirty.add(shard);
+    for (const [shard, { remotes }] of this.#open)
+      if (address === undefined || remotes?.has(address) === true) this.#dirty.add(shard);
   }
 
   /** Called when the voters, or this member's side of a split, have changed. */
@@ -189,7 +189,7 @@ export class Holder implements Waiter {
   }
 
   hasUseFor(address: string): boolean {
-    return [...this.#open.values()].some(({ replicas }) => replicas?.has(address));
+    return [...this.#open.values()].some(({ remotes }) => remotes?.has(address));
   }
 
   onCalls(channel: Channel, { calls, from, releases }: CallsFrame, now: number): void {
@@ -256,8 +256,8 @@ export class Holder implements Waiter {
       if (this.#open.get(shard)?.jobs.hasParked) this.#resumed.add(shard);
   }
 
-  onReplicaFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
-    this.#open.get(frame.shard)?.replicas?.onFrame(channel, frame, now);
+  onReplicaFrame(channel: Channel, frame: RemoteCopyFrame, now: number): void {
+    this.#open.get(frame.shard)?.remotes?.onFrame(channel, frame, now);
   }
 
   update(now: number): void {
@@ -280,9 +280,9 @@ export class Holder implements Waiter {
     for (const shard of shards) {
       const held = this.#held.get(shard);
       if (held === undefined) continue;
-      const owing = held.replicas?.awaited() ?? [];
+      const owing = held.remotes?.awaited() ?? [];
       awaited.push(...owing);
-      if (held.replicas?.onTick() === true) this.#dirty.add(shard);
+      if (held.remotes?.onTick() === true) this.#dirty.add(shard);
       if (owing.length > 0) this.#watch(shard, now);
       held.jobs.dropTimedOut(now);
       if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
@@ -312,9 +312,9 @@ export class Holder implements Waiter {
   #updateDirty(now: number): void {
     for (const shard of this.#dirty) {
       const held = this.#open.get(shard);
-      held?.replicas?.update(now);
+      held?.remotes?.update(now);
       this.#dirty.delete(shard);
-      if (held?.replicas?.waitReason !== "transfer") this.targets.setArriving(shard, false);
+      if (held?.remotes?.waitReason !== "transfer") this.targets.setArriving(shard, false);
       if (held === undefined) continue;
       this.#serve(shard, held, now);
       this.#watch(shard, now);
@@ -347,8 +347,8 @@ export class Holder implements Waiter {
     const before = this.#held.get(shard);
     const jobs = before?.copy === copy ? before.jobs : new ShardJobs(this.#jobsParts, copy);
     if (before?.jobs !== jobs) before?.jobs.moveTo(jobs);
-    const held: HeldShard = { claimId, copy, jobs, replicas: undefined };
-    const parts: ReplicasParts = {
+    const held: HeldShard = { claimId, copy, jobs, remotes: undefined };
+    const parts: RemoteCopiesParts = {
       context,
       copies,
       local,
@@ -372,7 +372,7 @@ export class Holder implements Waiter {
       oldCopies: this.oldCopies,
       latestCopies: this.#latestCopies,
     };
-    held.replicas = new ShardReplicas(parts, now);
+    held.remotes = new RemoteCopies(parts, now);
     copy.setHeld(true);
     this.eviction.onKeysAdded(held);
     this.succession.onOpened(shard, now);
@@ -387,15 +387,15 @@ export class Holder implements Waiter {
     this.targets.setArriving(shard, false);
     this.eviction.report(held);
     held.jobs.tokens.clear();
-    held.replicas?.end(now);
-    held.replicas = undefined;
+    held.remotes?.end(now);
+    held.remotes = undefined;
     held.copy.setHeld(false);
   }
 
   /** Returns why all calls to the shard must wait, or undefined if they may run. */
-  #waitReason({ copy: { shard }, replicas }: HeldShard, now: number): WaitReason | undefined {
-    if (replicas === undefined) return "holder";
-    if (!replicas.isServing) return replicas.waitReason;
+  #waitReason({ copy: { shard }, remotes }: HeldShard, now: number): WaitReason | undefined {
+    if (remotes === undefined) return "holder";
+    if (!remotes.isServing) return remotes.waitReason;
     const mayHaveRival = this.succession.isWaiting(shard) || this.#context.isPaused(shard, now);
     return mayHaveRival ? "lease" : undefined;
   }

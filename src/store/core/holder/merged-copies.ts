@@ -5,7 +5,7 @@ import type { StoreContext } from "../context/store-context.js";
 import { isServed, type Listing } from "../directory/store-directory.js";
 import type { LatestCopies } from "../recovery/latest-copies.js";
 import { covers, wasAdoptedBeside } from "./epochs.js";
-import type { Replica } from "./replica.js";
+import type { RemoteCopy } from "./remote-copy.js";
 
 interface MergedParts {
   readonly context: Pick<StoreContext, "mesh" | "directory" | "side">;
@@ -102,7 +102,7 @@ export class MergedCopies {
    * that is at least as recent has been merged. A blocked member's copy is not awaited if the previous holder handed the
    * shard over and its copy has been merged.
    */
-  mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
+  mustWaitFor({ mayHaveNewerWrites, address, formerListing }: RemoteCopy): boolean {
     if (!mayHaveNewerWrites) return false;
     const { context, local, isSilent } = this.#parts;
     const hasSucceeded = this.#predecessor && this.#hasHoldersCopy(this.#predecessor);
@@ -117,7 +117,7 @@ export class MergedCopies {
    * Whether the given member was a backup of a former holder whose own copy is merged, or may still be. That copy has all
    * acknowledged writes. If the member's further writes were merged, their retries would get results that never held.
    */
-  hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
+  hasOnlyUndoneWrites({ formerListing: listing }: RemoteCopy): boolean {
     if (listing?.isFed !== true) return false;
     const { context, local } = this.#parts;
     const { side, directory } = context;

@@ -23,7 +23,7 @@ export interface Move {
   onTurn(): void;
 }
 
-interface Batch {
+interface MoveGroup {
   readonly running: Set<Move>;
   readonly size: number;
   readonly begunAtMs: number;
@@ -32,7 +32,7 @@ interface Batch {
 /** The queue of one peer's moves. */
 export class MoveQueue {
   readonly #waiting = new Set<Move>();
-  #batch: Batch | undefined;
+  #batch: MoveGroup | undefined;
   /** All waiting moves begin by this time. */
   #dueAtMs = 0;
   #smoothSize = SMOOTH_MOVES.least;
@@ -80,7 +80,7 @@ export class MoveQueue {
   }
 
   /** Estimates the size of the next batch from this batch's duration, and returns that duration. */
-  #endBatch({ size, begunAtMs }: Batch, now: number): number {
+  #endBatch({ size, begunAtMs }: MoveGroup, now: number): number {
     const batchMs = Math.min(now - begunAtMs, MAX_BATCH_MS);
     const fitting = Math.min((size * SMOOTH_MS) / batchMs, SMOOTH_MOVES.most);
     // A quick batch never lowers the estimate. It may have been small only because few moves were waiting.

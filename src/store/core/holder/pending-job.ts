@@ -1,7 +1,7 @@
 // A call that its holder has executed and not yet answered, and the steps that replicate it or roll it back.
 
 import type { BatchEnding } from "../atomic/batches.js";
-import type { Batch, Channel } from "../channels/channel.js";
+import type { Channel, QueuedFrame } from "../channels/channel.js";
 import type { Effect } from "../copy/operations.js";
 import type { Answer, Receipt } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
@@ -25,7 +25,7 @@ export interface PendingJob extends Effect {
   /** Set for a batch of an atomic store. */
   readonly ending: BatchEnding | undefined;
   /** For each backup, the frame that replicates this write's result. */
-  batches: readonly Batch[];
+  batches: readonly QueuedFrame[];
 }
 
 export function isAcknowledged({ batches }: PendingJob): boolean {
@@ -38,7 +38,7 @@ export function addSeparately(
   records: readonly StoreRecord[],
   otherReceipts: readonly Receipt[],
   receipt: Receipt,
-): Batch {
+): QueuedFrame {
   for (const other of otherReceipts) backup.addWrite(undefined, other);
   for (let index = 0; index < records.length - 1; index += 1) backup.addWrite(records[index]);
   return backup.addWrite(records.at(-1), receipt);

@@ -14,7 +14,7 @@ import { planOf } from "../placement/plan.js";
 import type { ShardTargets } from "../placement/shard-targets.js";
 import type { Survey } from "../placement/sites.js";
 import { changedSites, FEW_HOLDERS, surveyOf, withoutSilence } from "../placement/sites.js";
-import type { ShardReplicas } from "./shard-replicas.js";
+import type { RemoteCopies } from "./remote-copies.js";
 
 /** A store below this size is rebalanced at once, without waiting for the holders to stay unchanged for a minute. */
 const SMALL_STORE_BYTES = 1_024 * 1_024;
@@ -33,7 +33,7 @@ export interface MovableShard {
   readonly copy: Copy;
   readonly jobs: { readonly suspendedResyncs: { readonly hasNearlyWhole: boolean } };
   /** The state of the shard's replication to its backups. Undefined while the shard is closed. */
-  readonly replicas: ShardReplicas | undefined;
+  readonly remotes: RemoteCopies | undefined;
 }
 
 /** The parts of the holder's state from which the shard placement plan is computed. */
@@ -52,7 +52,7 @@ export interface Plan {
    * For each shard that was open at this member when the plan was computed, the holders that had announced a copy of it
    * in the registry.
    */
-  readonly listers: WeakMap<ShardReplicas, readonly string[]>;
+  readonly listers: WeakMap<RemoteCopies, readonly string[]>;
 }
 
 /** Caches and recomputes one holder's plan of where each shard's copies should be. */
@@ -118,14 +118,14 @@ export class Planning {
   stateOf(shard: number, { sites, own }: Survey): ShardState {
     const { directory } = this.#context;
     const { held, targets } = this.#parts;
-    const replicas = held.get(shard)?.replicas;
-    const target = targets.targetOf(shard) ?? (replicas ? own.address : directory.holderOf(shard));
+    const remotes = held.get(shard)?.remotes;
+    const target = targets.targetOf(shard) ?? (remotes ? own.address : directory.holderOf(shard));
     const listings = directory.copiesOf(shard);
     const copies = new Map<Site, "whole" | "partial">();
-    for (const address of [target ?? "", ...listings.keys(), ...(replicas?.chosenBackups ?? [])]) {
+    for (const address of [target ?? "", ...listings.keys(), ...(remotes?.chosenBackups ?? [])]) {
       const site = sites.get(address);
-      if (site === undefined || replicas?.hasReleased(address) === true) continue;
-      const state = replicas?.isInSync(address) ? "current" : listings.get(address)?.state;
+      if (site === undefined || remotes?.hasReleased(address) === true) continue;
+      const state = remotes?.isInSync(address) ? "current" : listings.get(address)?.state;
       copies.set(site, (state ?? "partial") === "partial" ? "partial" : "whole");
     }
     return { holder: sites.get(target ?? ""), copies };
@@ -166,9 +166,9 @@ export class Planning {
     const shards = planOf(situation);
     if (situation.balances === "copies" && !shards.some(({ reason }) => reason)) clock.onBalanced();
     timers.set("plan", Math.min(survey.validUntilMs, clock.nextChangeAfter(now)));
-    const listers = new WeakMap<ShardReplicas, string[]>();
-    for (const [shard, { replicas }] of held)
-      if (replicas !== undefined) listers.set(replicas, this.#listersOf(shard));
+    const listers = new WeakMap<RemoteCopies, string[]>();
+    for (const [shard, { remotes }] of held)
+      if (remotes !== undefined) listers.set(remotes, this.#listersOf(shard));
     return { survey, situation, shards, listers };
   }
 
@@ -182,11 +182,11 @@ export class Planning {
     // With few holders, discard the cached plan whenever any holder changes, because such a change affects nearly every
     // shard.
     if (changed.size > 0 && survey.sites.size <= FEW_HOLDERS) return false;
-    for (const [shard, { replicas }] of this.#parts.held) {
-      if (replicas === undefined) continue;
+    for (const [shard, { remotes }] of this.#parts.held) {
+      if (remotes === undefined) continue;
       const { sites, holder } = plan.shards[shard] as ShardPlan;
       // A shard that has arrived as planned needs no new plan.
-      const listers = plan.listers.get(replicas) ?? (holder === plan.survey.own ? [] : undefined);
+      const listers = plan.listers.get(remotes) ?? (holder === plan.survey.own ? [] : undefined);
       if (listers === undefined) return false;
       const { copies } = plan.situation.shards[shard] as ShardState;
       const known = [...sites, ...copies.keys()].map(({ address }) => address);

@@ -14,7 +14,7 @@ import type { Transfer } from "../channels/transfer.js";
 import { sendCopy } from "../channels/transfer.js";
 import type { Copy } from "../copy/copy.js";
 import type { Summary } from "../model/store-frames.js";
-import type { Replica } from "./replica.js";
+import type { RemoteCopy } from "./remote-copy.js";
 import type { ShardJobs } from "./shard-jobs.js";
 
 /** A member to which the holder replicates writes. */
@@ -35,7 +35,7 @@ interface Backup {
 export class ShardBackups {
   /** The `round` of the latest backup that has been in sync. */
   lastSyncedRound = 0;
-  readonly #all = new Map<Replica, Backup>();
+  readonly #all = new Map<RemoteCopy, Backup>();
   readonly #copy: Copy;
   readonly #jobs: ShardJobs;
   readonly #onInSync: () => void;
@@ -58,16 +58,16 @@ export class ShardBackups {
     return this.#jobs.isAlone;
   }
 
-  has(replica: Replica): boolean {
-    return this.#all.has(replica);
+  has(remote: RemoteCopy): boolean {
+    return this.#all.has(remote);
   }
 
-  isInSync(replica: Replica): boolean {
-    return this.#all.get(replica)?.resync === "done" && !replica.isReleased;
+  isInSync(remote: RemoteCopy): boolean {
+    return this.#all.get(remote)?.resync === "done" && !remote.isReleased;
   }
 
-  owesAnswer(replica: Replica): boolean {
-    const backup = this.#all.get(replica);
+  owesAnswer(remote: RemoteCopy): boolean {
+    const backup = this.#all.get(remote);
     if (backup === undefined) return false;
     return typeof backup.resync === "object" || this.#jobs.awaits(backup.channel);
   }
@@ -77,24 +77,24 @@ export class ShardBackups {
    * member a backup. These frames are numbered (`round`), and a new backup needs a higher number than all earlier
    * backups.
    */
-  needsAdoption(replica: Replica): boolean {
-    if (this.has(replica) || replica.owesAnswer) return false;
-    return replica.stage.name === "released" || replica.round <= this.#latestRound;
+  needsAdoption(remote: RemoteCopy): boolean {
+    if (this.has(remote) || remote.owesAnswer) return false;
+    return remote.stage.name === "released" || remote.round <= this.#latestRound;
   }
 
   /**
-   * Makes backups of the given `replicas`, so that they receive the shard's writes. A replica is skipped unless the
-   * holder has already merged that replica's copy into its own. If `mayBeAlone` is true, writes need no backup.
+   * Makes backups of the given `remotes`, so that they receive the shard's writes. A copy is skipped unless the
+   * holder has already merged it into its own. If `mayBeAlone` is true, writes need no backup.
    */
-  add(replicas: readonly Replica[], mayBeAlone: boolean): void {
+  add(remotes: readonly RemoteCopy[], mayBeAlone: boolean): void {
     const { size } = this.#all;
-    for (const replica of replicas.toSorted((a, b) => a.round - b.round)) {
-      const { channel, round, stage } = replica;
-      if (this.has(replica) || stage.name !== "merged" || channel === undefined) continue;
+    for (const remote of remotes.toSorted((a, b) => a.round - b.round)) {
+      const { channel, round, stage } = remote;
+      if (this.has(remote) || stage.name !== "merged" || channel === undefined) continue;
       assert(round > this.#latestRound, "a backup is adopted after all earlier ones");
       this.#latestRound = round;
       const resumable = this.#resumableFor(channel, stage.summary, round);
-      this.#all.set(replica, { channel, round, resync: "first", resumable });
+      this.#all.set(remote, { channel, round, resync: "first", resumable });
     }
     const isAlone = mayBeAlone && this.#all.size === 0;
     if (size !== this.#all.size || isAlone !== this.#jobs.isAlone) this.#redirectWrites(isAlone);
@@ -105,8 +105,8 @@ export class ShardBackups {
    * the backup that was added last (highest `round`) counts as the most recent. If earlier backups kept receiving
    * writes, the removed backup's stale copy would win over theirs.
    */
-  drop(replica: Replica): void {
-    const dropped = this.#all.get(replica);
+  drop(remote: RemoteCopy): void {
+    const dropped = this.#all.get(remote);
     if (dropped === undefined) return;
     this.#remove(dropped.round);
     this.#redirectWrites();
@@ -139,17 +139,17 @@ export class ShardBackups {
    * Schedules a backup's resync to start again. Called when a merge has changed the holder's copy, or when the backup
    * has run out of memory.
    */
-  restartResync(replica: Replica): void {
-    const backup = this.#all.get(replica);
+  restartResync(remote: RemoteCopy): void {
+    const backup = this.#all.get(remote);
     if (backup === undefined) return;
     backup.resync = "again";
     backup.resumable = undefined;
     this.#noteSync();
   }
 
-  resyncIfDue(replica: Replica, now: number): void {
-    const backup = this.#all.get(replica);
-    const { stage } = replica;
+  resyncIfDue(remote: RemoteCopy, now: number): void {
+    const backup = this.#all.get(remote);
+    const { stage } = remote;
     if (stage.name !== "merged" || (backup?.resync !== "first" && backup?.resync !== "again"))
       return;
     const theirs = backup.resync === "first" ? stage.summary : undefined;
@@ -163,7 +163,7 @@ export class ShardBackups {
       copy: this.#copy,
       ...(theirs && { theirs }),
       summary: () => this.#jobs.summary,
-      isWanted: () => this.#all.get(replica)?.resync === transfer,
+      isWanted: () => this.#all.get(remote)?.resync === transfer,
       onArrived: () => {
         backup.resync = "done";
         if (this.#copy.usage.isAtomic)
@@ -190,11 +190,11 @@ export class ShardBackups {
   }
 
   #remove(lastRound: number): void {
-    for (const [replica, { round, resumable }] of this.#all) {
+    for (const [remote, { round, resumable }] of this.#all) {
       if (round > lastRound) continue;
-      this.#all.delete(replica);
+      this.#all.delete(remote);
       resumable?.onDropped(round);
-      if (resumable?.isUsable) this.#jobs.suspendedResyncs.set(replica.address, resumable);
+      if (resumable?.isUsable) this.#jobs.suspendedResyncs.set(remote.address, resumable);
     }
   }
 

@@ -3,7 +3,7 @@
 // logs have reached these sequence numbers.
 
 import type { TopicCheck } from "../model/topic-frames.js";
-import { CHECK_STUCK_MS, UNPRESSURED_STALL_MS } from "../model/topic-timing.js";
+import { CHECK_STUCK_MS, UNPRESSURED_SILENT_MS } from "../model/topic-timing.js";
 import type { PartsContext } from "../state/parts-context.js";
 import type { TopicOverlay } from "./topic-overlay.js";
 
@@ -115,7 +115,7 @@ export class DeliveryChecks {
       else if (now < waiting.announceAtMs) return false;
       // The publisher stopped waiting for this delivery check long ago. Confirm the check, so that it does not block
       // later checks.
-      else if (now - waiting.movedAtMs > UNPRESSURED_STALL_MS) return true;
+      else if (now - waiting.movedAtMs > UNPRESSURED_SILENT_MS) return true;
       else {
         waiting.announceAtMs = now + CHECK_STUCK_MS;
         waiting.isAnnounced = true;

@@ -2,7 +2,7 @@
 // highest sequence number in each publisher's log. It also asks a neighbour to stop pushing messages if that neighbour
 // delivers only duplicates.
 
-import { type Batch, batchOf, compacted } from "../model/message-batch.js";
+import { batchOf, compacted, type MessageBatch } from "../model/message-batch.js";
 import type { LogBase, LogId, Retention, TopicHead, TopicRun } from "../model/topic-frames.js";
 import {
   ANSWER_TIMEOUT_MS,
@@ -179,8 +179,8 @@ export class TopicIntake {
   }
 
   /** Returns those of the received batches that contain messages with a sequence number above `head`. */
-  #batchesAfter(head: number, run: TopicRun, now: number): Batch[] {
-    const batches: Batch[] = [];
+  #batchesAfter(head: number, run: TopicRun, now: number): MessageBatch[] {
+    const batches: MessageBatch[] = [];
     let first = run.first;
     for (const { entries, ageMs } of run.batches) {
       if (first + entries.count > head + 1) {

@@ -8,13 +8,13 @@
 // Invariant: all messages of a group were published after all messages of the previous group.
 
 import type { Limits } from "../../../base/core/limits.js";
-import { type Batch, heldBytesOf } from "./message-batch.js";
+import { heldBytesOf, type MessageBatch } from "./message-batch.js";
 import type { DirectRun, LogId } from "./topic-frames.js";
 
 /** A batch of messages, and the ID of the publisher's log that it belongs to. */
 export interface LogBatch {
   readonly log: LogId;
-  readonly batch: Batch;
+  readonly batch: MessageBatch;
 }
 
 interface Group {

@@ -25,7 +25,7 @@ export interface Entries {
 }
 
 /** Encoded messages with their position in a log: `first` is the sequence number of the first message. */
-export interface Batch extends Entries {
+export interface MessageBatch extends Entries {
   readonly first: number;
   /**
    * When the messages were published, on this peer's monotonic clock. The estimate may be too late, but never too
@@ -62,7 +62,7 @@ export function batchOf(
   first: number,
   publishedAtMs: number,
   arrivedAtMs: number,
-): Batch {
+): MessageBatch {
   return {
     bytes,
     count,
@@ -76,7 +76,7 @@ export function batchOf(
 }
 
 /** Returns the part of a batch from sequence number `first` on, without copying its bytes. */
-export function batchFrom(batch: Batch, first: number): Batch {
+export function batchFrom(batch: MessageBatch, first: number): MessageBatch {
   if (first <= batch.first) return batch;
   const reader = new BatchReader(batch);
   let { payloadBytes } = batch;
@@ -89,7 +89,7 @@ export function batchFrom(batch: Batch, first: number): Batch {
  * Prepares a batch for long-term storage. Its bytes are copied if they are a view that would keep a larger frame or
  * batch from being garbage collected.
  */
-export function compacted(batch: Batch): Batch {
+export function compacted(batch: MessageBatch): MessageBatch {
   const { bytes } = batch;
   if (bytes.length >= MIN_BUFFER_SHARE * bytes.buffer.byteLength) return batch;
   const entries = { ...batch, bytes: new Uint8Array(bytes) };
@@ -128,7 +128,7 @@ export class BatchReader {
   #headersStart = 0;
   #payloadStart = 0;
 
-  constructor({ bytes, clock, first }: Pick<Batch, "bytes" | "clock" | "first">) {
+  constructor({ bytes, clock, first }: Pick<MessageBatch, "bytes" | "clock" | "first">) {
     this.#bytes = bytes;
     this.#baseClock = clock;
     this.sequence = first - 1;

@@ -130,12 +130,12 @@ export const CONFIRM_DELAY_MS = 500;
  * While the publish queue is at least half full, the publisher stops waiting for a member that has confirmed no
  * delivery for this long.
  */
-export const STALL_MS = 5_000;
+export const SILENT_MS = 5_000;
 /**
  * How long a publisher waits for a member that confirms no deliveries, as long as the publish queue is less than half
- * full. With a fuller queue, the shorter `STALL_MS` applies.
+ * full. With a fuller queue, the shorter `SILENT_MS` applies.
  */
-export const UNPRESSURED_STALL_MS = 60_000;
+export const UNPRESSURED_SILENT_MS = 60_000;
 /**
  * How long a publisher keeps queueing messages for a subscribing member that was declared failed, in case the member
  * returns. This applies to topics without retention.

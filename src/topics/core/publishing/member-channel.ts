@@ -2,7 +2,7 @@
 // which ask the member to confirm what it has received. Everything stays queued until the member confirms a later
 // check, and is resent if the link is replaced.
 
-import { type Batch, heldBytesOf } from "../model/message-batch.js";
+import { heldBytesOf, type MessageBatch } from "../model/message-batch.js";
 import { type DirectRun, inFrames, type LogId } from "../model/topic-frames.js";
 import { PUSH_BYTES, RUN_BYTES } from "../model/topic-timing.js";
 import type { TopicsContext } from "../model/topics-context.js";
@@ -34,7 +34,7 @@ export type DirectItem =
   | {
       readonly type: "batch";
       readonly log: LogId;
-      readonly batch: Batch;
+      readonly batch: MessageBatch;
       readonly isContinued: boolean;
     }
   | { readonly type: "query"; readonly topic: string }

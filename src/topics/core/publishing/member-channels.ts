@@ -5,8 +5,8 @@ import {
   FULL_LINK_RETRY_MS,
   HEAD_KEPT_MS,
   RETURN_MS,
-  STALL_MS,
-  UNPRESSURED_STALL_MS,
+  SILENT_MS,
+  UNPRESSURED_SILENT_MS,
 } from "../model/topic-timing.js";
 import type { HeldLog } from "../state/log-table.js";
 import type { PartsContext } from "../state/parts-context.js";
@@ -147,8 +147,8 @@ export class MemberChannels {
       const silentMs = now - channel.heardAtMs;
       if (status !== "live" && (status !== "failed" || silentMs > HEAD_KEPT_MS))
         this.#close(channel);
-      const stallMs = isPressed ? STALL_MS : UNPRESSURED_STALL_MS;
-      if (channel.isLagging || silentMs < (status === "live" ? stallMs : RETURN_MS)) continue;
+      const allowedMs = isPressed ? SILENT_MS : UNPRESSURED_SILENT_MS;
+      if (channel.isLagging || silentMs < (status === "live" ? allowedMs : RETURN_MS)) continue;
       channel.lag();
       this.#unsent.add(channel);
       this.#onChanged(channel);

@@ -8,8 +8,8 @@
 
 import { ONCE_SUPPLIED } from "../../../mesh/core/confirmation.js";
 import type { LogBatch } from "../model/batch-groups.js";
-import { type Batch, heldBytesOf } from "../model/message-batch.js";
-import { CONFIRM_DELAY_MS, JOIN_MS, STALL_MS } from "../model/topic-timing.js";
+import { heldBytesOf, type MessageBatch } from "../model/message-batch.js";
+import { CONFIRM_DELAY_MS, JOIN_MS, SILENT_MS } from "../model/topic-timing.js";
 import type { HeldLog } from "../state/log-table.js";
 import type { PartsContext } from "../state/parts-context.js";
 import type { DirectItem, MemberChannel } from "./member-channel.js";
@@ -124,9 +124,9 @@ export class PublishQueue {
   }
 
   get nextAtMs(): number {
-    const stallAtMs =
-      (this.#rounds[0]?.waiting.size === 0 ? this.#rounds[0].startedAtMs : Infinity) + STALL_MS;
-    return Math.min(this.channels.nextAtMs, this.#hold?.dueAtMs ?? this.#roundAtMs, stallAtMs);
+    const giveUpAtMs =
+      (this.#rounds[0]?.waiting.size === 0 ? this.#rounds[0].startedAtMs : Infinity) + SILENT_MS;
+    return Math.min(this.channels.nextAtMs, this.#hold?.dueAtMs ?? this.#roundAtMs, giveUpAtMs);
   }
 
   /** Whether any receiver of the topic's next message has more than `maxBytes` of unconfirmed messages. */
@@ -159,7 +159,7 @@ export class PublishQueue {
    * Registers a batch that this peer has just published on a topic with retention. The batch and all later messages
    * stay in memory until other members have confirmed them.
    */
-  addRetained(held: HeldLog, batch: Batch, now: number): void {
+  addRetained(held: HeldLog, batch: MessageBatch, now: number): void {
     held.log.pinnedFrom ??= batch.first;
     this.#published.retainedBytes += heldBytesOf(batch);
     this.#onRouted(batch);
@@ -276,7 +276,7 @@ export class PublishQueue {
     this.#roundAtMs = Math.min(this.#roundAtMs, now + CONFIRM_DELAY_MS);
   }
 
-  #onRouted(batch: Batch): void {
+  #onRouted(batch: MessageBatch): void {
     const { limits, onRoom } = this.#context;
     // Wake the `send` calls that are blocked by backpressure, but only if a large backlog of messages was waiting to be
     // routed. A small backlog cannot be what blocks them. They are then waiting for a slow member, whose confirmation
@@ -331,18 +331,18 @@ export class PublishQueue {
 
   /**
    * Continues to hold published messages back while this peer is joining. If the publish queue is at least half full
-   * after `STALL_MS`, stops holding the messages and counts them as undelivered. That lets a peer whose seeds do not
+   * after `SILENT_MS`, stops holding the messages and counts them as undelivered. That lets a peer whose seeds do not
    * answer keep working.
    */
   #keepHeld(now: number): void {
     const sinceMs = this.#hold?.sinceMs ?? now;
     const deadlinesMs = [
       this.#context.joinedAtMs() + JOIN_MS,
-      sinceMs + STALL_MS,
+      sinceMs + SILENT_MS,
       this.#listensUntilMs,
     ];
     this.#hold = { sinceMs, dueAtMs: Math.min(...deadlinesMs.filter((atMs) => atMs > now)) };
-    if (!this.isUnderPressure || now < sinceMs + STALL_MS) return;
+    if (!this.isUnderPressure || now < sinceMs + SILENT_MS) return;
     // Make the timer due at once, so that pending flushes begin at the next `update`.
     this.#hold.dueAtMs = now;
     const count = this.#published.messages - this.#inRounds.messages;

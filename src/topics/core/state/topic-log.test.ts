@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { type Batch, BatchReader, BatchWriter, batchOf } from "../model/message-batch.js";
+import { BatchReader, BatchWriter, batchOf, type MessageBatch } from "../model/message-batch.js";
 import { REPAIR_MS } from "../model/topic-timing.js";
 import { lastOf, TopicLog } from "./topic-log.js";
 
@@ -8,7 +8,7 @@ import { lastOf, TopicLog } from "./topic-log.js";
  * Builds a batch of `count` messages, numbered from `first`. Each payload is ten bytes, all equal to the message's
  * sequence number.
  */
-function batch(first: number, count: number, arrivedAtMs = 0): Batch {
+function batch(first: number, count: number, arrivedAtMs = 0): MessageBatch {
   const writer = new BatchWriter();
   for (let sequence = first; sequence < first + count; sequence += 1) {
     writer.add({ encoding: "bytes", payload: new Uint8Array(10).fill(sequence) }, sequence);
@@ -16,7 +16,7 @@ function batch(first: number, count: number, arrivedAtMs = 0): Batch {
   return batchOf(writer.take(), first, 0, arrivedAtMs);
 }
 
-function numbersIn(batches: Iterable<Batch>): (number | undefined)[] {
+function numbersIn(batches: Iterable<MessageBatch>): (number | undefined)[] {
   const numbers: (number | undefined)[] = [];
   for (const each of batches) {
     for (const reader = new BatchReader(each); reader.advance();) numbers.push(reader.payload[0]);

@@ -3,11 +3,11 @@
 // duplicates.
 
 import {
-  type Batch,
   BatchReader,
   batchFrom,
   compacted,
   heldBytesOf,
+  type MessageBatch,
 } from "../model/message-batch.js";
 import type { Retention } from "../model/topic-frames.js";
 import { LAG_MS, REPAIR_MS } from "../model/topic-timing.js";
@@ -27,7 +27,7 @@ const REPAIR_BYTES = 32 * 1_024 * 1_024;
  */
 const MAX_EARLY = 1_024;
 const MAX_EARLY_BYTES = 4 * 1_024 * 1_024;
-const NO_BATCHES: readonly Batch[] = [];
+const NO_BATCHES: readonly MessageBatch[] = [];
 
 /** A range of messages that were lost, and that subscribers will not receive. */
 export interface LostMessages {
@@ -41,7 +41,7 @@ export interface LostMessages {
 }
 
 /** One step by which a log advances: either a batch of new messages, or a range of messages that were declared lost. */
-export type LogUpdate = Batch | LostMessages;
+export type LogUpdate = MessageBatch | LostMessages;
 
 export function isLost(update: LogUpdate): update is LostMessages {
   return !("bytes" in update);
@@ -61,13 +61,13 @@ export class TopicLog {
   /** Set at the publisher: messages from this sequence number on are unconfirmed, and must not be dropped. */
   pinnedFrom: number | undefined;
   /** The contiguous batches, oldest first. The slots before `#start` belong to dropped batches. */
-  #batches: (Batch | undefined)[] | undefined;
+  #batches: (MessageBatch | undefined)[] | undefined;
   #start = 0;
   #payloadBytes = 0;
   #lostAtMs: number | undefined;
   #laggedAtMs: number | undefined;
   /** Batches that arrived beyond a hole, sorted by their first sequence number. */
-  #early: Batch[] | undefined;
+  #early: MessageBatch[] | undefined;
 
   /**
    * The lowest sequence number that was received out of order, while earlier messages are still missing. Undefined if
@@ -114,13 +114,13 @@ export class TopicLog {
   }
 
   /** Returns the batch that contains a sequence number, if it is in memory. */
-  batchAt(sequence: number): Batch | undefined {
+  batchAt(sequence: number): MessageBatch | undefined {
     if (sequence < this.first || sequence > this.head) return undefined;
     return this.#batches?.[this.#indexOf(sequence)];
   }
 
   /** Yields the messages in memory from `sequence` on, as batches. */
-  *from(sequence: number): Generator<Batch> {
+  *from(sequence: number): Generator<MessageBatch> {
     if (sequence > this.head) return;
     for (let index = this.#indexOf(sequence); ; index += 1) {
       const batch = this.#batches?.[index];
@@ -148,7 +148,7 @@ export class TopicLog {
    * Stores a batch that contains messages above `head`. Returns the batches that are now deliverable in order. Returns
    * none if messages before this batch are still missing.
    */
-  add(batch: Batch): readonly Batch[] {
+  add(batch: MessageBatch): readonly MessageBatch[] {
     if (batch.first > this.head + 1) {
       this.#keepEarly(batch);
       return NO_BATCHES;
@@ -233,7 +233,7 @@ export class TopicLog {
    * returns a number beyond the batch's last message. `bytesLeft` is the payload size of this batch and all later
    * batches.
    */
-  #firstRetainedOf(batch: Batch, bytesLeft: number, now: number): number {
+  #firstRetainedOf(batch: MessageBatch, bytesLeft: number, now: number): number {
     const { messages, bytes, forMs } = this.retention;
     const isExpired = now - batch.publishedAtMs >= forMs;
     if (isExpired || bytesLeft - batch.payloadBytes > bytes) return lastOf(batch) + 1;
@@ -242,7 +242,7 @@ export class TopicLog {
     return Math.max(reader.sequence + 1, this.head - messages + 1);
   }
 
-  #cut(oldest: Batch, first: number): void {
+  #cut(oldest: MessageBatch, first: number): void {
     const rest = compacted(batchFrom(oldest, first));
     this.#count(oldest, -1);
     this.#count(rest, 1);
@@ -251,7 +251,7 @@ export class TopicLog {
     this.first = first;
   }
 
-  #append(whole: Batch): Batch {
+  #append(whole: MessageBatch): MessageBatch {
     const batch = batchFrom(whole, this.head + 1);
     if (batch.first === 1) this.bornAtMs = batch.publishedAtMs;
     if (this.#batches === undefined) this.#batches = [batch];
@@ -265,7 +265,7 @@ export class TopicLog {
    * Buffers a batch that arrived while earlier messages are still missing. If the buffer is full, the batch is dropped
    * and requested again later.
    */
-  #keepEarly(batch: Batch): void {
+  #keepEarly(batch: MessageBatch): void {
     const early = this.#early ?? [];
     const bytes = early.reduce((sum, each) => sum + each.bytes.length, batch.bytes.length);
     const index = early.findLastIndex(({ first }) => first <= batch.first);
@@ -289,7 +289,7 @@ export class TopicLog {
     }
   }
 
-  #count(batch: Batch, sign: 1 | -1): void {
+  #count(batch: MessageBatch, sign: 1 | -1): void {
     this.byteLength += sign * heldBytesOf(batch);
     this.#payloadBytes += sign * batch.payloadBytes;
   }
@@ -310,6 +310,6 @@ export class TopicLog {
 }
 
 /** The sequence number of a batch's last message. */
-export function lastOf({ first, count }: Pick<Batch, "first" | "count">): number {
+export function lastOf({ first, count }: Pick<MessageBatch, "first" | "count">): number {
   return first + count - 1;
 }

@@ -1,14 +1,14 @@
 // Tests a subscriber's queue with delayed messages, wrong clocks and overflow.
 
 import { expect, test } from "vitest";
-import { type Batch, BatchWriter, batchOf } from "../model/message-batch.js";
+import { BatchWriter, batchOf, type MessageBatch } from "../model/message-batch.js";
 import { type QueuedPosition, SubscriberQueue } from "./subscriber-queue.js";
 import { TopicPositions } from "./topic-positions.js";
 
 const LOG = { topic: "t", origin: "10.0.0.1:7946", generation: 1 };
 const SUBSCRIBED_MS = 1_000;
 
-function message(sequence: number, publishedAtMs: number): Batch {
+function message(sequence: number, publishedAtMs: number): MessageBatch {
   const writer = new BatchWriter();
   writer.add({ encoding: "bytes", payload: new Uint8Array() }, 0);
   return batchOf(writer.take(), sequence, publishedAtMs, publishedAtMs);

@@ -2,7 +2,7 @@
 // messages. The queue is bounded, and shares its batches with the logs and with other subscribers.
 
 import type { LogBatch } from "../model/batch-groups.js";
-import { type Batch, BatchReader, heldBytesOf } from "../model/message-batch.js";
+import { BatchReader, heldBytesOf, type MessageBatch } from "../model/message-batch.js";
 import type { LogId } from "../model/topic-frames.js";
 import { isLost, type LogUpdate, type LostMessages } from "../state/topic-log.js";
 import { type Cursor, Trail } from "./cursor-trail.js";
@@ -35,7 +35,7 @@ export interface GapItem extends Position {
 export interface MessagesItem {
   readonly type: "message";
   readonly log: LogId;
-  readonly batch: Batch;
+  readonly batch: MessageBatch;
   readonly message: BatchReader;
   next: number;
   /**
@@ -245,7 +245,7 @@ export class SubscriberQueue {
    * Advances the log's position past a batch, and queues a gap if messages before it are missing. Returns the part of
    * the batch to deliver, if any.
    */
-  #admit(log: LogId, batch: Batch, now: number): MessagesItem | undefined {
+  #admit(log: LogId, batch: MessageBatch, now: number): MessagesItem | undefined {
     const { first, count, publishedAtMs } = batch;
     const known = this.positions.of(log);
     const next = Math.max(first, known?.next ?? first);

@@ -30,7 +30,7 @@ type Stage =
   | { readonly name: "merged"; readonly summary: Summary };
 
 /** A member that has a copy of the shard, or is about to receive one. */
-export class Replica {
+export class RemoteCopy {
   readonly address: string;
   channel: Channel | undefined;
   stage: Stage = { name: "unadopted" };

@@ -20,7 +20,7 @@ const NEVER = Number.POSITIVE_INFINITY;
  * A link over which a service replicates its data, with the fetches in flight on it. Fetches need no retries, because
  * each fetch is either answered or its link ends.
  */
-export class ReplicaLink<Fetch = unknown> {
+export class ReplicationLink<Fetch = unknown> {
   readonly linkId: number;
   readonly address: string;
   readonly window = new TransferWindow<number>(WINDOW_BYTES);
@@ -51,7 +51,7 @@ export class ReplicaLink<Fetch = unknown> {
   }
 }
 
-/** The callbacks that `ReplicaLinks` needs from its service. */
+/** The callbacks that `ReplicationLinks` needs from its service. */
 export interface LinksOwner<Link> {
   /**
    * Starts replicating over a link. The service begins by sending the latest version numbers of all its data, so that
@@ -63,7 +63,7 @@ export interface LinksOwner<Link> {
 }
 
 /** The links used for replication: links to neighbours, and links on which the other end has started replicating. */
-export class ReplicaLinks<Link extends ReplicaLink> {
+export class ReplicationLinks<Link extends ReplicationLink> {
   readonly used = new Map<number, Link>();
   readonly #context: Pick<ServiceContext, "hasRoom">;
   readonly #owner: LinksOwner<Link>;

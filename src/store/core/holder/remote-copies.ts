@@ -18,7 +18,7 @@ import { Tenure } from "./epochs.js";
 import { FullCopies } from "./full-copies.js";
 import { Keepers } from "./keepers.js";
 import { MergedCopies } from "./merged-copies.js";
-import { Replica } from "./replica.js";
+import { RemoteCopy } from "./remote-copy.js";
 import { ShardBackups } from "./shard-backups.js";
 import type { ShardJobs } from "./shard-jobs.js";
 import { type OpeningParts, ShardOpening } from "./shard-opening.js";
@@ -30,13 +30,13 @@ type Context = OpeningParts["context"] &
     "mesh" | "mayWriteAlone" | "silence" | "missing" | "channelTo" | "confirm" | "wake"
   >;
 
-export interface ReplicasParts extends OpeningParts {
+export interface RemoteCopiesParts extends OpeningParts {
   readonly context: Context;
   readonly copies: LocalCopies;
   readonly jobs: ShardJobs;
   readonly heir: StandbyHeir;
   isSilent(address: string): boolean;
-  /** Requests a call of {@link ShardReplicas.update} soon. */
+  /** Requests a call of {@link RemoteCopies.update} soon. */
   onDue(): void;
   /**
    * Called when merging another member's copy of the shard has changed local records. The rest of that copy may still
@@ -52,19 +52,19 @@ export interface ReplicasParts extends OpeningParts {
 }
 
 /** The frames that a member with a copy of a shard sends to the shard's holder. */
-export type ReplicaFrame = SummaryFrame | RefusalFrame | PageFrame;
+export type RemoteCopyFrame = SummaryFrame | RefusalFrame | PageFrame;
 
 /** The holder's view of the other copies of one shard, for as long as the shard stays open at this holder. */
-export class ShardReplicas {
+export class RemoteCopies {
   /** Whether the holder may run calls to this shard. */
   isServing = false;
   readonly keepers: Keepers;
   /** The members that have been chosen as this shard's backups. Undefined until the first choice is made. */
   #chosen: readonly string[] | undefined;
-  readonly #parts: ReplicasParts;
+  readonly #parts: RemoteCopiesParts;
   readonly #shard: number;
   readonly #tenure: Tenure;
-  readonly #replicas = new Map<string, Replica>();
+  readonly #remotes = new Map<string, RemoteCopy>();
   readonly #backups: ShardBackups;
   readonly #merged: MergedCopies;
   readonly #opening: ShardOpening;
@@ -72,7 +72,7 @@ export class ShardReplicas {
   /** The number of merges that the journal has not yet synced, and that a power cut could therefore undo. */
   #unsyncedMerges = 0;
 
-  constructor(parts: ReplicasParts, now: number) {
+  constructor(parts: RemoteCopiesParts, now: number) {
     const { context, copies, local, jobs, onDue } = parts;
     this.#parts = parts;
     this.#shard = local.copy.shard;
@@ -88,8 +88,8 @@ export class ShardReplicas {
 
   /** Whether every other member with a copy is either an in-sync backup, or has been told to drop its copy. */
   get isSettled(): boolean {
-    return [...this.#replicas.values()].every(
-      (replica) => this.#backups.isInSync(replica) || replica.stage.name === "released",
+    return [...this.#remotes.values()].every(
+      (remote) => this.#backups.isInSync(remote) || remote.stage.name === "released",
     );
   }
 
@@ -113,20 +113,20 @@ export class ShardReplicas {
   }
 
   isInSync(address: string): boolean {
-    const replica = this.#replicas.get(address);
-    return replica !== undefined && this.#backups.isInSync(replica);
+    const remote = this.#remotes.get(address);
+    return remote !== undefined && this.#backups.isInSync(remote);
   }
 
   hasReleased(address: string): boolean {
-    return this.#replicas.get(address)?.isReleased === true;
+    return this.#remotes.get(address)?.isReleased === true;
   }
 
   /** Whether a member that is no longer chosen still gets the writes, because it has yet to drop its copy. */
   get hasFormerBackup(): boolean {
     return (
       !this.#parts.context.side.prevailsWith(this.chosenBackups) &&
-      [...this.#replicas.values()].some(
-        (replica) => this.#backups.has(replica) && !this.chosenBackups.includes(replica.address),
+      [...this.#remotes.values()].some(
+        (remote) => this.#backups.has(remote) && !this.chosenBackups.includes(remote.address),
       )
     );
   }
@@ -145,21 +145,21 @@ export class ShardReplicas {
 
   /** The members from which this holder expects an answer. */
   awaited(): string[] {
-    return [...this.#replicas.values()]
-      .filter((replica) => !isUnpulledJournal(replica))
+    return [...this.#remotes.values()]
+      .filter((remote) => !isUnpulledJournal(remote))
       .filter(({ stage }) => !(stage.name === "differing" && this.#lacksRoom))
-      .filter((replica) => replica.owesAnswer || this.#backups.owesAnswer(replica))
+      .filter((remote) => remote.owesAnswer || this.#backups.owesAnswer(remote))
       .map(({ address }) => address);
   }
 
   has(address: string): boolean {
-    return this.#replicas.has(address);
+    return this.#remotes.has(address);
   }
 
   /** Called at each timer tick. Returns true if {@link update} should run, because it has something to retry. */
   onTick(): boolean {
-    const refused = [...this.#replicas.values()].filter(({ stage }) => stage.name === "refused");
-    for (const replica of refused) replica.restart(replica.channel);
+    const refused = [...this.#remotes.values()].filter(({ stage }) => stage.name === "refused");
+    for (const remote of refused) remote.restart(remote.channel);
     return refused.length > 0 || this.#backups.isMissing || this.#opening.waitReason === "transfer";
   }
 
@@ -167,43 +167,43 @@ export class ShardReplicas {
     if (this.#chosen === undefined) return;
     const wanted = [...this.#chosen, ...this.#parts.heir.choose()];
     this.#track(wanted, now);
-    const all = [...this.#replicas.values()];
+    const all = [...this.#remotes.values()];
     const chosen = all.filter(({ address }) => wanted.includes(address));
     this.#dropOtherBackups(chosen);
     // Check the former holder first, because its copy may make the other copies unnecessary.
-    for (const replica of [...all.filter(isFormerHolder), ...all]) this.#mergeIfEqual(replica, now);
-    for (const replica of all) this.#skipIfLosing(replica);
-    for (const replica of chosen) if (this.#backups.needsAdoption(replica)) this.#restart(replica);
-    for (const replica of all) this.#adopt(replica, now);
+    for (const remote of [...all.filter(isFormerHolder), ...all]) this.#mergeIfEqual(remote, now);
+    for (const remote of all) this.#skipIfLosing(remote);
+    for (const remote of chosen) if (this.#backups.needsAdoption(remote)) this.#restart(remote);
+    for (const remote of all) this.#adopt(remote, now);
     const mayServe = this.#reviewServing(all, now);
     this.#chooseBackups(chosen, now);
     if (this.#renumber(mayServe, now)) return this.update(now);
     if (!this.isServing) return;
     this.#announceUnsynced(chosen, now);
-    for (const replica of chosen) this.#resync(replica, now);
+    for (const remote of chosen) this.#resync(remote, now);
     if (!this.#mayRelease(chosen)) return;
-    for (const replica of all) if (!chosen.includes(replica)) this.#release(replica);
+    for (const remote of all) if (!chosen.includes(remote)) this.#release(remote);
   }
 
   /**
    * Fetches the next copy if one is needed, and returns whether the shard has the data to serve. A holder that was
    * replaced also needs a new epoch.
    */
-  #reviewServing(all: readonly Replica[], now: number): boolean {
+  #reviewServing(all: readonly RemoteCopy[], now: number): boolean {
     const { local } = this.#parts;
     const { isOld, isComplete } = local.copy.versions;
-    const needed = all.filter((replica) => this.#merged.mustWaitFor(replica));
+    const needed = all.filter((remote) => this.#merged.mustWaitFor(remote));
     const unmerged = needed.every(isUnpulledJournal) ? "journals" : "running-members";
     const choice = this.#opening.choose(needed.length === 0 ? "nowhere" : unmerged, now);
     const sparesJournals =
       choice.type === "fetch" ? !choice.withJournals : this.#opening.waitReason === "journals";
-    this.#pullNext(sparesJournals ? all.filter((replica) => !isUnpulledJournal(replica)) : all);
+    this.#pullNext(sparesJournals ? all.filter((remote) => !isUnpulledJournal(remote)) : all);
     const mayServe = choice.type === "serve" || choice.type === "serve-empty";
     this.isServing = mayServe && !this.#merged.wasReplaced;
     if (!this.isServing && this.#backups.isMissing) this.#rollBackPending();
     if (!this.isServing) return mayServe;
     // Resync the backups, because they do not yet know that the old copy was accepted or emptied.
-    if (isOld) for (const replica of this.#replicas.values()) this.#backups.restartResync(replica);
+    if (isOld) for (const remote of this.#remotes.values()) this.#backups.restartResync(remote);
     if (!local.isCurrent) this.#beginServing(isComplete, now);
     return true;
   }
@@ -224,22 +224,22 @@ export class ShardReplicas {
     return true;
   }
 
-  #announceUnsynced(chosen: readonly Replica[], now: number): void {
+  #announceUnsynced(chosen: readonly RemoteCopy[], now: number): void {
     const { context, copies, local } = this.#parts;
     const isSilent = (address: string): boolean => context.side.isSilent(address);
-    local.unsynced = this.#fullCopies.review(this.#replicas, chosen, isSilent);
+    local.unsynced = this.#fullCopies.review(this.#remotes, chosen, isSilent);
     copies.announce(local, now);
   }
 
-  #chooseBackups(chosen: readonly Replica[], now: number): void {
-    const backups = [...this.#replicas.values()].filter((replica) => this.#backups.has(replica));
+  #chooseBackups(chosen: readonly RemoteCopy[], now: number): void {
+    const backups = [...this.#remotes.values()].filter((remote) => this.#backups.has(remote));
     const isBackup = (address: string): boolean => backups.some((each) => each.address === address);
     // A chosen member whose copy is not merged yet gets no writes, so it does not count for this side of a split.
     const ready = chosen.filter(({ stage }) => stage.name === "merged");
     const keepers = Array.from(new Set([...ready, ...backups]), ({ address }) => address);
     if (keepers.length === 0 && chosen.length > 0) return this.#backups.dropAll();
     const mayBeUnaware = (address: string): boolean =>
-      this.#replicas.get(address)?.mayBeUnaware === true;
+      this.#remotes.get(address)?.mayBeUnaware === true;
     if (this.keepers.mayBecome(keepers, { isBackup, mayBeUnaware }, now))
       this.#backups.add(chosen, chosen.length === 0 && this.#parts.context.mayWriteAlone());
     else this.#backups.dropAll();
@@ -249,14 +249,14 @@ export class ShardReplicas {
    * Resyncs a backup with this holder's copy of the shard. The resync is postponed while the backup lacks memory.
    * During that time the backup still receives new writes, and no other member is told to drop its copy.
    */
-  #resync(replica: Replica, now: number): void {
-    const lacksRoom = this.#parts.context.directory.lacksRoom(replica.address, this.#shard);
-    if (lacksRoom && !this.#backups.isInSync(replica)) this.#backups.restartResync(replica);
-    else this.#backups.resyncIfDue(replica, now);
+  #resync(remote: RemoteCopy, now: number): void {
+    const lacksRoom = this.#parts.context.directory.lacksRoom(remote.address, this.#shard);
+    if (lacksRoom && !this.#backups.isInSync(remote)) this.#backups.restartResync(remote);
+    else this.#backups.resyncIfDue(remote, now);
   }
 
-  #mayRelease(chosen: readonly Replica[]): boolean {
-    const areInSync = chosen.every((replica) => this.#backups.isInSync(replica));
+  #mayRelease(chosen: readonly RemoteCopy[]): boolean {
+    const areInSync = chosen.every((remote) => this.#backups.isInSync(remote));
     return this.isServing && areInSync && this.#unsyncedMerges === 0 && !this.keepers.isChanging;
   }
 
@@ -266,43 +266,43 @@ export class ShardReplicas {
    * answers keeps getting the writes until it has dropped its copy. For any other removed backup, the holder
    * restarts the replication handshake, which clears the in-sync state.
    */
-  #dropOtherBackups(chosen: readonly Replica[]): void {
-    const isReplaced = chosen.every((replica) => this.#backups.isInSync(replica));
+  #dropOtherBackups(chosen: readonly RemoteCopy[]): void {
+    const isReplaced = chosen.every((remote) => this.#backups.isInSync(remote));
     const prevails = this.#parts.context.side.prevailsWith(this.chosenBackups);
-    for (const replica of this.#replicas.values()) {
-      const isFormer = !chosen.includes(replica) || replica.isReleased;
-      if (!this.#backups.has(replica) || !isFormer) continue;
-      const keepsWrites = isReplaced && !prevails && !this.#parts.isSilent(replica.address);
-      if (keepsWrites) this.#releaseBackup(replica, chosen);
-      else this.#dropBackup(replica, chosen);
+    for (const remote of this.#remotes.values()) {
+      const isFormer = !chosen.includes(remote) || remote.isReleased;
+      if (!this.#backups.has(remote) || !isFormer) continue;
+      const keepsWrites = isReplaced && !prevails && !this.#parts.isSilent(remote.address);
+      if (keepsWrites) this.#releaseBackup(remote, chosen);
+      else this.#dropBackup(remote, chosen);
     }
   }
 
-  #dropBackup(replica: Replica, chosen: readonly Replica[]): void {
-    this.#backups.drop(replica);
-    if (this.#mayRelease(chosen)) this.#release(replica);
-    if (!replica.isReleased) this.#restart(replica);
+  #dropBackup(remote: RemoteCopy, chosen: readonly RemoteCopy[]): void {
+    this.#backups.drop(remote);
+    if (this.#mayRelease(chosen)) this.#release(remote);
+    if (!remote.isReleased) this.#restart(remote);
   }
 
-  #releaseBackup(replica: Replica, chosen: readonly Replica[]): void {
-    if (replica.isReleased || !this.#mayRelease(chosen)) return;
-    replica.release(this.#shard, () => {
-      this.#backups.drop(replica);
+  #releaseBackup(remote: RemoteCopy, chosen: readonly RemoteCopy[]): void {
+    if (remote.isReleased || !this.#mayRelease(chosen)) return;
+    remote.release(this.#shard, () => {
+      this.#backups.drop(remote);
       this.#parts.onDue();
     });
   }
 
-  onFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
-    const replica = this.#replicas.get(channel.address);
-    if (replica?.channel !== channel) return;
+  onFrame(channel: Channel, frame: RemoteCopyFrame, now: number): void {
+    const remote = this.#remotes.get(channel.address);
+    if (remote?.channel !== channel) return;
     // Ignore frames from before the latest replication handshake (`adopt`) with this member. Most frames carry the
     // handshake's number, `round`. A write refusal is stale while the handshake is unanswered, and after a release.
     const isOfWrite = frame.kind === "write-refused";
-    const isStale = replica.stage.name === "adopting" || replica.stage.name === "released";
-    if (isOfWrite ? isStale : frame.round !== replica.round) return;
-    if (isOfWrite || frame.kind === "refusal") this.#onRefusal(replica);
-    else if (frame.kind === "summary") this.#onSummary(replica, frame, now);
-    else this.#onPage(replica, frame, now);
+    const isStale = remote.stage.name === "adopting" || remote.stage.name === "released";
+    if (isOfWrite ? isStale : frame.round !== remote.round) return;
+    if (isOfWrite || frame.kind === "refusal") this.#onRefusal(remote);
+    else if (frame.kind === "summary") this.#onSummary(remote, frame, now);
+    else this.#onPage(remote, frame, now);
     this.#parts.onDue();
   }
 
@@ -315,7 +315,7 @@ export class ShardReplicas {
     this.keepers.stop();
     this.#opening.end(now);
     this.#backups.rollBack();
-    for (const replica of this.#replicas.values()) this.#remove(replica);
+    for (const remote of this.#remotes.values()) this.#remove(remote);
   }
 
   /**
@@ -328,47 +328,47 @@ export class ShardReplicas {
   }
 
   /**
-   * Updates the set of `Replica` objects: one for each other member with a listed copy of the shard, and one for each
-   * chosen backup. An unresponsive holder keeps its `Replica` too, so that this holder notices when that member answers
+   * Updates the set of `RemoteCopy` objects: one for each other member with a listed copy of the shard, and one for each
+   * chosen backup. An unresponsive holder keeps its `RemoteCopy` too, so that this holder notices when that member answers
    * again.
    */
   #track(backups: readonly string[], now: number): void {
     const { directory, mesh, silence, channelTo } = this.#parts.context;
-    const silent = [...this.#replicas.keys()].filter(
+    const silent = [...this.#remotes.keys()].filter(
       (address) => silence.isSilent(address) && directory.holders.has(address),
     );
     const listings = directory.copiesOf(this.#shard);
     listings.delete(mesh.membership.address);
     const needed = new Set([...listings.keys(), ...backups, ...silent]);
     for (const address of needed) this.#add(address, now);
-    for (const replica of this.#replicas.values()) {
-      const { address, stage, channel } = replica;
+    for (const remote of this.#remotes.values()) {
+      const { address, stage, channel } = remote;
       const listing = listings.get(address);
-      const wasAdoptedByAnotherHolder = replica.onListing(listing, this.#tenure.isOwn(listing));
+      const wasAdoptedByAnotherHolder = remote.onListing(listing, this.#tenure.isOwn(listing));
       const hasSameLink = channel === channelTo(address);
       const awaitsRelease = (stage.name === "adopting" || stage.name === "merged") && hasSameLink;
-      if (wasAdoptedByAnotherHolder) this.#expectNewerWrites(replica);
-      if (!needed.has(address) && !awaitsRelease) this.#remove(replica);
-      else if (wasAdoptedByAnotherHolder || !hasSameLink) this.#restart(replica);
+      if (wasAdoptedByAnotherHolder) this.#expectNewerWrites(remote);
+      if (!needed.has(address) && !awaitsRelease) this.#remove(remote);
+      else if (wasAdoptedByAnotherHolder || !hasSameLink) this.#restart(remote);
     }
   }
 
   #add(address: string, now: number): void {
-    if (this.#replicas.has(address)) return;
+    if (this.#remotes.has(address)) return;
     this.#parts.context.mesh.links.want(address, now, "keeping");
-    this.#replicas.set(address, new Replica(address));
+    this.#remotes.set(address, new RemoteCopy(address));
   }
 
-  #remove(replica: Replica): void {
-    const { address } = replica;
-    this.#backups.drop(replica);
+  #remove(remote: RemoteCopy): void {
+    const { address } = remote;
+    this.#backups.drop(remote);
     this.#parts.context.mesh.links.release(address, "keeping");
-    this.#replicas.delete(address);
+    this.#remotes.delete(address);
   }
 
-  #restart(replica: Replica): void {
-    this.#backups.drop(replica);
-    replica.restart(this.#parts.context.channelTo(replica.address));
+  #restart(remote: RemoteCopy): void {
+    this.#backups.drop(remote);
+    remote.restart(this.#parts.context.channelTo(remote.address));
   }
 
   /**
@@ -376,19 +376,19 @@ export class ShardReplicas {
    * lacks. Pending writes were executed without that data. They are rolled back if the shard has no backup, or if the
    * given member is a backup.
    */
-  #expectNewerWrites(replica: Replica): void {
-    replica.expectNewerWrites();
+  #expectNewerWrites(remote: RemoteCopy): void {
+    remote.expectNewerWrites();
     this.isServing = false;
-    if (this.#backups.isMissing || this.#backups.has(replica)) this.#rollBackPending();
+    if (this.#backups.isMissing || this.#backups.has(remote)) this.#rollBackPending();
   }
 
   #rollBackPending(): void {
     if (this.#parts.jobs.hasPending) this.#backups.rollBack();
   }
 
-  #adopt(replica: Replica, now: number): void {
-    if (replica.stage.name !== "unadopted" || replica.channel === undefined) return;
-    replica.adopt({
+  #adopt(remote: RemoteCopy, now: number): void {
+    if (remote.stage.name !== "unadopted" || remote.channel === undefined) return;
+    remote.adopt({
       kind: "adopt",
       shard: this.#shard,
       round: this.#tenure.nextRound(),
@@ -397,29 +397,29 @@ export class ShardReplicas {
     });
   }
 
-  #onRefusal(replica: Replica): void {
-    this.#expectNewerWrites(replica);
-    this.#restart(replica);
-    replica.onRefused();
+  #onRefusal(remote: RemoteCopy): void {
+    this.#expectNewerWrites(remote);
+    this.#restart(remote);
+    remote.onRefused();
   }
 
-  #onSummary(replica: Replica, answer: SummaryFrame, now: number): void {
-    if (replica.stage.name !== "adopting") return;
+  #onSummary(remote: RemoteCopy, answer: SummaryFrame, now: number): void {
+    if (remote.stage.name !== "adopting") return;
     const { summary } = answer;
     const isEmpty = !summary.isComplete && summary.highestStamp === 0;
     this.#parts.local.copy.raiseStamp(summary.highestStamp);
-    if (isEmpty || replica.isUnchanged(answer)) return replica.onMerged(summary);
-    this.#opening.reportIfDiverged(replica.formerListing, summary);
-    replica.onDiffering({ ...answer, summary: this.#opening.beforeMerge(summary, now) });
-    this.#expectNewerWrites(replica);
+    if (isEmpty || remote.isUnchanged(answer)) return remote.onMerged(summary);
+    this.#opening.reportIfDiverged(remote.formerListing, summary);
+    remote.onDiffering({ ...answer, summary: this.#opening.beforeMerge(summary, now) });
+    this.#expectNewerWrites(remote);
   }
 
-  #mergeIfEqual(replica: Replica, now: number): void {
-    if (replica.stage.name !== "differing") return;
+  #mergeIfEqual(remote: RemoteCopy, now: number): void {
+    if (remote.stage.name !== "differing") return;
     const { copy } = this.#parts.local;
-    const { summary, receipts, previousRound } = replica.stage.answer;
-    if (this.#merged.hasOnlyUndoneWrites(replica) && replica.isAsListed(previousRound))
-      return replica.onMerged(summary);
+    const { summary, receipts, previousRound } = remote.stage.answer;
+    if (this.#merged.hasOnlyUndoneWrites(remote) && remote.isAsListed(previousRound))
+      return remote.onMerged(summary);
     // Do not skip the fetch if the local copy was loaded from a journal and the other copy was not, even if their
     // records are equal. The other copy's expiry times are more reliable, because times from a journal depend on the
     // wall clock.
@@ -433,15 +433,15 @@ export class ShardReplicas {
     // copy would otherwise bring back expired results at every deploy.
     if (!isIncluded || !summary.isOld || copy.versions.isOld) copy.receipts.merge(receipts, now);
     if (!isIncluded) copy.absorb(summary);
-    this.#onMerged(replica, { ...summary, digest });
+    this.#onMerged(remote, { ...summary, digest });
   }
 
   /** A merge would ignore every record of an atomic store's losing copy, while all calls waited for the transfer. */
-  #skipIfLosing(replica: Replica): void {
+  #skipIfLosing(remote: RemoteCopy): void {
     const { copy } = this.#parts.local;
-    if (!copy.usage.isAtomic || replica.stage.name !== "differing") return;
-    const { summary } = replica.stage.answer;
-    if (winningCopy(copy, summary) === "own") this.#onMerged(replica, summary);
+    if (!copy.usage.isAtomic || remote.stage.name !== "differing") return;
+    const { summary } = remote.stage.answer;
+    if (winningCopy(copy, summary) === "own") this.#onMerged(remote, summary);
   }
 
   /**
@@ -449,7 +449,7 @@ export class ShardReplicas {
    * merge the remaining copies often equal the holder's. A former holder's copy is fetched first, because it has no
    * unacknowledged writes.
    */
-  #pullNext(all: readonly Replica[]): void {
+  #pullNext(all: readonly RemoteCopy[]): void {
     const { local, isSilent } = this.#parts;
     const answering = all.filter(({ address }) => !isSilent(address));
     const next =
@@ -461,25 +461,25 @@ export class ShardReplicas {
     this.#pullNext(all);
   }
 
-  #onPage(replica: Replica, page: PageFrame, now: number): void {
-    if (replica.stage.name !== "pulling") return;
+  #onPage(remote: RemoteCopy, page: PageFrame, now: number): void {
+    if (remote.stage.name !== "pulling") return;
     // If this member is out of memory, abort the transfer by restarting the handshake with the sender. The local
     // version vector does not advance, and the sender keeps its copy.
-    if (this.#lacksRoom) return this.#restart(replica);
-    const { merge } = replica.stage;
+    if (this.#lacksRoom) return this.#restart(remote);
+    const { merge } = remote.stage;
     if (page.isLast) this.#rollBackPending();
     merge.add(page, now);
     if (merge.hasChanged) this.#parts.onChanged(now);
     if (!page.isLast) return;
     if (merge.hasChanged)
-      for (const each of this.#replicas.values()) this.#backups.restartResync(each);
-    this.#onMerged(replica, page.summary);
+      for (const each of this.#remotes.values()) this.#backups.restartResync(each);
+    this.#onMerged(remote, page.summary);
     this.#parts.onMerged(merge);
   }
 
-  #onMerged(replica: Replica, summary: Summary): void {
-    replica.onMerged(summary);
-    this.#merged.add(replica.formerListing, summary.isRecovered);
+  #onMerged(remote: RemoteCopy, summary: Summary): void {
+    remote.onMerged(summary);
+    this.#merged.add(remote.formerListing, summary.isRecovered);
     const { log } = this.#parts.local.copy;
     if (log === undefined) return;
     this.#unsyncedMerges += 1;
@@ -497,25 +497,25 @@ export class ShardReplicas {
     // Do not merge the copy of an unresponsive former backup if its only extra writes were never acknowledged, and were
     // rolled back by its holder. Mark that copy as merged instead, because merging it later would apply those writes
     // out of order.
-    for (const replica of this.#replicas.values())
-      if (replica.mayHaveNewerWrites && this.#merged.hasOnlyUndoneWrites(replica))
-        replica.skipFormerWrites();
+    for (const remote of this.#remotes.values())
+      if (remote.mayHaveNewerWrites && this.#merged.hasOnlyUndoneWrites(remote))
+        remote.skipFormerWrites();
   }
 
-  #release(replica: Replica): void {
-    if (replica.stage.name !== "merged" || this.#parts.isSilent(replica.address)) return;
-    if (this.#backups.has(replica)) return;
+  #release(remote: RemoteCopy): void {
+    if (remote.stage.name !== "merged" || this.#parts.isSilent(remote.address)) return;
+    if (this.#backups.has(remote)) return;
     assert(this.#parts.local.isCurrent, "only a holder that serves releases a copy");
-    replica.release(this.#shard);
+    remote.release(this.#shard);
   }
 }
 
 /** Whether the member is a former holder of the shard whose copy this holder has yet to compare or fetch. */
-function isFormerHolder({ formerListing, stage }: Replica): boolean {
+function isFormerHolder({ formerListing, stage }: RemoteCopy): boolean {
   const isOwnCopy = formerListing !== undefined && formerListing.round === undefined;
   return isOwnCopy && (stage.name === "adopting" || stage.name === "differing");
 }
 
-function isUnpulledJournal({ stage }: Replica): boolean {
+function isUnpulledJournal({ stage }: RemoteCopy): boolean {
   return stage.name === "differing" && stage.answer.summary.isRecovered;
 }
