@@ -90,13 +90,21 @@ export function learn(own: Ballot, others: readonly Ballot[]): Ballot {
       mayWithdraw(proposal) && (signedBy.get(proposal.proposer) ?? 0) > proposal.number;
     if (!isOver && mayReplace(proposal, list)) proposals.set(nameOf(proposal), proposal);
   }
-  const learned = { ...own, list, proposals: [...proposals.values()] };
-  const awaited = all.flatMap((ballot) => ballot.awaited);
-  const known = idsOf([own.voter, ...membersOf(bindingLists(learned)), ...awaited]);
   const ends: Record<string, End> = {};
   for (const [id, end] of all.flatMap((ballot) => Object.entries(ballot.ends)))
-    if (end !== undefined && known.has(id)) ends[id] = strongerEnd(ends[id], end);
-  return { ...learned, ends };
+    if (end !== undefined) ends[id] = strongerEnd(ends[id], end);
+  return { ...own, list, proposals: [...proposals.values()], ends };
+}
+
+/**
+ * Drops the ends that no list or ballot concerns. A crashed member's ballot stays until the member is declared failed,
+ * and would apply again without its end.
+ */
+export function withoutStaleEnds(own: Ballot, others: readonly Ballot[]): Ballot {
+  const named = [own, ...others].flatMap(({ voter, awaited }) => [voter, ...awaited]);
+  const ids = idsOf([...named, ...membersOf(bindingLists(own))]);
+  const ends = Object.entries(own.ends).filter(([id]) => ids.has(id));
+  return { ...own, ends: Object.fromEntries(ends) };
 }
 
 /** Signs the latest proposal that names this member, if its signers may replace every earlier list. */

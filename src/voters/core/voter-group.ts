@@ -16,6 +16,7 @@ import {
   signedProposal,
   standingsOf,
   withEnd,
+  withoutStaleEnds,
 } from "./agreement.js";
 import { Ballots } from "./ballots.js";
 import { Founding } from "./founding.js";
@@ -225,7 +226,8 @@ export class VoterGroup {
 
   #learn(): void {
     this.#others.read(this.ballot);
-    this.ballot = learn(this.ballot, this.#others.all);
+    const { all } = this.#others;
+    this.ballot = withoutStaleEnds(learn(this.ballot, all), all);
     const remembered = this.#remembered;
     if (remembered === undefined || remembered.list?.origin !== this.ballot.list?.origin) return;
     this.#remembered = undefined;

@@ -355,3 +355,12 @@ test("a holder that has gone on does not revive the stopped side by restarting t
   await sim.runForAsync(10_000);
   await expect(settle(sim, store.get("key"))).rejects.toThrow(newcomer.address);
 });
+
+test("a crashed holder costs one new list, although its ballot stays until it is declared failed", async () => {
+  const { sim } = await cluster(2);
+  const { side } = sim.peer(0).peer.runtime.features.stores.members.get("s");
+  const { number } = side.list;
+  sim.crash(sim.peer(1));
+  await sim.runForAsync(15_000);
+  expect([side.list.number - number, side.voters]).toEqual([1, [sim.peer(0).address]]);
+});
