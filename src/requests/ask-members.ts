@@ -41,6 +41,7 @@ export class AskMembers implements Feature {
     this.#waits = new Waits(environment);
     mesh.add({
       facts: { "member-blocked": () => this.#waits.checkSoon() },
+      isIdle: () => this.#waits.size === 0,
       update: () => {
         if (this.#waits.size === 0 || members === mesh.context.membership.liveMembers()) return;
         members = mesh.context.membership.liveMembers();

@@ -1,6 +1,7 @@
 // Tests that a peer builds a feature only when its application or another member needs it.
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { MeshCore } from "../../src/mesh/core/mesh-core.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { settle } from "./support/settle.js";
 
@@ -26,6 +27,13 @@ test("a peer that only joins and updates its info builds no further feature", as
   expect(built()).toEqual([]);
   bystander.runtime.features.all();
   expect(bystander.stats()).toEqual(stats);
+});
+
+test("probes do not run the mesh of a peer that uses no feature", () => {
+  const { sim } = cluster();
+  using step = vi.spyOn(MeshCore.prototype, "step");
+  sim.runFor(10_000);
+  expect(step).not.toHaveBeenCalled();
 });
 
 test.each([

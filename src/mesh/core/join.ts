@@ -194,8 +194,12 @@ export class Join implements Service {
     this.#listenAtMostUntil((now) => Math.max(now + waitMs, this.#startedAtMs + SHORT_LISTEN_MS));
   }
 
+  isIdle(): boolean {
+    return this.#reported === "agreed" && !this.#isCautious;
+  }
+
   update(now: number): void {
-    if (this.#reported === "agreed" && !this.#isCautious) return;
+    if (this.isIdle()) return;
     const before = this.stage;
     if (before === "agreed") this.#listenAfterAgreeing(now);
     if (this.#isCautious && before !== "seeking")

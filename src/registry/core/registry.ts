@@ -270,6 +270,10 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     if (now >= this.#ownAtMs) this.#sendBatch(true, now);
   }
 
+  isIdle(): boolean {
+    return !this.#isActive;
+  }
+
   update(now: number): void {
     if (!this.#isActive) return;
     this.#followMembers(now);

@@ -122,6 +122,10 @@ export class RequestsCore implements Service<RequestMessage> {
     return link !== undefined && this.#notices.isLeaving(link.linkId);
   }
 
+  isIdle(): boolean {
+    return this.outgoing.size === 0 && this.#drain === undefined;
+  }
+
   update(now: number): void {
     this.outgoing.update(now);
     const drain = this.#drain;

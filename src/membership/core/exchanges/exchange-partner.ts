@@ -82,6 +82,7 @@ export class ExchangePartner {
   /** Removes the scheduled probes that are due, and returns the neighbours to probe. */
   takeTurns(now: number): string[] {
     const due: string[] = [];
+    if (now < this.nextTurnAtMs()) return due;
     for (const [address, atMs] of this.#turns) {
       if (now < atMs) continue;
       this.#turns.delete(address);

@@ -89,7 +89,8 @@ export class Reconnects implements Module {
   #watchedOf(failed: readonly string[]): readonly string[] {
     const { table } = this.#context;
     const own = table.get(table.own.address);
-    if (own === undefined || table.liveCount < FULL_MESH_MEMBERS) return failed;
+    if (own === undefined || failed.length === 0 || table.liveCount < FULL_MESH_MEMBERS)
+      return failed;
     const search = new NeighbourSearch(own);
     for (const address of table.neighbours()) search.offer(table.get(address) ?? own);
     return failed.filter((address) => {

@@ -215,10 +215,10 @@ export class Refutation implements Module {
   #noteOutcome(address: string, isTimely: boolean, atMs: number): void {
     const incarnation = this.#context.table.live(address)?.record.incarnation;
     if (incarnation === undefined) return;
-    this.#outcomes.push({ address, incarnation, isTimely, atMs });
-    // Sort the outcomes by the time at which their probes were sent. They can arrive out of order: when an outage ends,
-    // new probes are acked before the old probes time out.
-    this.#outcomes.sort((one, other) => one.atMs - other.atMs);
+    // Keep the outcomes sorted by the time at which their probes were sent. They can arrive out of order: when an outage
+    // ends, new probes are acked before the old probes time out.
+    const index = this.#outcomes.findLastIndex((earlier) => earlier.atMs <= atMs) + 1;
+    this.#outcomes.splice(index, 0, { address, incarnation, isTimely, atMs });
     if (this.#outcomes.length > MAX_OUTCOMES) this.#outcomes.shift();
   }
 
