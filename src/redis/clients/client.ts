@@ -298,8 +298,8 @@ export class Client {
   }
 }
 
-function effectOf({ access, flags }: PrimaryCommand): Effect {
-  if (flags.has("blocking")) return access === "read" ? "blocking read" : "blocking pop";
+function effectOf({ access, isBlocking }: PrimaryCommand): Effect {
+  if (isBlocking) return access === "read" ? "blocking read" : "blocking pop";
   return access === "read" ? "read" : "write";
 }
 

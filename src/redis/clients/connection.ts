@@ -166,7 +166,8 @@ export class Connection implements ClientOutput {
 
   #advance(): void {
     if (this.#stage === "ended") return;
-    const [socket, client] = [this.#socket, this.#client];
+    const socket = this.#socket;
+    const client = this.#client;
     // Each waiting write takes memory of its own, so short ones are joined until the socket has drained.
     if (!socket.writableNeedDrain || this.#output.length > JOINED_BYTES) this.#flush();
     client.queue.resume();

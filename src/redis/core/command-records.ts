@@ -17,6 +17,7 @@ export interface CommandRecord extends Omit<CommandEntry, "flags"> {
    * runs a `write`.
    */
   readonly access: "read" | "write" | "grow";
+  readonly isBlocking: boolean;
   /** Whether it runs a script. */
   readonly isScript: boolean;
   /** Whether it subscribes or unsubscribes. */
@@ -45,6 +46,7 @@ function recordOf(name: CommandName): CommandRecord {
     flags,
     nameLength: name.split("|").length,
     access: flags.has("denyoom") ? "grow" : access,
+    isBlocking: flags.has("blocking"),
     isScript,
     isSubscribing: flags.has("pubsub") && flags.has("noscript"),
   };
@@ -64,8 +66,17 @@ export const CONTAINERS: ReadonlySet<string> = new Set(
   [...RECORDS.keys()].filter((name) => name.includes("|")).map(containerOf),
 );
 
+/** The names without subcommands, as clients spell them. */
+const NAME_OF_WORD: ReadonlyMap<string | undefined, string> = new Map(
+  RECORDS.keys()
+    .filter((name) => !CONTAINERS.has(containerOf(name)))
+    .flatMap((name) => [name, name.toUpperCase()].map((word) => [word, name] as const)),
+);
+
 /** Returns the name under which a table lists the command that these words begin with. */
 export function nameOf(words: readonly string[]): string {
+  const known = NAME_OF_WORD.get(words[0]);
+  if (known !== undefined) return known;
   const name = (words[0] ?? "").toLowerCase();
   if (words.length > 1 && CONTAINERS.has(name)) return `${name}|${words[1]?.toLowerCase()}`;
   return name.includes("|") ? "" : name;

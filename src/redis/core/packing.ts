@@ -45,8 +45,11 @@ export function unpackOne(packed: string, at: number): string {
 
 export function unpack(packed: string, start = 0, maxCount = Infinity): string[] {
   const texts: string[] = [];
-  for (let at = start; at < packed.length && texts.length < maxCount; at = endOfPacked(packed, at))
-    texts.push(unpackOne(packed, at));
+  for (let at = start; at < packed.length && texts.length < maxCount;) {
+    const end = endOfPacked(packed, at);
+    texts.push(packed.slice(at + (packed.charCodeAt(at) < LONG ? 1 : 5), end));
+    at = end;
+  }
   return texts;
 }
 

@@ -9,6 +9,7 @@ const MAX_LINE_BYTES = 65_536;
 const MAX_DECLARED = { words: 2 ** 31 - 1, bytes: 512 * 1_048_576 };
 const MAX_BEFORE_PASSWORD = { words: 10, bytes: 16_384 };
 const HTTP_REQUEST = /^([A-Z]+ \S+ HTTP\/\d|post |host:)/i;
+const ZERO_CODE = 48;
 const TLS_HANDSHAKE = "\x16\x03";
 /** One part of an inline command's word: plain or quoted characters. Spaces after it end the word. */
 const INLINE_PART = /(?:([^ \t\r\n"']+)|"((?:\\.|[^"\\])*)"|'((?:\\'|\\(?!')|[^'\\])*)')(\s*)/sy;
@@ -44,8 +45,8 @@ export class RequestParser {
 
   /** The memory that the unread input and the incomplete command take. */
   get bytes(): number {
-    const commandBytes = this.#isTooLarge ? 0 : this.#commandBytes - this.#bulkBytes;
-    return this.#unreadBytes + commandBytes;
+    const commandBytes = this.#isTooLarge() ? 0 : this.#commandBytes - this.#bulkBytes;
+    return this.#unreadBytes() + commandBytes;
   }
 
   push(chunk: Chunk): void {
@@ -60,8 +61,14 @@ export class RequestParser {
    * @throws ProtocolError
    */
   next(isAuthenticated: boolean): string[] | Refusal | undefined {
+    if (this.#unreadBytes() === 0) return undefined;
     const max = isAuthenticated ? MAX_DECLARED : MAX_BEFORE_PASSWORD;
     while (this.#wordsLeft === 0) {
+      const count = this.#plainHeader("*", max.words);
+      if (count !== undefined) {
+        this.#wordsLeft = count;
+        continue;
+      }
       const line = this.#line();
       if (line === undefined) return undefined;
       if (line[0] === "*") this.#wordsLeft = Math.max(0, lengthIn(line, max.words, "multibulk"));
@@ -69,7 +76,7 @@ export class RequestParser {
     }
     for (; this.#wordsLeft > 0; this.#wordsLeft -= 1)
       if (!this.#readWord(max.bytes)) return undefined;
-    const command = this.#isTooLarge
+    const command = this.#isTooLarge()
       ? new Refusal("a command of over 32 MiB", "send less at once")
       : this.#words;
     this.#words = [];
@@ -77,39 +84,65 @@ export class RequestParser {
     return command;
   }
 
-  get #isTooLarge(): boolean {
+  #isTooLarge(): boolean {
     return this.#commandBytes > LIMITS.commandBytes;
   }
 
-  get #unreadBytes(): number {
+  #unreadBytes(): number {
     return this.#text.length - this.#at + this.#chunkBytes;
   }
 
   #readWord(maxBytes: number): boolean {
     if (this.#bulkBytes === 0) {
-      const line = this.#line();
-      if (line === undefined) return false;
-      if (line[0] !== "$") throw new ProtocolError(`expected '$', got '${shown(line[0])}'`);
-      const length = lengthIn(line, maxBytes, "bulk");
-      if (length < 0) throw new ProtocolError("invalid bulk length");
+      const length = this.#plainHeader("$", maxBytes) ?? this.#bulkHeader(maxBytes);
+      if (length === undefined) return false;
       this.#bulkBytes = length + 2;
       this.#commandBytes += WORD_BYTES + this.#bulkBytes;
     }
-    if (this.#isTooLarge) return this.#skipWord();
-    if (this.#unreadBytes < this.#bulkBytes) return false;
-    if (this.#text.length - this.#at < this.#bulkBytes) this.#join(this.#bulkBytes);
+    if (this.#isTooLarge()) return this.#skipWord();
+    if (this.#text.length - this.#at < this.#bulkBytes) {
+      if (this.#unreadBytes() < this.#bulkBytes) return false;
+      this.#join(this.#bulkBytes);
+    }
     const end = this.#at + this.#bulkBytes - 2;
     // Unlike Redis, check the CRLF after a bulk string, so that a wrong length cannot store a truncated value.
-    if (!this.#text.startsWith("\r\n", end)) throw new ProtocolError("invalid bulk length");
+    if (!isLineEnd(this.#text, end)) throw new ProtocolError("invalid bulk length");
     this.#words.push(this.#text.slice(this.#at, end));
     this.#at = end + 2;
     this.#bulkBytes = 0;
     return true;
   }
 
+  /** Reads a valid header in place, as nearly all are. It leaves any other input unread, and returns undefined. */
+  #plainHeader(mark: "*" | "$", max: number): number | undefined {
+    const text = this.#text;
+    const start = this.#at + 1;
+    if (start >= text.length || text[start - 1] !== mark) return undefined;
+    let length = 0;
+    let at = start;
+    for (; at < text.length - 2 && length <= max; at += 1) {
+      const digit = text.charCodeAt(at) - ZERO_CODE;
+      if (digit < 0 || digit > 9) break;
+      length = 10 * length + digit;
+    }
+    if (text[start] === "0" || at === start || length > max || !isLineEnd(text, at))
+      return undefined;
+    this.#at = at + 2;
+    return length;
+  }
+
+  #bulkHeader(maxBytes: number): number | undefined {
+    const line = this.#line();
+    if (line === undefined) return undefined;
+    if (line[0] !== "$") throw new ProtocolError(`expected '$', got '${shown(line[0])}'`);
+    const length = lengthIn(line, maxBytes, "bulk");
+    if (length < 0) throw new ProtocolError("invalid bulk length");
+    return length;
+  }
+
   #skipWord(): boolean {
     this.#words.length = 0;
-    while (this.#bulkBytes > 0 && this.#unreadBytes > 0) {
+    while (this.#bulkBytes > 0 && this.#unreadBytes() > 0) {
       this.#join(1);
       const skipped = Math.min(this.#bulkBytes, this.#text.length - this.#at);
       this.#at += skipped;
@@ -146,6 +179,10 @@ export class RequestParser {
     this.#text = text;
     this.#at = 0;
   }
+}
+
+function isLineEnd(text: string, at: number): boolean {
+  return text[at] === "\r" && text[at + 1] === "\n";
 }
 
 /** The log repeats a protocol error, so it shows only a printable character. */

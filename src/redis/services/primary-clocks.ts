@@ -11,7 +11,8 @@ export function microsecondClock(clock: Clock): () => number {
   let offsetMs = 0;
   let last = 0;
   return () => {
-    const [nowMs, wallMs] = [clock.now(), Math.floor(clock.wallClockMs())];
+    const nowMs = clock.now();
+    const wallMs = Math.floor(clock.wallClockMs());
     offsetMs = Math.min(Math.max(offsetMs, wallMs - nowMs), wallMs + 0.999 - nowMs);
     const micros = Math.floor(1_000 * (nowMs + offsetMs));
     const wasSetBack = micros < last - 1e6;
@@ -25,8 +26,10 @@ export function stepDetector(clock: Clock): () => boolean {
   let knownMs = clock.wallClockMs() - clock.now();
   return () => {
     // The process may be interrupted between two readings, so the offset is known only within bounds.
-    const [beforeMs, wallMs, afterMs] = [clock.now(), clock.wallClockMs(), clock.now()];
-    const [leastMs, mostMs] = [wallMs - afterMs, wallMs - beforeMs];
+    const beforeMs = clock.now();
+    const wallMs = clock.wallClockMs();
+    const leastMs = wallMs - clock.now();
+    const mostMs = wallMs - beforeMs;
     if (leastMs < knownMs + CLOCK_STEP_MS && mostMs > knownMs - CLOCK_STEP_MS) return false;
     knownMs = mostMs;
     return true;

@@ -68,6 +68,8 @@ export class Keyspace implements ValueHost {
   misses = 0;
   /** Counts the changes, so that the primary can tell whether a command has made one. */
   changes = 0;
+  /** What the running unit's latest counted lookup has found. */
+  lastFound: Value | undefined;
   readonly meter = new MemoryMeter();
   readonly walks: ChainWalks;
   readonly trash: Trash;
@@ -95,6 +97,7 @@ export class Keyspace implements ValueHost {
   /** Called before each command, transaction or script. A merge must not tear the changes between two calls. */
   beginUnit(): void {
     this.#changedInUnit = undefined;
+    this.lastFound = undefined;
     this.walks.mayPostpone = true;
   }
 
@@ -110,6 +113,7 @@ export class Keyspace implements ValueHost {
     const value = this.peek(database, key);
     if (value === undefined) this.misses += 1;
     else this.hits += 1;
+    this.lastFound = value;
     return value;
   }
 
@@ -136,7 +140,7 @@ export class Keyspace implements ValueHost {
   stored(address: Address): Value | undefined {
     const { headKey } = address;
     this.#view.noteRead(headKey);
-    const known = this.#values.get(headKey);
+    const known = this.#values.size === 0 ? undefined : this.#values.get(headKey);
     const head = known === undefined ? this.read(headKey) : undefined;
     if (head === undefined) return known;
     const value = Value.decode(this, address, head);

@@ -63,7 +63,7 @@ export class NameMap {
   *fill(entries: Iterable<Entry>): Steps {
     const items = yield* mapped(entries, ([name, text]) => prefixOf(name) + text);
     if (items.length > UNSORTED.items) this.#value.text = SORTED;
-    yield* this.#items.pushAll(this.#isSorted ? yield* sorted(items, compareTexts) : items);
+    yield* this.#items.pushAll(this.#isSorted() ? yield* sorted(items, compareTexts) : items);
     this.#sortIfLarge();
   }
 
@@ -122,7 +122,7 @@ export class NameMap {
   scan(cursor: number, count: number): { readonly cursor: number; readonly entries: Entry[] } {
     const start = uint32Text(cursor);
     const items = this.#items;
-    const rest = this.#isSorted
+    const rest = this.#isSorted()
       ? items.from(items.rankOf(start))
       : items
           .slice()
@@ -139,20 +139,20 @@ export class NameMap {
     return { cursor: 0, entries };
   }
 
-  get #isSorted(): boolean {
+  #isSorted(): boolean {
     return this.#value.text === SORTED;
   }
 
   #sortIfLarge(): void {
     const items = this.#items;
-    if (this.#isSorted || (items.size <= UNSORTED.items && items.bytes <= UNSORTED.bytes)) return;
+    if (this.#isSorted() || (items.size <= UNSORTED.items && items.bytes <= UNSORTED.bytes)) return;
     items.splice(0, items.size, items.slice().sort());
     this.#value.text = SORTED;
   }
 
   /** Returns the index at which the item with this prefix is, or would be added. */
   #placeOf(prefix: string): number {
-    if (this.#isSorted) return this.#items.rankOf(prefix);
+    if (this.#isSorted()) return this.#items.rankOf(prefix);
     const index = this.#items.indexOfPrefix(prefix);
     return index < 0 ? this.#items.size : index;
   }

@@ -53,12 +53,12 @@ export class Sequence {
   }
 
   get size(): number {
-    return this.#pages.size;
+    return this.#pages().size;
   }
 
   /** The approximate total length of the items. */
   get bytes(): number {
-    return this.#pages.bytes;
+    return this.#pages().bytes;
   }
 
   /** The number of pages, or 0 if the sequence has not been used since it was read. */
@@ -69,7 +69,7 @@ export class Sequence {
   /** Returns undefined for an index below 0, or from `size` on. */
   at(index: number): string | undefined {
     if (index < 0 || index >= this.size) return undefined;
-    const { page, start } = this.#pages.locate(index);
+    const { page, start } = this.#pages().locate(index);
     return this.#itemsOf(page)[index - start];
   }
 
@@ -79,7 +79,7 @@ export class Sequence {
     const count = Math.min(end, this.size) - start;
     if (count <= 0) return found;
     this.#storage.meter.lend(count * HEAP_BYTES.lentItem);
-    const list = this.#pages;
+    const list = this.#pages();
     const place = list.locate(start);
     for (let { page } = place, offset = start - place.start; ; offset = 0) {
       const items = this.#itemsOf(page);
@@ -106,7 +106,7 @@ export class Sequence {
   *from(index: number, step: 1 | -1 = 1): Generator<string> {
     if (index < 0 || index >= this.size) return;
     const { meter } = this.#storage;
-    const list = this.#pages;
+    const list = this.#pages();
     const place = list.locate(index);
     let offset = index - place.start;
     for (let page: Page | undefined = place.page; page !== undefined;) {
@@ -122,7 +122,7 @@ export class Sequence {
 
   /** In a sequence that is sorted by bytes, returns the number of items that are less than `text`. */
   rankOf(text: string): number {
-    const { page, start } = this.#pages.search((each) => this.#beginsBefore(each, text));
+    const { page, start } = this.#pages().search((each) => this.#beginsBefore(each, text));
     const items = this.#itemsOf(page);
     let low = 0;
     for (let high = items.length; low < high;) {
@@ -135,7 +135,7 @@ export class Sequence {
 
   /** Returns the index of the first item that begins with `prefix`, or -1. It visits each earlier item. */
   indexOfPrefix(prefix: string): number {
-    const list = this.#pages;
+    const list = this.#pages();
     let start = 0;
     for (let page: Page | undefined = list.first; page !== undefined; page = list.after(page)) {
       const index = this.#itemsOf(page).findIndex((item) => item.startsWith(prefix));
@@ -161,7 +161,7 @@ export class Sequence {
 
   /** Replaces `count` items from `index` on by `added`. The index must be from 0 to `size`. */
   splice(index: number, count: number, added: readonly string[] = NO_ITEMS): void {
-    const list = this.#pages;
+    const list = this.#pages();
     const removedCount = Math.min(count, list.size - index);
     if (removedCount + added.length === 0) return;
     this.#owner.onChanged();
@@ -178,7 +178,10 @@ export class Sequence {
     }
     const old = ownCount === page.size ? NO_ITEMS : this.#itemsOf(page);
     const isAppend = index === list.size && removedCount === 0;
-    const items = old.slice(0, offset).concat(added, old.slice(offset + ownCount));
+    const items =
+      added.length === 1
+        ? old.toSpliced(offset, ownCount, added[0] as string)
+        : old.slice(0, offset).concat(added, old.slice(offset + ownCount));
     if (items.length === 0 && list.pageCount > 1) return this.#drop(page);
     this.#fill(page, items);
     if (items.length > PAGE.items || page.bytes > PAGE.bytes)
@@ -231,7 +234,7 @@ export class Sequence {
     this.#decoded = [];
   }
 
-  get #pages(): PageList {
+  #pages(): PageList {
     return this.#list ?? this.#load();
   }
 
@@ -296,7 +299,7 @@ export class Sequence {
   #fill(page: Page, items: string[]): void {
     if (page.items === undefined) this.#decoded.push(page);
     page.items = items;
-    this.#pages.resize(page, items.length, bytesOf(items));
+    this.#pages().resize(page, items.length, bytesOf(items));
     this.#markDirty(page);
   }
 
@@ -320,7 +323,7 @@ export class Sequence {
         if (bytes > share * PAGE.bytes) break;
       }
       if (start > 0) {
-        current = this.#pages.insertAfter(current);
+        current = this.#pages().insertAfter(current);
         this.#storage.onIndexed(1);
       }
       this.#fill(current, items.slice(start, end));
@@ -329,7 +332,7 @@ export class Sequence {
 
   #mergeWithNext(page: Page): void {
     if (2 * page.size > PAGE.items || 2 * page.bytes > PAGE.bytes) return;
-    const next = this.#pages.after(page);
+    const next = this.#pages().after(page);
     if (next === undefined || 2 * (page.size + next.size) > PAGE.items) return;
     if (2 * (page.bytes + next.bytes) > PAGE.bytes) return;
     this.#fill(page, this.#itemsOf(page).concat(this.#itemsOf(next)));
@@ -338,11 +341,11 @@ export class Sequence {
 
   #drop(page: Page): void {
     // The previous page stores the number of its successor.
-    const previous = this.#pages.before(page);
+    const previous = this.#pages().before(page);
     if (previous !== undefined) this.#markDirty(previous);
     this.#storage.meter.keep(page.partCount * HEAP_BYTES.record);
     // Remove the page first, because that may load its group, which follows the stored pages.
-    this.#pages.remove(page);
+    this.#pages().remove(page);
     this.#chain?.deletePage(page);
     page.items = undefined;
   }

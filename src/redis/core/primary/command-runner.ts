@@ -395,7 +395,8 @@ export class CommandRunner implements SessionHost {
     const args = words.slice(command.nameLength) as unknown as Args;
     db.name = command.name;
     if (db.isInScript) this.#host.onScriptCall(command.name, db.database, words);
-    return this.#advance(command, words, this.#host.nowMicros(), () => command.run(db, args));
+    const startMicros = this.#isNested ? this.#host.nowMicros() : this.nowMicros;
+    return this.#advance(command, words, startMicros, () => command.run(db, args));
   }
 
   /**
@@ -408,7 +409,8 @@ export class CommandRunner implements SessionHost {
     startMicros: number,
     run: () => Result | Paused<Reply>,
   ): Result | ErrorReply | Paused<Reply> {
-    const [host, keyspace] = [this.#host, this.keyspace];
+    const host = this.#host;
+    const { keyspace } = this;
     const { hits, misses } = keyspace;
     const result = caught(run);
     if (result instanceof Refusal) throw result;

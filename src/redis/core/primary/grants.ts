@@ -27,8 +27,8 @@ for (const { name, access, flags, tips, keySpecs } of RECORDS.values()) {
 }
 
 /** If so, the key is the second word. */
-export function isCacheable({ name }: CommandRecord, words: readonly string[]): boolean {
-  const mostWords = MOST_WORDS.get(name) ?? 0;
+export function isCacheable({ name, access }: CommandRecord, words: readonly string[]): boolean {
+  const mostWords = access === "read" ? (MOST_WORDS.get(name) ?? 0) : 0;
   return words.length <= mostWords && (words[1] as string).length <= MAX_PLAIN_KEY_BYTES;
 }
 
@@ -55,9 +55,9 @@ export function granted(view: AtomicView, keyspace: Keyspace, unit: Unit, reply:
   const key = words[1] as string;
   const isSmall = words.reduce((sum, word) => sum + word.length, reply.length) <= MAX_CACHED_BYTES;
   if (reply[0] === "-" || !isSmall || !view.grant(plainHeadKeyOf(database, key))) return reply;
-  const value = keyspace.peek(database, key);
-  const times = [value?.expiresAtMs, value && firstExpiryOf(value)];
-  const endsAtMs = Math.min(...times.map((atMs) => Number(atMs ?? Infinity)));
+  const value = keyspace.lastFound ?? keyspace.peek(database, key);
+  const fieldEndsAtMs = Number((value && firstExpiryOf(value)) ?? Infinity);
+  const endsAtMs = Math.min(Number(value?.expiresAtMs ?? Infinity), fieldEndsAtMs);
   return encodeGrant({
     reply,
     keyExists: value !== undefined,

@@ -6,7 +6,7 @@
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import type { AtomicView } from "../../../store/core/atomic/atomic-view.js";
 import { BLOCKED, decodeUnit, HELD, SIGNAL, UNIT, type Unit } from "../batch-format.js";
-import { type CommandRecord, nameOf, RECORDS } from "../command-records.js";
+import { type CommandRecord, nameOf } from "../command-records.js";
 import { Blocked } from "../commands/command.js";
 import { PRIMARY_COMMANDS, type PrimaryCommand } from "../commands/primary-commands.js";
 import { ChainWalks } from "../data/chain-walks.js";
@@ -137,20 +137,20 @@ export class Primary {
       const bytes = batch.replyBytes + runner.events.length;
       const isSpent = bytes > BATCH.bytes || runner.nowMicros > batch.endMicros;
       if (runner.flushing.isRunning || (isSpent && batch.index > 0)) return;
-      const { unit, record } = unitIn(text);
-      batch.mayOvertake &&= readsOnlyItsKeys(record);
-      if (mayBeHeld(unit)) {
+      const { unit, command } = unitIn(text);
+      batch.mayOvertake &&= readsOnlyItsKeys(command);
+      if (mayBeHeld(unit, command)) {
         this.#waiters.wake(runner.session, woken);
         if (this.#waiters.woken.holds(batch.ticket, unit, runner.nowMicros)) {
           batch.add(HELD, true, runner.nowMicros);
           continue;
         }
       }
-      const isLate = this.#isLate(batch, record);
+      const isLate = this.#isLate(batch, command);
       batch.isInUnit = true;
-      let reply = isLate ? undefined : yield* this.#runUnit(batch, unit);
+      let reply = isLate ? undefined : yield* this.#runUnit(batch, unit, command);
       runner.endUnit();
-      if (reply && record && this.#view.mayGrant && isCacheable(record, unit.words))
+      if (reply && command && this.#view.mayGrant && isCacheable(command, unit.words))
         reply = granted(this.#view, runner.keyspace, unit, reply);
       batch.isInUnit = false;
       if (reply === undefined) batch.postpone();
@@ -158,15 +158,16 @@ export class Primary {
     }
   }
 
-  #isLate({ ticket, ageMs }: BatchRun, record: CommandRecord | undefined): boolean {
-    if (!record?.flags.has("blocking") || record.access === "read") return false;
+  #isLate(batch: BatchRun, record: CommandRecord | undefined): boolean {
+    if (!record?.isBlocking || record.access === "read") return false;
+    const { ticket, ageMs } = batch;
     if (this.#lateTickets.delete(ticket) || ageMs <= LATE_MS) return false;
     setLatest(this.#lateTickets, detached(ticket), true, LIMITS.connections);
     return true;
   }
 
   /** Returns the reply, or undefined if the unit is postponed. */
-  *#runUnit(batch: BatchRun, unit: Unit): Steps<string | undefined> {
+  *#runUnit(batch: BatchRun, unit: Unit, command?: PrimaryCommand): Steps<string | undefined> {
     const runner = this.#runner;
     const { session } = runner;
     const { failure } = batch;
@@ -177,7 +178,9 @@ export class Primary {
     runner.beginUnit(batch.ticket, batch.isAfterFailure);
     session.isRetry = unit.kind === UNIT.retry;
     try {
-      const result = isRequest(unit) ? this.#answerRequest(batch, unit) : yield* this.#start(unit);
+      const result = isRequest(unit)
+        ? this.#answerRequest(batch, unit)
+        : yield* this.#start(unit, command);
       if (result instanceof Blocked) return this.#block(batch, unit, result);
       if (unit.kind === UNIT.retry) this.#waiters.remove(batch.ticket);
       if (this.#isLong(result)) return yield* this.#encodeLong(result, unit);
@@ -211,10 +214,9 @@ export class Primary {
     return replyTooLarge(this.#host.limits.replyBytes);
   }
 
-  #start({ kind, words }: Unit): Generator<void, Reply | Blocked> {
+  #start({ kind, words }: Unit, command?: PrimaryCommand): Steps<Reply | Blocked> {
     const runner = this.#runner;
-    if (kind !== UNIT.transaction)
-      return runner.run(PRIMARY_COMMANDS.get(nameOf(words)) as PrimaryCommand, words);
+    if (kind !== UNIT.transaction) return runner.run(command as PrimaryCommand, words);
     const isUnchanged = (): boolean => this.#watches.areUnchanged(runner.keyspace, words[0] ?? "");
     return runner.runAll(words.slice(1), isUnchanged);
   }
@@ -321,15 +323,15 @@ function isTooLong(error: unknown): boolean {
 }
 
 /** A waiter keeps its command's words, so those of a blocking command must not keep the whole request alive. */
-function unitIn(text: string): { unit: Unit; record: CommandRecord | undefined } {
+function unitIn(text: string): { unit: Unit; command: PrimaryCommand | undefined } {
   const unit = decodeUnit(text);
-  const record = isCommand(unit) ? RECORDS.get(nameOf(unit.words)) : undefined;
-  return { unit: record?.flags.has("blocking") ? decodeUnit(detached(text)) : unit, record };
+  const command = isCommand(unit) ? PRIMARY_COMMANDS.get(nameOf(unit.words)) : undefined;
+  return { unit: command?.isBlocking ? decodeUnit(detached(text)) : unit, command };
 }
 
 /** Every change of a key rewrites its head, and such a command looks up the head of each key that it reads. */
 function readsOnlyItsKeys(record: CommandRecord | undefined): boolean {
-  return record?.access === "read" && record.keySpecs.length > 0 && !record.flags.has("blocking");
+  return record?.access === "read" && record.keySpecs.length > 0 && !record.isBlocking;
 }
 
 function isRequest(unit: Unit): boolean {

@@ -26,8 +26,8 @@ function namesWhere(test: (record: CommandRecord) => boolean): string[] {
 }
 
 /** A quick test before {@link WokenWaiters.holds}. */
-export function mayBeHeld({ kind, words }: Unit): boolean {
-  if (kind === UNIT.command) return !NEVER_HELD.has(words[0]?.toLowerCase() ?? "");
+export function mayBeHeld({ kind }: Unit, command: CommandRecord | undefined): boolean {
+  if (kind === UNIT.command) return !NEVER_HELD.has(command?.name ?? "");
   return kind === UNIT.watch || kind === UNIT.transaction;
 }
 

@@ -334,9 +334,12 @@ export class AtomicView {
       if (record !== undefined && record.guessedSince !== GUESS.joint)
         this.#buffer.set(key, { ...record, guessedSince: GUESS.joint });
     }
-    const [records, calls, growth] = [[...this.#buffer.values()], this.#afterCommit, this.#growth];
+    const records = [...this.#buffer.values()];
+    const calls = this.#afterCommit;
+    const growth = this.#growth;
     const { copy, shard, readers } = this.#parts;
-    const [isChecked, overtakes] = [this.#isChecked, this.#overtakes];
+    const isChecked = this.#isChecked;
+    const overtakes = this.#overtakes;
     readers.revoke(this.#stale, this.#now);
     this.onReplaced?.(records.flatMap(({ key }) => shard.read(key, 0) ?? []));
     for (const key of this.#used) copy.records.use(key, copy.highestStamp);
@@ -353,7 +356,9 @@ export class AtomicView {
   }
 
   recordOf(key: string): StoreRecord | undefined {
-    return this.#buffer.get(key) ?? this.#parts.shard.read(key, 0);
+    // Even an empty Map interns the key.
+    const own = this.#buffer.size === 0 ? undefined : this.#buffer.get(key);
+    return own ?? this.#parts.shard.read(key, 0);
   }
 
   #uncommittedKeys(): Set<string> {

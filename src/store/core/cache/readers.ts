@@ -136,7 +136,8 @@ export class Readers {
    */
   grant(channel: Channel, hash: number, now: number): boolean {
     const { directory, guard, shardCount, usage } = this.#context;
-    const [reader, shard] = [this.#readerOf(channel), shardOf(hash, shardCount)];
+    const reader = this.#readerOf(channel);
+    const shard = shardOf(hash, shardCount);
     if (this.#written[0].has(hash) || this.#written[1].has(hash) || guard.isHeapShort) return false;
     if (!this.#mayCache(reader, now) || directory.claimsOf(shard).size !== 1) return false;
     this.#shards[shard] ??= { readers: new Map(), count: 0, revoking: new Map() };
