@@ -25,6 +25,7 @@ import {
 import type { CachedRead, ReadCache } from "../services/read-cache.js";
 import { Flights } from "./flights.js";
 import { MessageOrder } from "./message-order.js";
+import { omittedOf, withOmitted } from "./omitted-reads.js";
 
 /** The queue accepts no further command at this many entries or bytes, which also limits the size of a lane. */
 const FULL = { entries: 1_024, bytes: 256 * 1_024 };
@@ -42,6 +43,8 @@ interface QueuedCommand {
    * between, so it answers the read even if later commands have been sent.
    */
   cached: CachedRead | undefined;
+  /** If so, the primary counts the read. */
+  wasSent: boolean;
   /** Converts the primary's reply. */
   readonly finish: ((reply: string) => string) | undefined;
 }
@@ -72,6 +75,7 @@ export interface QueueServices {
 
 export class CommandQueue implements LaneSource {
   needsOrder = false;
+  hasReads = false;
   readonly #services: QueueServices;
   readonly #owner: QueueOwner;
   readonly #id: number;
@@ -133,7 +137,7 @@ export class CommandQueue implements LaneSource {
   }
 
   get isWrite(): boolean {
-    return this.#writeEnd > this.#start + this.#sentCount;
+    return this.#writeEnd > this.#start + this.#sentCount();
   }
 
   /** Identifies the connection's current or next blocking wait to the primary. It begins with the connection's id. */
@@ -149,7 +153,7 @@ export class CommandQueue implements LaneSource {
     const { link } = this.#services;
     if (this.isFull) link.linger.end();
     else link.linger.onCommand(count === 1 ? this.#repliedAtMs : undefined);
-    if (this.#maySend && !this.isBlocked) link.schedule(this);
+    if (!this.isBlocked && this.#maySend()) link.schedule(this);
   }
 
   /** Adds a read that the agent can answer itself, unless its key changes before its turn. */
@@ -226,9 +230,10 @@ export class CommandQueue implements LaneSource {
   }
 
   take(call: number): string {
-    const [flights, isWrite] = [this.#flights, this.isWrite];
-    const count = this.#neededCount;
-    if (count <= this.#sentCount || !this.#maySend) return "";
+    const flights = this.#flights;
+    const { isWrite } = this;
+    const count = this.#neededCount();
+    if (count <= this.#sentCount() || !this.#maySend()) return "";
     this.#isPaused = this.#owner.isCongested();
     if (this.#isPaused) return "";
     this.#isWoken = false;
@@ -238,10 +243,18 @@ export class CommandQueue implements LaneSource {
     const entries = this.#entries
       .slice(start - this.#start, count)
       .filter(({ reply }) => reply === undefined);
+    this.hasReads = entries.some(({ effect }) => effect === "read");
+    const mayOmit = !isWrite && !this.needsOrder && this.#blockingEnd <= this.#start;
+    const omitted = mayOmit ? omittedOf(entries) : [];
     let lane = packOne(this.ticket);
-    for (const { unit } of entries) lane += unit;
+    for (let index = 0; index < entries.length; index += 1) {
+      if (omitted[index] !== undefined) continue;
+      const entry = entries[index] as QueuedCommand;
+      entry.wasSent = true;
+      lane += entry.unit;
+    }
     if (flights.size > 0) lane = chainedLaneOf(lane, before?.call ?? 0);
-    flights.add({ call, isWrite, start, end: this.#start + count, entries });
+    flights.add({ call, isWrite, start, end: this.#start + count, entries, omitted });
     return lane;
   }
 
@@ -263,7 +276,7 @@ export class CommandQueue implements LaneSource {
   onRefused(failure: ErrorReply, call?: number): void {
     const flights = this.#flights;
     if (flights.size > Number(call !== undefined)) return this.#onReplies(call ?? 0, NOT_RUN);
-    const refused = this.#entries.slice(0, this.#sentCount || undefined);
+    const refused = this.#entries.slice(0, this.#sentCount() || undefined);
     const entries = refused.filter(({ reply }) => reply === undefined);
     const reply = encodeReply(failure, 2);
     flights.clear();
@@ -271,17 +284,17 @@ export class CommandQueue implements LaneSource {
   }
 
   /** The number of entries that are in flight. */
-  get #sentCount(): number {
+  #sentCount(): number {
     return Math.max(0, this.#flights.end - this.#start);
   }
 
   /** The number of entries up to the last one that only the primary can answer. */
-  get #neededCount(): number {
+  #neededCount(): number {
     return this.#entries.findLastIndex(({ reply, cached }) => reply === undefined && !cached) + 1;
   }
 
   /** A lane that may block, or whose replies have messages between them, is alone in flight. */
-  get #maySend(): boolean {
+  #maySend(): boolean {
     const flights = this.#flights;
     if (flights.size === 0) return true;
     if (flights.isBroken || this.#blockingEnd > this.#start) return false;
@@ -298,14 +311,18 @@ export class CommandQueue implements LaneSource {
     if (flight.isWrite && !isInOrder && replies.length > 0) return this.onUnknown();
     const isUsable =
       flight.isWrite || (isInOrder && !(isFromSuccessor && flights.hasWriteAfter(call)));
-    this.#settle(flight.entries, isUsable ? outcome : NOT_RUN);
+    if (!isUsable) return this.#settle(flight.entries, NOT_RUN);
+    if (flight.omitted.length === 0) return this.#settle(flight.entries, outcome);
+    const all = withOmitted(flight, replies, this.#services.cache);
+    this.#settle(flight.entries, { ...outcome, replies: all });
   }
 
   /** Ends a lane, of which the primary has answered a prefix. */
   #settle(sent: readonly QueuedCommand[], outcome: LaneOutcome): void {
     const { replies } = outcome;
     const last = replies.at(-1);
-    const [isHeld, isBlocked] = [last === HELD, last?.[0] === BLOCKED];
+    const isHeld = last === HELD;
+    const isBlocked = last?.[0] === BLOCKED;
     const { ticket } = this;
     this.#flights.isBroken ||= isHeld || replies.length < sent.length;
     this.#complete(
@@ -321,9 +338,9 @@ export class CommandQueue implements LaneSource {
     if (this.#isAbandoned) this.#dropFrom(0);
     if (this.#wait?.end !== undefined) this.unblock();
     const { environment, link } = this.#services;
-    const hasUnsent = this.#neededCount > this.#sentCount;
+    const hasUnsent = this.#neededCount() > this.#sentCount();
     if (isHeld) environment.setTimer(() => link.schedule(this), HELD_RETRY_MS);
-    else if (hasUnsent && this.#maySend && (!isBlocked || this.#isWoken)) link.schedule(this);
+    else if (hasUnsent && this.#maySend() && (!isBlocked || this.#isWoken)) link.schedule(this);
     this.#owner.onProgress();
   }
 
@@ -332,10 +349,12 @@ export class CommandQueue implements LaneSource {
     if (this.#wait !== undefined) this.#endWait();
     const { cache, link } = this.#services;
     let count = 0;
-    for (const [index, reply] of replies.entries()) {
+    for (let index = 0; index < replies.length; index += 1) {
+      const reply = replies[index] as string;
       const entry = sent[index] as QueuedCommand;
       if (entry.reply !== undefined) continue;
-      entry.reply = reply[0] === GRANTED ? cache.add(entry.unit, reply, filling) : reply;
+      const needed = entry.cached && cache.isCurrent(entry.cached) ? undefined : filling;
+      entry.reply = reply[0] === GRANTED ? cache.add(entry.unit, reply, needed) : reply;
       entry.micros = order?.micros[index];
       count += 1;
     }
@@ -370,7 +389,7 @@ export class CommandQueue implements LaneSource {
       for (const each of this.#entries) each.cached = undefined;
       return undefined;
     }
-    if (index >= this.#sentCount) cache.onHit(entry.cached);
+    if (!entry.wasSent) cache.onHit(entry.cached);
     link.linger.onReplies(1);
     entry.reply = entry.cached.reply;
     return entry.reply;
@@ -384,11 +403,19 @@ export class CommandQueue implements LaneSource {
     reply?: string,
   ): number {
     this.#bytes += unit.length;
-    return this.#entries.push({ unit, reply, micros: undefined, effect, cached, finish });
+    return this.#entries.push({
+      unit,
+      reply,
+      micros: undefined,
+      effect,
+      cached,
+      wasSent: false,
+      finish,
+    });
   }
 
   #dropFrom(index: number): void {
-    const keptCount = Math.max(index, this.#sentCount, Number(this.isBlocked));
+    const keptCount = Math.max(index, this.#sentCount(), Number(this.isBlocked));
     this.#setEntries(this.#entries.slice(0, keptCount));
     this.unblock(NOTHING);
   }

@@ -5,14 +5,18 @@
 //
 // Invariant: a lane's replies are used only if all earlier commands have been answered.
 
+import type { Omitted } from "./omitted-reads.js";
+
 export interface Flight<Entry> {
   readonly call: number;
   readonly isWrite: boolean;
   /** The position of the lane's first command, and the position after its last. */
   readonly start: number;
   readonly end: number;
-  /** The commands that the lane has sent. */
+  /** The commands that were unanswered when the lane was sent. */
   readonly entries: readonly Entry[];
+  /** At the index of each read that the lane has left out, what the cache had for it. */
+  readonly omitted: Omitted;
 }
 
 export class Flights<Entry> {

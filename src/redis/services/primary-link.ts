@@ -49,6 +49,8 @@ export interface LaneSource {
   readonly isWrite: boolean;
   /** Whether {@link onReplies} should get the order. A primary of release 0.12.0 tells none. */
   readonly needsOrder: boolean;
+  /** Whether the lane that {@link take} has returned has reads. Only then does its call keep the cache's lease alive. */
+  readonly hasReads: boolean;
   /** Returns the packed ticket and units, or an empty text if nothing is left to send. */
   take(call: number): string;
   onReplies(call: number, outcome: LaneOutcome): void;
@@ -161,6 +163,7 @@ export class PrimaryLink {
     const source: LaneSource = {
       isWrite,
       needsOrder: false,
+      hasReads: false,
       take: () =>
         isRefused ? "" : packOne("") + encodeUnit(kind, { database, protocol: 2 }, words),
       onReplies: (_, { replies: [reply] }) => {
@@ -181,11 +184,12 @@ export class PrimaryLink {
   }
 
   #flushSoon(): void {
-    if (this.#isScheduled || this.#due.size === 0 || !this.#mayCall || this.linger.delays()) return;
+    if (this.#isScheduled || this.#due.size === 0 || !this.#mayCall() || this.linger.delays())
+      return;
     this.#isScheduled = true;
     void afterLoopIteration(this.#environment, () => {
       this.#isScheduled = false;
-      if (!this.#mayCall) return;
+      if (!this.#mayCall()) return;
       this.#flush(false);
       this.#flush(true);
       this.#flushSoon();
@@ -193,7 +197,7 @@ export class PrimaryLink {
   }
 
   /** Only a lane that has not been sent can be dropped when its connection closes, so an outage keeps them here. */
-  get #mayCall(): boolean {
+  #mayCall(): boolean {
     return this.#callCount < MAX_CALLS && (!this.outage.isRunning || this.store.isStopped);
   }
 
@@ -217,8 +221,10 @@ export class PrimaryLink {
 
   #call(sources: readonly LaneSource[], lanes: string, isWrite: boolean): void {
     const cache = this.#listener?.cache;
-    const filling = cache?.isWanted && sources.length > 0 ? cache.beginFilling() : undefined;
-    const [number, sentAtMs] = [++this.#lastNumber, this.#environment.now()];
+    const mayFill = cache?.isWanted && sources.some(({ hasReads }) => hasReads);
+    const filling = mayFill ? cache.beginFilling() : undefined;
+    const number = ++this.#lastNumber;
+    const sentAtMs = this.#environment.now();
     const call = { number, sources, isWrite, token: this.#token, filling, sentAtMs };
     let request = lanes + markOf(MARK.call, [this.#startId, String(number)]);
     if (sources.some(({ needsOrder }) => needsOrder)) request += markOf(MARK.order);

@@ -25,14 +25,14 @@ const PROLONGING = new Set(["expire", "expireat", "pexpire", "pexpireat", "persi
 
 /** The entries of the keys that have one hash. */
 interface KeyReads {
-  readonly units: string[];
+  entries: readonly CachedRead[];
   /** Whether it has answered a read since the cache was last trimmed. */
   isUsed: boolean;
 }
 
 export interface CachedRead {
+  readonly unit: string;
   readonly reply: string;
-  readonly headKey: string;
   readonly keyExists: boolean;
   readonly endsAtMs: number;
   readonly permit: Permit;
@@ -62,11 +62,16 @@ export class ReadCache {
   isWanted = false;
   bytes = 0;
   readonly #host: CacheHost;
-  readonly #byUnit = new Map<string, CachedRead>();
+  /**
+   * By the hashes of their units, because V8 interns each new string that a Map looks up. Of two units with one hash,
+   * only the later is kept.
+   */
+  readonly #byUnit = new Map<number, CachedRead>();
   /** The oldest comes first. */
   readonly #groups = new Map<number, KeyReads>();
   readonly #fillings = new Set<Filling>();
-  readonly #unreported = new Set<string>();
+  /** For each key whose use the primary has yet to learn, a unit that names it. */
+  readonly #unreported = new Map<KeyReads, string>();
 
   constructor(host: CacheHost) {
     this.#host = host;
@@ -75,8 +80,8 @@ export class ReadCache {
   /** Returns the entry that could answer an encoded unit now. */
   find(unit: string): CachedRead | undefined {
     this.isWanted = true;
-    const entry = this.#byUnit.get(unit);
-    return entry !== undefined && this.isCurrent(entry) ? entry : undefined;
+    const entry = this.#byUnit.get(hashOf(unit));
+    return entry?.unit === unit && this.isCurrent(entry) ? entry : undefined;
   }
 
   isCurrent({ isDropped, endsAtMs, permit }: CachedRead): boolean {
@@ -85,14 +90,14 @@ export class ReadCache {
   }
 
   /** Counts a read that the primary has not seen. */
-  onHit({ keyExists, headKey, group }: CachedRead): void {
+  onHit({ keyExists, unit, group }: CachedRead): void {
     const { counts, clock } = this.#host;
     group.isUsed = true;
     if (keyExists) counts.hits += 1;
     else counts.misses += 1;
     if (!keyExists || !this.#host.mayEvict()) return;
     if (this.#unreported.size === 0) clock.setTimer(() => this.#report(), REPORT_MS);
-    this.#unreported.add(headKey);
+    this.#unreported.set(group, unit);
   }
 
   beginFilling(): Filling {
@@ -106,16 +111,23 @@ export class ReadCache {
   add(unit: string, granted: string, filling: Filling | undefined): string {
     const { reply, keyExists, lifetimeMs } = decodeGrant(granted);
     if (filling?.permit === undefined || !this.#fillings.has(filling)) return reply;
-    const { database, words } = decodeUnit(unpackOne(unit, 0));
-    const headKey = detached(plainHeadKeyOf(database, words[1] as string));
-    const hash = hashOf(headKey);
+    const ownUnit = detached(unit);
+    const hash = hashOf(headKeyIn(ownUnit));
     if (filling.revoked.has(hash)) return reply;
     const { permit } = filling;
     const endsAtMs = permit.askedAtMs + LIFETIME_SHARE * lifetimeMs - 2 * CLOCK_STEP_MS;
     const group = this.#groupOf(hash);
     const kept = detached(reply);
-    const entry = { reply: kept, headKey, keyExists, endsAtMs, permit, group, isDropped: false };
-    this.#put(detached(unit), entry);
+    const entry = {
+      unit: ownUnit,
+      reply: kept,
+      keyExists,
+      endsAtMs,
+      permit,
+      group,
+      isDropped: false,
+    };
+    this.#put(entry);
     if (this.bytes > this.#host.limits.cacheBytes) this.#trim();
     return reply;
   }
@@ -137,26 +149,34 @@ export class ReadCache {
   }
 
   #groupOf(hash: number): KeyReads {
-    if (this.#groups.get(hash)?.units.length === MAX_ENTRIES_OF_KEY) this.#drop(hash);
-    return this.#groups.getOrInsertComputed(hash, () => ({ units: [], isUsed: false }));
+    if (this.#groups.get(hash)?.entries.length === MAX_ENTRIES_OF_KEY) this.#drop(hash);
+    return this.#groups.getOrInsertComputed(hash, () => ({ entries: [], isUsed: false }));
   }
 
-  #put(unit: string, entry: CachedRead): void {
-    if (!this.#remove(unit)) entry.group.units.push(unit);
-    this.#byUnit.set(unit, entry);
-    this.bytes += heapBytesOf(unit, entry);
+  #put(entry: CachedRead): void {
+    const unitHash = hashOf(entry.unit);
+    const old = this.#byUnit.get(unitHash);
+    if (old !== undefined) {
+      old.group.entries = old.group.entries.filter((each) => each !== old);
+      this.#remove(old);
+    }
+    // Most keys have one entry, and `push` would reserve room for 17.
+    const { group } = entry;
+    group.entries = group.entries.length === 0 ? [entry] : [...group.entries, entry];
+    this.#byUnit.set(unitHash, entry);
+    this.bytes += heapBytesOf(entry);
   }
 
-  #remove(unit: string): boolean {
-    const entry = this.#byUnit.get(unit);
-    if (entry === undefined) return false;
+  #remove(entry: CachedRead): void {
     entry.isDropped = true;
-    this.bytes -= heapBytesOf(unit, entry);
-    return this.#byUnit.delete(unit);
+    this.bytes -= heapBytesOf(entry);
+    this.#byUnit.delete(hashOf(entry.unit));
   }
 
   #drop(hash: number): void {
-    for (const unit of this.#groups.get(hash)?.units ?? []) this.#remove(unit);
+    const group = this.#groups.get(hash);
+    if (group === undefined) return;
+    for (const entry of group.entries) this.#remove(entry);
     this.#groups.delete(hash);
   }
 
@@ -174,11 +194,16 @@ export class ReadCache {
   }
 
   #report(): void {
-    this.#host.reportUses([...this.#unreported]);
+    this.#host.reportUses(Array.from(this.#unreported.values(), headKeyIn));
     this.#unreported.clear();
   }
 }
 
-function heapBytesOf(unit: string, { reply, headKey }: CachedRead): number {
-  return ENTRY_BYTES + 2 * unit.length + headKey.length + reply.length;
+function headKeyIn(unit: string): string {
+  const { database, words } = decodeUnit(unpackOne(unit, 0));
+  return plainHeadKeyOf(database, words[1] as string);
+}
+
+function heapBytesOf({ unit, reply }: CachedRead): number {
+  return ENTRY_BYTES + 2 * unit.length + reply.length;
 }

@@ -1,6 +1,7 @@
 // An agent answers repeated reads itself, and never with a stale value.
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { Keyspace } from "../../../src/redis/core/data/keyspace.js";
 import { range, startAgents } from "./agents.js";
 
 /** A reader at an agent without a copy of the keys, and a writer at the primary. */
@@ -72,6 +73,21 @@ test("a read behind its connection's write sees that write, and not a later one"
   await warm("GET b");
   const replies = await run(reader.call("MSET c 1 a 2", "GET a", "GET b", "INCR b", "GET b"));
   expect(replies).toEqual(["+OK", "$2", "$1", ":2", "$2"]);
+});
+
+test("a cached read between two other reads is not sent to the primary", async () => {
+  const { run, reader, warm } = await readerAndWriter();
+  await warm("GET b");
+  const lookups = vi.spyOn(Keyspace.prototype, "inspect");
+  expect(await run(reader.call("GET a", "GET b", "GET c"))).toEqual(["_$", "_$", "_$"]);
+  expect(lookups.mock.calls.map(([, key]) => key)).toEqual(["a", "c"]);
+});
+
+test("a read that was left out is repeated with the later ones, if its key changes meanwhile", async () => {
+  const { run, reader, writer, warm } = await readerAndWriter();
+  await warm("GET b");
+  void writer.call("MSET a 1 b 1 c 1");
+  expect(await run(reader.call("GET a", "GET b", "GET c"))).toEqual(["$1", "$1", "$1"]);
 });
 
 test("a cached read does not overtake a write that another connection has sent to the same agent", async () => {
