@@ -302,9 +302,10 @@ class RandomWorld {
       ({ peer }) => !peer.isEnding && outagesOf(peer.runtime.features).length > 0,
     );
     for (const { peer } of stopped) {
-      const [, addresses = ""] =
-        /gossip forget (.*?) --join/.exec(outagesOf(peer.runtime.features).join()) ?? [];
-      for (const address of addresses.match(/[^ ']+/g) ?? []) peer.forget(address);
+      const commands = outagesOf(peer.runtime.features)
+        .join()
+        .match(/(?<=gossip forget ).*?(?= --join)/g);
+      for (const address of new Set(commands?.join(" ").match(/[^ ']+/g))) peer.forget(address);
     }
     if (stopped.length > 0) await this.#runFor(FORGOTTEN_MS);
   }
