@@ -33,6 +33,15 @@ export function absentJournalsText({ directory }: StoreState): string {
   return `it waits for members to return with their journals. ${oldCopiesCure(directory.name)}`;
 }
 
+/** A side cannot tell whether the others had a power cut, or went on behind a split before they crashed. */
+export function warnOfLostWinners({ side, subject }: StoreState, logger: KindLogger): void {
+  if (!side.goesOn || side.lostWinners.length === 0) return;
+  const addresses = side.lostWinners.map(({ address }) => address).join(", ");
+  side.lostWinners = [];
+  const message = `${subject} goes on again, because ${addresses} ended without a data directory. Any writes that only those members had are lost`;
+  logger.warn({}, message);
+}
+
 /** Logs the reason once a store has waited for a while, and again when the reason changes. */
 export class ClosedShardsLog {
   readonly #store: StoreState;

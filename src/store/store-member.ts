@@ -10,7 +10,7 @@ import { groupText } from "../shards/shard-faults.js";
 import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";
 import type { Side } from "../voters/core/side.js";
-import { ClosedShardsLog, whyClosed } from "./closed-shards.js";
+import { ClosedShardsLog, warnOfLostWinners, whyClosed } from "./closed-shards.js";
 import type { StoreHost, StoreRules } from "./core/context/store-context.js";
 import type { StoreDirectory } from "./core/directory/store-directory.js";
 import {
@@ -427,6 +427,7 @@ export class StoreMember implements StoreState {
   }
 
   #onSideChanged(): void {
+    if (this.role === "holder" && !this.#isCache()) warnOfLostWinners(this, this.logger);
     this.core.gate.onOperatorActed();
     this.core.holder?.onSideChanged();
     this.#context.registry.core.recheck();

@@ -58,6 +58,8 @@ export class Side {
   silent: readonly Voter[] = [];
   /** The data directories of the members that are gone for good. */
   readonly forgottenDirectories = new Set<number>();
+  /** The voters that have ended unseen and without a disk, while this side had stopped. They may have gone on. */
+  lostWinners: readonly Voter[] = [];
   #facts: SideFacts;
   /** The results of {@link prevailsWith} for no or one other member, because each read asks for them. */
   readonly #prevailing = new Map<string | undefined, boolean>();
@@ -161,7 +163,12 @@ export class Side {
       if (ends[id] === "forgotten") this.forgottenDirectories.add(directory);
     for (const { directory } of facts.present) this.forgottenDirectories.delete(directory);
     this.isAdmitted ||= list !== undefined && idsOf(votersOf(list)).has(voter.id);
-    if (this.verdict === "outnumbered") this.#outnumberedAtMs = now;
+    if (this.verdict === "outnumbered") {
+      this.#outnumberedAtMs = now;
+      this.lostWinners = members.filter(
+        ({ id, directory }) => ends[id] === "presumed" && directory === 0,
+      );
+    }
     this.verdict = this.#verdictAt(present, now);
   }
 

@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { runCoordinator } from "../../../src/adapters/cron.js";
 import { readinessOf } from "../../../src/adapters/http.js";
 import { Simulator } from "../../../src/simulator/index.js";
+import { RecordingLogger } from "../../support/recording-logger.js";
 import { testEach } from "../../support/test-sets.js";
 import { cluster, range } from "../store/cluster.js";
 import { settle } from "../support/settle.js";
@@ -363,4 +364,17 @@ test("a crashed holder costs one new list, although its ballot stays until it is
   sim.crash(sim.peer(1));
   await sim.runForAsync(15_000);
   expect([side.list.number - number, side.voters]).toEqual([1, [sim.peer(0).address]]);
+});
+
+test("a stopped holder warns when it goes on because the other has restarted without a disk", async () => {
+  const logger = new RecordingLogger();
+  const { sim, open } = await cluster(2, { peerOptions: { logger } });
+  const [winner, loser] = sim.peers;
+  sim.partition([winner], [loser]);
+  await sim.runForAsync(20_000);
+  sim.restart(winner, { seeds: [loser.address] });
+  open(winner);
+  sim.heal();
+  await sim.runForAsync(10_000);
+  expect(logger.messages.filter((text) => text.includes("only those members had"))).toHaveLength(1);
 });

@@ -309,6 +309,9 @@ export class StoreApplications implements StepObserver {
   #isFullyReplicated(beside: Application): boolean {
     const all = [...this.#applications.values()];
     if (all.some((each) => each !== beside && isStalled(each.sim))) return false;
+    // A holder that has gone on alone has the only copy of its writes, although its cut-off backup seems current.
+    const { side, directory } = beside.member;
+    if (side.goesOn && directory.holders.size < 2) return false;
     return Array.from({ length: SHARD_COUNT }).every((_, shard) => {
       const copies = all.flatMap(({ member }) => member.core.copies.all.get(shard) ?? []);
       const holderEpoch = copies.find(({ channel }) => channel === undefined)?.holderEpoch;
