@@ -291,14 +291,14 @@ export class StoreCore {
         return copies.onRelease(channel, frame, now);
       case "summary":
         missing.onReported(frame.missing, now);
-        return holder?.onReplicaFrame(channel, frame, now);
+        return holder?.onRemoteCopyFrame(channel, frame, now);
       case "refusal":
       case "write-refused":
         this.handoff?.onRefusal(channel.address);
         if (holder?.heir.onRefusal(channel.address)) holder.onMemberChanged();
-        return holder?.onReplicaFrame(channel, frame, now);
+        return holder?.onRemoteCopyFrame(channel, frame, now);
       case "page":
-        holder?.onReplicaFrame(channel, frame, now);
+        holder?.onRemoteCopyFrame(channel, frame, now);
         break;
       case "writes":
         copies.onWrites(channel, frame, now);

@@ -256,7 +256,7 @@ export class Holder implements Waiter {
       if (this.#open.get(shard)?.jobs.hasParked) this.#resumed.add(shard);
   }
 
-  onReplicaFrame(channel: Channel, frame: RemoteCopyFrame, now: number): void {
+  onRemoteCopyFrame(channel: Channel, frame: RemoteCopyFrame, now: number): void {
     this.#open.get(frame.shard)?.remotes?.onFrame(channel, frame, now);
   }
 
