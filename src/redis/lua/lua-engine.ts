@@ -122,7 +122,8 @@ export class LuaEngine {
     this.#call = call;
     const wordBytes = byteLengthOfWords(call.words);
     const result = this.#exports.alloc(8 + code.length + wordBytes);
-    const [codeAt, wordsAt] = [result + 8, result + 8 + code.length];
+    const codeAt = result + 8;
+    const wordsAt = codeAt + code.length;
     memory.bytes.writeUInt32LE(0, result);
     memory.bytes.write(code, codeAt, "latin1");
     memory.writeWords(wordsAt, call.words);

@@ -84,8 +84,10 @@ export class PageList {
   constructor(groups: PageGroup[], load: LoadPages) {
     this.groups = groups;
     this.#load = load;
-    for (const [index, group] of groups.entries()) {
-      link(groups[index - 1], group);
+    let previous: PageGroup | undefined;
+    for (const group of groups) {
+      link(previous, group);
+      previous = group;
       this.size += group.size;
       this.bytes += group.bytes;
       this.pageCount += group.pageCount;
@@ -163,7 +165,8 @@ export class PageList {
     const lastGroup = this.groups.at(-1) as PageGroup;
     if (index >= this.size - lastGroup.size)
       return this.#locateIn(lastGroup, this.size - lastGroup.size, index);
-    let [group, start] = [this.groups[0] as PageGroup, 0];
+    let group = this.groups[0] as PageGroup;
+    let start = 0;
     for (; index >= start + group.size; group = group.next as PageGroup) start += group.size;
     return this.#locateIn(group, start, index);
   }
@@ -185,7 +188,8 @@ export class PageList {
     const last = pages.at(-1) as Page;
     const lastStart = groupStart + group.size - last.size;
     if (index >= lastStart) return { page: last, start: lastStart };
-    let [at, start] = [0, groupStart];
+    let at = 0;
+    let start = groupStart;
     for (; index >= start + (pages[at] as Page).size; at += 1) start += (pages[at] as Page).size;
     return { page: pages[at] as Page, start };
   }
@@ -235,7 +239,7 @@ export function groupOf(pages: Page[]): PageGroup {
     pageCount: pages.length,
     size: pages.reduce((sum, { size }) => sum + size, 0),
     bytes: pages.reduce((sum, { bytes }) => sum + bytes, 0),
-    highestNumber: Math.max(...pages.map(({ number }) => number)),
+    highestNumber: pages.reduce((most, { number }) => Math.max(most, number), 0),
   });
   group.pages = pages;
   for (const page of pages) page.group = group;

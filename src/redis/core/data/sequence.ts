@@ -200,8 +200,10 @@ export class Sequence {
       this.#chain = new PageChain(this.#storage, id);
     }
     const chain = this.#chain;
-    for (const group of list.changedGroups) chain?.writeGroup(group);
-    list.changedGroups.clear();
+    if (list.changedGroups.size > 0) {
+      for (const group of list.changedGroups) chain?.writeGroup(group);
+      list.changedGroups.clear();
+    }
     const hasGroups = list.groups.length > 1;
     const firstGroup = list.groups[0] as PageGroup;
     if (!hasGroups && firstGroup.storedNumber !== 0) chain?.writeGroup(firstGroup);

@@ -18,6 +18,8 @@ export class Trash {
   readonly #records: Records;
   readonly #key: TrashKey;
   #workLeft = BATCH_WORK;
+  /** Saves each batch two lookups of the key. */
+  #isKnownEmpty = false;
 
   constructor(records: Records, key: TrashKey) {
     this.#records = records;
@@ -26,17 +28,17 @@ export class Trash {
 
   /** If it is not, the store's used bytes are about to fall. */
   get isEmpty(): boolean {
-    return this.#key.find() === undefined;
+    return this.#find() === undefined;
   }
 
   get size(): number {
-    return this.#key.find()?.size ?? 0;
+    return this.#find()?.size ?? 0;
   }
 
   /** Call it at the start of each batch that may write. */
   step(): void {
     this.#workLeft = BATCH_WORK;
-    const value = this.#key.find();
+    const value = this.#find();
     if (value === undefined) return;
     const references = value.sequence(0);
     while (references.size > 0 && this.#workLeft > 0) {
@@ -48,7 +50,15 @@ export class Trash {
 
   add(reference: string): void {
     const rest = this.#deletePages(reference);
-    if (rest !== undefined) (this.#key.find() ?? this.#key.create()).sequence(0).push(rest);
+    if (rest === undefined) return;
+    this.#isKnownEmpty = false;
+    (this.#key.find() ?? this.#key.create()).sequence(0).push(rest);
+  }
+
+  #find(): Value | undefined {
+    const value = this.#isKnownEmpty ? undefined : this.#key.find();
+    this.#isKnownEmpty = value === undefined;
+    return value;
   }
 
   /** Returns the reference to the pages that are left. A merge of two copies may have deleted some already. */

@@ -51,8 +51,8 @@ export class BatchRun {
     this.requestBytes = request.length;
     this.#lanes = unpack(request).map((lane) => unpack(lane));
     this.isAfterFailure = this.#lanes.at(-1)?.[0] === MARK.afterFailure;
-    this.#orderLane = this.#lanes.findLastIndex(([ticket]) => ticket === MARK.order);
-    this.#callLane = this.#lanes.findLastIndex(([ticket]) => ticket?.[0] === MARK.call);
+    this.#orderLane = this.#lanes.findLastIndex((lane) => lane[0] === MARK.order);
+    this.#callLane = this.#lanes.findLastIndex((lane) => lane[0]?.[0] === MARK.call);
     const [startId = "", number = 0] = unpack(this.#lanes[this.#callLane]?.[0] ?? "", 1);
     this.startId = startId;
     this.number = Number(number);
@@ -61,9 +61,10 @@ export class BatchRun {
   /** Unwraps the chained lanes, and leaves out the lanes that would run out of their connection's order. */
   admit(chain: CallChain, isWrite: boolean): void {
     const isOutdated = !isWrite && chain.isOutdated(this.number);
-    for (const [index, lane] of this.#lanes.entries()) {
+    for (let index = 0; index < this.#lanes.length; index += 1) {
+      const lane = this.#lanes[index] as readonly string[];
+      if (lane[0]?.[0] !== CHAINED && !isOutdated) continue;
       const [after, ...own] = lane[0]?.[0] === CHAINED ? unpack(lane[0], 1) : [];
-      if (after === undefined && !isOutdated) continue;
       const [ticket = ""] = after === undefined ? lane : own;
       const mayRun = !isOutdated && chain.mayChain(Number(after), ticket);
       this.#lanes[index] = mayRun ? own : [ticket];
@@ -75,9 +76,10 @@ export class BatchRun {
   /** With `isLarge`, no lane may be followed, because a connection's replies in flight must stay bounded. */
   outcome(isLarge: boolean, overtakes: boolean): RunCall {
     const stopped = new Set(this.#skipped.map(detached));
-    for (const [index, lane] of this.#lanes.entries())
+    this.#lanes.forEach((lane, index) => {
       if (isLarge || (this.#runCounts[index] as number) < lane.length - 1)
         stopped.add(detached(lane[0] ?? ""));
+    });
     return { number: this.number, stopped, overtakes };
   }
 

@@ -19,6 +19,8 @@ export class ChangedKeys {
   readonly #emit: Emit;
   /** An agent of release 0.12.0 would take these events for messages. */
   #mayLog = false;
+  /** Once the hidden key is gone, only {@link renew} brings it back. */
+  #hasKey = true;
   /** The keys that the running unit has changed. */
   #keys = new Set<string>();
 
@@ -29,12 +31,14 @@ export class ChangedKeys {
   /** Call it at the start of each batch that may write. */
   update(keyspace: Keyspace, mayLog: boolean): void {
     this.#mayLog = mayLog;
-    this.isOn = keyspace.peek(HIDDEN_DATABASE, TRACKING_KEY) !== undefined && mayLog;
+    this.#hasKey &&= keyspace.peek(HIDDEN_DATABASE, TRACKING_KEY) !== undefined;
+    this.isOn = this.#hasKey && mayLog;
   }
 
   renew(keyspace: Keyspace): void {
     const value = keyspace.create(HIDDEN_DATABASE, TRACKING_KEY, "string");
     value.expiresAtMs = keyspace.nowMs + TRACKING_MS;
+    this.#hasKey = true;
     this.isOn = this.#mayLog;
   }
 
