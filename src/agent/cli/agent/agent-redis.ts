@@ -1,5 +1,6 @@
 // The agent's Redis port. Its code is loaded only with the setting `redis`.
 
+import { setFlagsFromString } from "node:v8";
 import { GossipError, kept, type Peer } from "gossip/internal/peer.js";
 import type { RedisOptions } from "gossip/internal/redis.js";
 import type { Logger as PinoLogger } from "pino";
@@ -91,6 +92,7 @@ export async function probeRedisPort({ address }: RedisOptions): Promise<void> {
 /** Makes an agent without a Redis port a holder of the store `redis`, so that it can be the primary or its backup. */
 export async function holdRedisKeys(peer: Peer, settings: FullSettings): Promise<void> {
   const { AgentServices } = await import("gossip/internal/redis.js");
+  limitInlining();
   const options = {
     store: storeOptionsOf(settings),
     notifications: settings.redisNotifications,
@@ -107,6 +109,7 @@ export async function startRedis(
   logger: PinoLogger,
 ): Promise<AgentRedis> {
   const { RedisServer } = await import("gossip/internal/redis.js");
+  limitInlining();
   const server = new RedisServer(peer, options);
   const closing = new AbortController();
   const listen = async (): Promise<string> => {
@@ -125,6 +128,15 @@ export async function startRedis(
     await server.close();
   };
   return { listening, close };
+}
+
+/**
+ * A command runs through hundreds of functions, none of them hot. V8's default budget compiles each into many callers,
+ * which costs a busy agent more CPU time than it saves. Call it after the imports, because a changed flag makes V8
+ * reject Node's cached code.
+ */
+function limitInlining(): void {
+  setFlagsFromString("--max-inlined-bytecode-size-cumulative=250");
 }
 
 function namingTheFlag(error: unknown): never {
