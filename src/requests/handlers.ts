@@ -15,6 +15,7 @@ import {
   decodePayload,
   outputOf,
   payloadOf,
+  pooledPayloadOf,
 } from "../base/values/payload-encoding.js";
 import { isSameOutput, replacementsOf } from "../base/values/schema-output.js";
 import { issuesText, type StandardSchema, validate } from "../base/values/standard-schema.js";
@@ -301,7 +302,8 @@ export class Handlers {
       if (isThenable(result)) result = await result;
       if (result instanceof BulkAnswer) return this.#end(serveId, result);
       const stripped = answer && (await this.#strippedAnswer(result, answer, answerCodec));
-      const sent = stripped ?? payloadOf(result, this.#context.limits.maxPayloadBytes, answerCodec);
+      const sent =
+        stripped ?? pooledPayloadOf(result, this.#context.limits.maxPayloadBytes, answerCodec);
       outcome = { type: "answered", payload: sent };
     } catch (error) {
       outcome = failed("handler-failed", thrownCode(error) ?? "", thrownText(error));

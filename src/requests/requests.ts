@@ -14,7 +14,7 @@ import {
   type Codec,
   checkedValue,
   decodePayload,
-  payloadOf,
+  pooledPayloadOf,
 } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { MemberFilter } from "../membership/member-filter.js";
@@ -243,7 +243,7 @@ export class Requests implements Feature {
       definition,
       timeoutMs: checkTimeout(options.timeoutMs),
       headers: encodeHeaders(options.headers),
-      payload: payloadOf(value, limits.maxPayloadBytes, codec),
+      payload: pooledPayloadOf(value, limits.maxPayloadBytes, codec),
       signal: options.signal,
     };
   }

@@ -1,7 +1,7 @@
 // Tests requests to one member and to all members (`ask`) that are relayed through other members.
 
 import type { QuestionReply } from "gossip";
-import { describe, expect } from "vitest";
+import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { firstQuick, testEach } from "../support/test-sets.js";
 import { cluster } from "./support/cluster.js";
@@ -103,4 +103,19 @@ describe("a question to all members", () => {
       expect(Math.max(...runs.values())).toBe(1);
     },
   );
+});
+
+test("a peer that asks itself gets bytes that share no buffer with other requests", async () => {
+  const sim = cluster(1, 1);
+  const { peer } = sim.peer(0);
+  const buffers = [];
+  peer.handle("echo", {}, (bytes) => {
+    buffers.push(bytes.buffer);
+    return bytes;
+  });
+  const answer = peer.request(peer.address, "echo", new Uint8Array(100));
+  await sim.runForAsync(100);
+  expect([...buffers, (await answer).buffer].map(({ byteLength }) => byteLength)).toEqual([
+    100, 100,
+  ]);
 });

@@ -57,6 +57,31 @@ export function payloadOf(value: unknown, maxPayloadBytes: number, codec?: Codec
   return encoding === "none" ? NO_PAYLOAD : { encoding, data: new Uint8Array(data) };
 }
 
+/** V8 keeps smaller arrays on its heap. Each larger one costs a `malloc`, and work for the garbage collector. */
+const POOLED_BYTES = { least: 65, most: 1_024 };
+/** A payload that is kept for long keeps its whole pool alive, so pools are small. */
+const POOL_BYTES = 4_096;
+let pool = new Uint8Array(0);
+let poolUsedBytes = 0;
+
+/** Like `payloadOf`, but the bytes may share their buffer with other payloads. Copy them before the application gets them. */
+export function pooledPayloadOf(value: unknown, maxPayloadBytes: number, codec?: Codec): Payload {
+  const { encoding, data } = borrowedPayloadOf(value, maxPayloadBytes, codec);
+  return encoding === "none" ? NO_PAYLOAD : { encoding, data: pooledCopyOf(data) };
+}
+
+function pooledCopyOf(data: Uint8Array): Uint8Array {
+  const { length } = data;
+  if (length < POOLED_BYTES.least || length > POOLED_BYTES.most) return new Uint8Array(data);
+  if (poolUsedBytes + length > pool.length) {
+    pool = new Uint8Array(POOL_BYTES);
+    poolUsedBytes = 0;
+  }
+  pool.set(data, poolUsedBytes);
+  poolUsedBytes += length;
+  return pool.subarray(poolUsedBytes - length, poolUsedBytes);
+}
+
 /** A payload that may also carry its JSON text, which is faster to parse than the bytes. */
 export interface BorrowedPayload extends Payload {
   readonly json?: string;

@@ -196,9 +196,18 @@ export class RequestsCore implements Service<RequestMessage> {
     if (this.relayed.onOwnOutcome(replyTo, question, outcome, now)) return;
     const { membership, links, send } = this.#context;
     const { process, id } = question;
-    const message = { type: "answers", process, id, answers: [{ address: "", outcome }] } as const;
-    if (replyTo === membership.address) return this.#onMessage(replyTo, message, now);
+    const isOwn = replyTo === membership.address;
+    const answer = { address: "", outcome: isOwn ? copyOf(outcome) : outcome };
+    const message = { type: "answers", process, id, answers: [answer] } as const;
+    if (isOwn) return this.#onMessage(replyTo, message, now);
     const link = links.replyLinkTo(replyTo);
     if (link !== undefined) send(link.linkId, message);
   }
+}
+
+/** The application owns the buffer of an answer, which a pooled payload shares with others. */
+function copyOf(outcome: Outcome): Outcome {
+  if (outcome.type !== "answered") return outcome;
+  const { encoding, data } = outcome.payload;
+  return { type: "answered", payload: { encoding, data: data.slice() } };
 }
