@@ -90,6 +90,17 @@ test("a read that was left out is repeated with the later ones, if its key chang
   expect(await run(reader.call("GET a", "GET b", "GET c"))).toEqual(["$1", "$1", "$1"]);
 });
 
+test("after a pause, a page's first write renews the lease for the reads that follow it", async () => {
+  const { sim, run, reader, cached, warm } = await readerAndWriter();
+  await warm("GET k");
+  for (const _ of range(6)) {
+    await sim.runForAsync(400);
+    await run(reader.call("INCR hits"));
+    expect(await cached("GET k")).toBe("_$");
+    await run(reader.call("EXPIRE k 100"));
+  }
+});
+
 test("a cached read does not overtake a write that another connection has sent to the same agent", async () => {
   const { sim, run, member, connect, reader, warm } = await readerAndWriter();
   await warm("GET k");
