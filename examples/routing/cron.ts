@@ -8,13 +8,11 @@ await using first = await Peer.start({ address: "127.0.0.1:0" });
 await using second = await Peer.start({ address: "127.0.0.1:0", seeds: [first.address] });
 await second.ready();
 
-const outcomes = [first, second].map(async (peer) => {
+const tasks = [first, second].map((peer) => {
   const options = { name: "report", distributed: true, runCoordinator: runCoordinator(peer) };
-  const task = schedule("* * * * * *", () => console.log("the report is written"), options);
-  await new Promise<void>((resolve) => {
-    task.once("execution:finished", () => resolve());
-    task.once("execution:skipped", () => resolve());
-  });
-  await task.destroy();
+  return schedule("* * * * * *", () => console.log("the report is written"), options);
 });
-await Promise.all(outcomes);
+await new Promise<void>((resolve) => {
+  for (const task of tasks) task.once("execution:finished", () => resolve());
+});
+for (const task of tasks) await task.destroy();

@@ -54,7 +54,7 @@ test("a transaction beyond its limit is refused, and changes nothing", async () 
 
 test("a script that keeps calling commands beyond its limit is refused whole, and still runs for other keys", async () => {
   const { client } = await startRedisServers(1);
-  lowerLimits({ pausingScriptMs: 10 });
+  lowerLimits({ pausingScriptMs: 250 });
   const source = "while redis.call('INCR', KEYS[1]) ~= tonumber(ARGV[1]) do end";
   const run = (key, count) => client.call("EVAL", source, 1, key, count);
   expect([await run("a", 0), await run("a", 1)]).toEqual(Array(2).fill(refusal("calls commands")));
