@@ -128,11 +128,11 @@ describe("trace hashes", () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "961f19e4ad477ead after 13006 steps, suspicion: seed 1",
+        "50fb71d4b137001f after 13006 steps, suspicion: seed 1",
         "4d64692d9dd1f13a after 3930 steps, suspicion: seed 2",
         "9c1aac1dbaca594e after 10687 steps, suspicion: seed 3",
-        "38976164f6debbfe after 133553 steps, suspicion: seed 17",
-        "44b4b8871bf3d8e4 after 39427 steps, suspicion: seed 119",
+        "eecb40422d263e39 after 135980 steps, suspicion: seed 17",
+        "c19f748934457395 after 40203 steps, suspicion: seed 119",
         "111ce8e6bedbf638 after 13291 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3973 steps, immediate: seed 2",
