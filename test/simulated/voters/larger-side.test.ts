@@ -378,3 +378,16 @@ test("a stopped holder warns when it goes on because the other has restarted wit
   await sim.runForAsync(10_000);
   expect(logger.messages.filter((text) => text.includes("only those members had"))).toHaveLength(1);
 });
+
+test("a holder that has stopped in a split does not take itself for the last holder after a restart", async () => {
+  const { sim, open, run } = await cluster(2, { peerOptions: { dataDir: "data" } });
+  const [winner, loser] = sim.peers;
+  await run(winner.peer.cordon());
+  await sim.runForAsync(5_000);
+  sim.partition([winner], [loser]);
+  await sim.runForAsync(20_000);
+  sim.restart(loser, { seeds: [winner.address] });
+  const store = open(loser, { timeoutMs: 1_000 });
+  await sim.runForAsync(15_000);
+  await expect(run(store.set("key", 1))).rejects.toThrow();
+});

@@ -48,7 +48,7 @@ class Member {
     const context = {
       mesh: { membership },
       isCache: () => false,
-      side: { forgottenDirectories: new Set() },
+      side: { goesOn: true, forgottenDirectories: new Set() },
       registry: {
         set: (_table, _key, bytes) => this.announced.push(decodeFields(bytes)),
         delete: () => this.announced.push("withdrawn"),

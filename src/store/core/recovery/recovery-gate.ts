@@ -371,8 +371,10 @@ export class RecoveryGate {
     }
     const awaited = absent.filter((id) => !this.#givenUp.has(id));
     this.#isStarting &&= awaited.length > 0;
-    const mayPrune = !this.#isStarting && absent.length + this.#givenUp.size > 0;
-    if (mayPrune && this.#context.directory.hasAllCopies(this.#context.shardCount)) {
+    const { side, directory, shardCount } = this.#context;
+    // A side that has stopped may still list all copies, while the absent members write on.
+    const mayPrune = !this.#isStarting && side.goesOn && absent.length + this.#givenUp.size > 0;
+    if (mayPrune && directory.hasAllCopies(shardCount)) {
       for (const id of absent) this.#roster.delete(id);
       this.#failed.clear();
       this.#givenUp.clear();
