@@ -87,16 +87,15 @@ test("`gossip demo` completes successfully", async () => {
   assert.match(await gossip("demo"), /All went as it should/);
 });
 
-test("the README's first program keeps its counter when one of two processes is killed", async () => {
+test("the README's first program sees a member join and fail", async () => {
   const [, code] = /```js\n(.*?)```/s.exec(readFileSync("README.md", "utf8"));
   const seed = await freeAddress();
-  const first = startProgram(code, seed);
-  await first.prints(/members: 1/);
-  const second = startProgram(code, ANY_PORT, seed);
-  await second.prints(/members: 2/);
-  const before = await second.prints(/members: 2, count: (\d+)\n/);
+  const first = startProgram(code, "ada", seed);
+  await first.prints(/ada listens/);
+  const second = startProgram(code, "bob", ANY_PORT, seed);
+  await second.prints(/member-joined ada/);
   await first.kill();
-  assert.ok(Number(await second.prints(/members: 1, count: (\d+)\n/)) > Number(before));
+  await second.prints(/member-failed ada/);
 });
 
 test("a running peer locks its dataDir against a second peer, and the store in that directory survives a kill and a graceful stop", async () => {
