@@ -40,7 +40,7 @@ export interface StoreOptions<
   readonly recoveryMs?: number | undefined;
   /**
    * The size limit of the near cache, in which this member keeps values for repeated reads. A cached read is as
-   * fresh as any other: it sees every acknowledged write, except in the incidents that docs/start/guarantees.md#stores
+   * fresh as any other: it sees every acknowledged write, except in the incidents that docs/start/guarantees.md#exceptions
    * lists. Default 8 MiB; 0 keeps none.
    */
   readonly nearCacheBytes?: number | undefined;
