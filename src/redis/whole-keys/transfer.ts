@@ -13,7 +13,7 @@ const CALL_ITEMS = 8_000;
 const PROBLEMS: Partial<Record<ImportOutcome, string>> = {
   full: "the store is full: raise its limit, as with CONFIG SET maxmemory",
   orphaned:
-    "an earlier line of this key is missing, or came over ten minutes ago: import the whole export again",
+    "an earlier line of this key is missing or over ten minutes old, or another import writes the key: import the whole export again",
 };
 
 /** A large key has several entries, each with some of its items. */

@@ -89,3 +89,27 @@ test("a large key is exported in parts, and appears only with the last of them",
   await importAll(parts.slice(-1), true);
   expect(await call("LLEN list", "LINDEX list 12345")).toEqual([":20000", "$12345"]);
 });
+
+/** Starts a store of 1 MB, and returns it with the parts of a list that takes most of it. */
+async function startWithLongList(whenFull) {
+  const agents = await start(1, { store: { maxBytes: 1_000_000, whenFull } });
+  await agents.call(["RPUSH", "list", ...range(50_000).map((item) => String(item).padStart(14))]);
+  return { ...agents, parts: await agents.exportAll() };
+}
+
+test("a large key that exists is skipped without taking room", async () => {
+  const { call, importAll, parts } = await startWithLongList("evict-expiring");
+  await call("SET session data EX 1000");
+  for (const part of parts.slice(0, -1)) expect((await importAll([part])).failure).toBeUndefined();
+  expect(await call("SET a b", "GET session", "DEL list")).toEqual(["+OK", "$data", ":1"]);
+  expect(await importAll(parts.slice(-1))).toEqual({ imported: 0, existing: 1, expired: 0 });
+});
+
+test("a repeated import replaces the draft that a failed one has left", async () => {
+  const { call, importAll, parts } = await startWithLongList("refuse");
+  await call("FLUSHALL");
+  await importAll(parts.slice(0, -1));
+  const again = parts.map((entry) => ({ ...entry, part: { ...entry.part, id: "another export" } }));
+  expect(await importAll(again)).toEqual({ imported: 1, existing: 0, expired: 0 });
+  expect(await call("LLEN list", "SET a b")).toEqual([":50000", "+OK"]);
+});

@@ -26,14 +26,16 @@ export function importParts(
   view: AtomicView,
   [overwrites, ...words]: readonly string[],
 ): ImportOutcome[] {
-  if ((view.isShortOfMemory || view.usedBytes > OVERFILL * view.maxBytes) && db.host.isFull())
-    return ["full"];
+  const isOverfull = view.isShortOfMemory || view.usedBytes > OVERFILL * view.maxBytes;
+  const isFull = isOverfull && db.host.isFull();
   const outcomes: ImportOutcome[] = [];
   for (const [id, packed] of pairsOf(words)) {
     const part = unpackPart(packed);
-    const hasExpired = part.expiry !== "" && Number(part.expiry) <= db.nowMs;
-    if (hasExpired) outcomes.push(part.isLast ? "expired" : "drafted");
-    else outcomes.push(importPart(db, id, part, overwrites !== ""));
+    if (isFull) {
+      endDraft(db, part);
+      return ["full"];
+    }
+    outcomes.push(importPart(db, id, part, overwrites !== ""));
     if (outcomes.at(-1) === "orphaned") break;
   }
   return outcomes;
@@ -41,26 +43,65 @@ export function importParts(
 
 function importPart(db: Session, id: string, part: KeyPart, overwrites: boolean): ImportOutcome {
   const { keyspace } = db;
-  const { database, key, type, index, isLast, expiry } = part;
+  const { type, index, isLast } = part;
   if (type === "hash" && part.state !== "") db.host.checkRelease(LIFETIMES);
-  const draftKeyOf = (count: number): string => `draft ${id} ${count}`;
-  const draft = index === 0 ? undefined : keyspace.peek(HIDDEN_DATABASE, draftKeyOf(index));
-  if (index > 0 && draft?.type !== type) return "orphaned";
-  const isVoid = draft === undefined && part.items.length === 0 && hasItems(type);
-  if (isLast && (isVoid || (!overwrites && keyspace.peek(database, key) !== undefined))) {
-    if (draft !== undefined) keyspace.delete(draft);
-    return "existing";
+  const progressAt = (count: number): string => `${id} ${type} ${count}`;
+  const names = hiddenKeysOf(part);
+  if (index > 0 && keyspace.peek(HIDDEN_DATABASE, names.progress)?.text !== progressAt(index))
+    return "orphaned";
+  const draft = index === 0 ? undefined : keyspace.peek(HIDDEN_DATABASE, names.draft);
+  const skipped = reasonToSkip(db, part, draft, overwrites);
+  if (skipped === undefined) writePart(db, part, draft);
+  if (isLast) {
+    if (index > 0) endDraft(db, part);
+    return skipped ?? "imported";
   }
+  if (skipped !== undefined) endDraft(db, part);
+  const progress = keyspace.create(HIDDEN_DATABASE, names.progress, "string");
+  progress.text = progressAt(index + 1);
+  progress.expiresAtMs = db.nowMs + DRAFT_MS;
+  return "drafted";
+}
+
+function reasonToSkip(
+  db: Session,
+  { database, key, type, index, isLast, expiry, items }: KeyPart,
+  draft: Value | undefined,
+  overwrites: boolean,
+): "expired" | "existing" | undefined {
+  if (expiry !== "" && Number(expiry) <= db.nowMs) return "expired";
+  const isVoid = index === 0 && isLast && items.length === 0 && hasItems(type);
+  const wasSkipped = index > 0 && draft === undefined;
+  const stays = !overwrites && db.keyspace.peek(database, key) !== undefined;
+  return isVoid || wasSkipped || stays ? "existing" : undefined;
+}
+
+function writePart({ keyspace, nowMs }: Session, part: KeyPart, draft: Value | undefined): void {
+  const { database, key, type, isLast, expiry } = part;
   const place = isLast
     ? ([database, key] as const)
-    : ([HIDDEN_DATABASE, draftKeyOf(index + 1)] as const);
-  if (draft !== undefined) keyspace.move(draft, ...place);
+    : ([HIDDEN_DATABASE, hiddenKeysOf(part).draft] as const);
+  if (draft !== undefined && isLast) keyspace.move(draft, ...place);
   const value = draft ?? keyspace.create(...place, type);
   addItems(value, part.items);
   addState(value, part.state);
-  if (!isLast) value.expiresAtMs = db.nowMs + DRAFT_MS;
+  if (!isLast) value.expiresAtMs = nowMs + DRAFT_MS;
   else value.expiresAtMs = expiry === "" ? undefined : narrowed(BigInt(expiry));
-  return isLast ? "imported" : "drafted";
+}
+
+/**
+ * `progress` names the part that comes next. A key that is being skipped has no `draft`. Both are named after the key,
+ * so that a repeated import replaces what a failed one has left.
+ */
+function hiddenKeysOf({ database, key }: KeyPart): { draft: string; progress: string } {
+  return { draft: `draft ${database} ${key}`, progress: `progress ${database} ${key}` };
+}
+
+function endDraft({ keyspace }: Session, part: KeyPart): void {
+  for (const name of Object.values(hiddenKeysOf(part))) {
+    const value = keyspace.peek(HIDDEN_DATABASE, name);
+    if (value !== undefined) keyspace.delete(value);
+  }
 }
 
 /** Whether a value of this type exists only while it has items. */
