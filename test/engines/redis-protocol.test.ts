@@ -144,6 +144,8 @@ const LUA = String.raw`
   local wide = {} for _ = 1, 40 do wide = {a = wide, b = wide} end return wide
   return {tonumber('ffffffffff', 16), tonumber(' 0xFFFFFFFF1', 16), tonumber('zzzzzzzz', 36), tonumber('12', 2), 1}
   return tonumber()
+  return {tostring(tonumber('4294967296.5', '10')), tonumber('0x1ffffffff', '16')}
+  return {os.clock() > 0, type(cjson.decode_array_with_array_mt), (pcall(rawset, os, 'clock', 1))}
   local packed = struct.pack('dLc0xLc0', 1.5, 3, 'abc', 0, '') return {packed, struct.size('>bLi5'), struct.unpack('dLc0xLc0', packed)}
   local packed = struct.pack('>i8 I6<l i5B', -2^40 - 5, 1799072692123, -1, -2^33, 7) return {packed, struct.unpack('>i8 I6<l i5B', 'x' .. packed, 2)}
   return string.format('%x %#o %#.20X %-20u| % 016d %.15i %x %x %d', -1, -1, -255, -2, 2^40, -2^40, -0.5, 2^63, 1/0)

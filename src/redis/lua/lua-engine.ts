@@ -104,7 +104,7 @@ export class LuaEngine {
     return this.#unfinished !== undefined;
   }
 
-  /** Runs Lua code that may change the named tables. The engine has no call to unlock a table, so this sets its flag. */
+  /** Runs Lua code that may change the named tables, and then locks them. The engine has no call for that, so this sets their flags. */
   patch(tables: readonly string[], code: string, words: readonly string[]): void {
     const run = (text: string): unknown => this.run(text, { ...WITHOUT_COMMANDS, words });
     const addressOf = (name: string): number =>
@@ -226,6 +226,10 @@ export class LuaEngine {
         return doubleText(doubleOf(words[1] ?? ""));
       case HOST_COMMAND.printInteger:
         return printInteger(words.slice(1));
+      case HOST_COMMAND.clock: {
+        const { user, system } = process.cpuUsage();
+        return String((user + system) / 1e6);
+      }
       case HOST_COMMAND.setProtocol:
         memory.protocol = words[1] === "3" ? 3 : 2;
         return null;

@@ -26,6 +26,8 @@ export function callOf(name: HostFunction, secret: string): string {
 export const UNKNOWN_LINE = "user_script:?";
 /** The read-only tables that the prelude changes. */
 export const CHANGED_TABLES = ["_G", "redis", "string", "struct", "math", "cjson"];
+/** The tables that the prelude creates, and that must be read-only too. */
+export const ADDED_TABLES = ["os"];
 
 /** The commands that the prelude calls for itself. */
 export const HOST_COMMAND = {
@@ -35,6 +37,8 @@ export const HOST_COMMAND = {
   /** Prints a command's argument as Valkey does. */
   printNumber: "|number",
   printInteger: "|integer",
+  /** The seconds of CPU time that the process has used. */
+  clock: "|clock",
   /** A command with more words than Lua's stack holds comes in parts, and `runWords` runs it. */
   addWords: "|add",
   runWords: "|run",
@@ -154,6 +158,10 @@ end
 redis.REDIS_VERSION, redis.REDIS_VERSION_NUM = withNumber('${REDIS_VERSION}')
 redis.VALKEY_VERSION, redis.VALKEY_VERSION_NUM = withNumber('${VALKEY_VERSION}')
 redis.SERVER_NAME, server = 'valkey', redis
+os = { clock = function() return tonumber(hostCall('${HOST_COMMAND.clock}')) end }
+
+-- Valkey lacks this setting, which would change the results of all later scripts.
+cjson.decode_array_with_array_mt = nil
 
 -- Gives an error of the engine or of this prelude the words and the place that it has in Redis.
 local function reworded(text, place)
@@ -196,8 +204,9 @@ function string.format(pattern, ...)
 end
 
 function _G.tonumber(...)
-  local text, base = ...
   local number = tonumber(...)
+  local text, base = ...
+  base = base and tonumber(base)
   if not base or not number or number < 2 ^ 31 or base == 10 then return number end
   if tostring(text):find('-', 1, true) then refuse('width') end
   local wide = 0

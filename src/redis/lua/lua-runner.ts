@@ -11,6 +11,7 @@ import type { Script, ScriptCall, ScriptEngine } from "../core/script-engine.js"
 import { Paused } from "../core/steps.js";
 import { compileEngine, type LuaCall, LuaEngine, WITHOUT_COMMANDS } from "./lua-engine.js";
 import {
+  ADDED_TABLES,
   CHANGED_TABLES,
   callOf,
   type HostFunction,
@@ -134,6 +135,7 @@ export class LuaRunner implements ScriptEngine {
     const engine = new LuaEngine(this.#module, this.#limits);
     const seed = String(Math.floor(this.#environment.random() * 2 ** 31));
     engine.patch(CHANGED_TABLES, LOAD_PRELUDE, [PRELUDE, seed, this.#secret]);
+    engine.patch(ADDED_TABLES, "", []);
     this.#engine = engine;
   }
 }
