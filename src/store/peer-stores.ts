@@ -90,7 +90,7 @@ export class PeerStores implements Feature {
     const { address, hasBacking } = this.#context;
     const { holder = [], caller = [] } = Object.groupBy(this.members.values(), ({ role }) => role);
     return {
-      calledStores: caller.map(({ name }) => name),
+      calledStores: caller.map(({ name }) => shownStoreName(name)),
       heldStores: holder.map(({ name, core, rules, directory: { holders } }) => ({
         name: shownStoreName(name),
         hasKeys: (core.holder?.keyCount ?? 0) > 0,

@@ -71,6 +71,8 @@ export class StoreMember implements StoreState {
   readonly #closedLog: ClosedShardsLog;
   #loading: Promise<void> | undefined;
   #host: ShardHost | undefined;
+  /** The options as the application gave them. `rules.maxBytes` may change later, at all holders alike. */
+  #ownOptions = "";
   /** A description of the conflict between the holders' options. Undefined while their options agree. */
   #optionsConflict: string | undefined;
   #haveHoldersChanged = false;
@@ -197,6 +199,7 @@ export class StoreMember implements StoreState {
   open(rules: StoreRules, isHolding: boolean): void {
     if (this.role === "holder") return;
     Object.assign(this.rules, rules);
+    this.#ownOptions = textOfRules(rules);
     this.#context.voters.called.add(this.directory.group);
     this.role = isHolding ? "holder" : "caller";
     this.#context.join.fitInto(rules.timeoutMs);
@@ -355,7 +358,7 @@ export class StoreMember implements StoreState {
   #reviewHolders(): void {
     const { holder, shortage } = this.core;
     this.#haveHoldersChanged = false;
-    const own = textOfRules(this.rules);
+    const own = this.#ownOptions;
     const { holders, takers, excluded } = this.directory;
     shortage.setWhenFull(agreedWhenFull([...holders.values(), ...(holder ? [own] : [])]));
     if (holder === undefined) return;
@@ -394,7 +397,7 @@ export class StoreMember implements StoreState {
     const { targets, succession } = this.core.hold(this.#context.moveQueue);
     this.#announce(() => {
       registry.set(MACHINES_TABLE, this.name, Buffer.from(environment.machineId ?? ""));
-      registry.set(HOLDERS_TABLE, this.name, Buffer.from(textOfRules(this.rules)));
+      registry.set(HOLDERS_TABLE, this.name, Buffer.from(this.#ownOptions));
     });
     const onError = (error: GossipError): void => this.faults.onError(error);
     this.#host = shards.host(

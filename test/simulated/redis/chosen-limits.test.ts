@@ -25,7 +25,10 @@ async function start(count, options = {}) {
 }
 
 test("a raised limit applies at once, and lasts through a flush, a crash and a deploy", async () => {
-  const { sim, call, limit, primary, replace, run, restart } = await start(3);
+  const logger = new RecordingLogger();
+  const { sim, call, limit, primary, replace, run, restart } = await start(3, {
+    peerOptions: { logger },
+  });
   await call(...fill(12));
   expect(await call("SET a b", "CONFIG SET maxmemory 1mb", "SET a b")).toEqual([OOM, "+OK", "+OK"]);
   await call("FLUSHALL", ...fill(50));
@@ -35,6 +38,7 @@ test("a raised limit applies at once, and lasts through a flush, a crash and a d
   await run(restart(first));
   for (const member of sim.peers) await replace(member, 100_000);
   expect([await limit(), ...(await call("DBSIZE", "SET a b"))]).toEqual(["$1048576", ":50", "+OK"]);
+  expect(logger.messages.join()).not.toContain("the same options");
 });
 
 test("a deploy that changes the setting ends the choice, also if a later one changes it back", async () => {
@@ -84,4 +88,12 @@ test("the log warns once when a store that refuses writes is 80 % full", async (
   expect(warnings()).toEqual([]);
   for (const command of fill(9)) await call(command, "GET a");
   expect(warnings()).toHaveLength(1);
+});
+
+test("a lowered limit evicts without a write, also if that takes several batches", async () => {
+  const { call } = await start(2, { store: { maxBytes: 10_000_000, whenFull: "evict" } });
+  await call(["MSET", ...range(25_000).flatMap((key) => [key, "value"])]);
+  expect(await call("CONFIG SET maxmemory 100kb")).toEqual(["+OK"]);
+  const [size] = await call("DBSIZE");
+  expect(Number(size.slice(1))).toBeLessThan(2_000);
 });

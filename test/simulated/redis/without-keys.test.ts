@@ -58,3 +58,8 @@ test("workers do not vote: most holders go on without them, and they cannot save
   await sim.runForAsync(10_000);
   expect(isAnswered).toBe(false);
 });
+
+test("a worker reports the store under the name that its holders report, so `gossip check` finds it held", async () => {
+  const { workers } = await start(1, 1);
+  expect(workers[0].peer.runtime.checks.report().calledStores).toEqual(["redis"]);
+});

@@ -220,7 +220,7 @@ export class CommandRunner implements SessionHost {
   *run(command: PrimaryCommand, words: readonly string[]): Steps<Reply | Blocked> {
     // As in Redis, a client that was blocked is served even by a full store.
     const isGrowing = command.access === "grow" && !this.session.isRetry;
-    if (isGrowing || command.isScript) this.#awaitRoom();
+    if (isGrowing || command.isScript) this.awaitRoom();
     if (isGrowing && this.#room === "full") {
       if (!isMove(command)) return this.#refuseGrowth();
       this.beforeGrowth();
@@ -234,7 +234,7 @@ export class CommandRunner implements SessionHost {
   *runAll(commands: readonly string[], isAllowed: () => boolean): Steps<Reply> {
     const found = commands.map((packed) => PRIMARY_COMMANDS.get(nameOf(unpack(packed, 0, 2))));
     const isGrowing = found.some((command) => command?.access === "grow");
-    if (isGrowing || found.some((command) => command?.isScript)) this.#awaitRoom();
+    if (isGrowing || found.some((command) => command?.isScript)) this.awaitRoom();
     if (!isAllowed()) return NULL_ARRAY;
     if (isGrowing) this.beforeGrowth();
     this.#isNested = true;
@@ -282,6 +282,11 @@ export class CommandRunner implements SessionHost {
   isFull(): boolean {
     if (this.#makeRoom() === "full") this.#host.onRefusal(FULL);
     return this.#room === "full";
+  }
+
+  /** Evicts what the store has too much, and postpones the unit if that takes several batches. */
+  awaitRoom(): void {
+    if (this.#makeRoom() === "soon") throw new Postponed();
   }
 
   beforeGrowth(): void {
@@ -365,10 +370,6 @@ export class CommandRunner implements SessionHost {
     });
     this.#startCounting();
     return this.#room;
-  }
-
-  #awaitRoom(): void {
-    if (this.#makeRoom() === "soon") throw new Postponed();
   }
 
   #afterTrial<Result>(result: Result): Result | Failure {

@@ -242,6 +242,7 @@ export class Primary {
         return asText(JSON.stringify(runner.thresholds));
       case UNIT.limits:
         runner.limits.choose(JSON.parse(first ?? "{}"));
+        runner.awaitRoom();
         return asText("");
       case UNIT.track:
         runner.changedKeys.renew(keyspace);
