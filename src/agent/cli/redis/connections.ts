@@ -43,7 +43,11 @@ export async function connect(client: Redis, role: string): Promise<void> {
     reason ??= error;
   });
   await client.connect().catch((cause) => {
-    const message = `the ${role} refused the connection (${printable(thrownText(reason ?? cause))}): check its URL`;
+    const problem = printable(thrownText(reason ?? cause));
+    const remedy = /certificate/.test(problem)
+      ? "check its host name, or name its authority's file in NODE_EXTRA_CA_CERTS"
+      : "check its URL, which begins with rediss:// only if the port has TLS";
+    const message = `cannot connect to the ${role} (${problem}): ${remedy}`;
     throw new CommandFailed(message, { cause });
   });
 }
