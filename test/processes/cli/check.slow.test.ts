@@ -47,6 +47,12 @@ test("`gossip check` fails for a shared machine or a skipped wait for a successo
   expect(JSON.parse(doctor.stdout).setup.notes).toMatchObject(notes);
 });
 
+test("the doctor does not say that `gossip check` would fail for a note that it accepts", async () => {
+  const { env } = await replicas(["a", "b"]);
+  const { stdout } = await gossip(["doctor", "--join"], { env });
+  expect(stdout).toMatch(/two-holders.*found nothing but notes\n$/s);
+});
+
 test("`gossip check` fails for a store that nobody holds", async () => {
   const { peers, env } = await replicas(["a", "b"]);
   peers[1].store("carts", { hold: false, onError() {} });

@@ -61,7 +61,9 @@ function show(
   for (const survival of survivals) showSurvival(survival);
   for (const limit of memoryLimits) console.log(printable(`memory limit: ${limit}`));
   const failing = hasStrictNotes ? "--strict" : "gossip check";
-  const exception = notes.length === 0 ? "" : ` but notes, for which ${failing} would fail`;
+  const wouldFail = hasStrictNotes || notes.some(({ harmless }) => !harmless);
+  const consequence = wouldFail ? `, for which ${failing} would fail` : "";
+  const exception = notes.length === 0 ? "" : ` but notes${consequence}`;
   const verdict = findings.length === 0 ? `, and found nothing${exception}` : "";
   console.log(`examined ${examined} of ${members} live members${verdict}`);
 }
