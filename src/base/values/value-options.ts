@@ -29,7 +29,8 @@ export interface ValueOptions<
 > {
   /**
    * The schema of values. Default none. Writing or publishing a value that does not match fails with INVALID_VALUE. A
-   * subscriber or watcher that receives such a value gets an `invalid` event.
+   * subscriber or watcher that receives such a value gets an `invalid` event. A schema that checks writes must be
+   * synchronous.
    */
   readonly schema?: Schema;
   /**
