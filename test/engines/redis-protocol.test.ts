@@ -86,6 +86,19 @@ test.each([2, 3])(
   180_000 + 5 * COUNT,
 );
 
+test.each(["LTRIM list 0 -1", "HPEXPIREAT hash 9999999999999 FIELDS 1 field"])(
+  "WATCH treats %s, which changes nothing, as Valkey does",
+  async (command) => {
+    const pair = await (await startBoth(2)).connect();
+    const fill = ["RPUSH list item", "HSETEX hash PXAT 9999999999999 FIELDS 1 field text"];
+    const commands = [...fill, "WATCH list hash", command, "MULTI", "PING", "EXEC"];
+    await expectSame(
+      pair,
+      commands.map((each) => each.split(" ")),
+    );
+  },
+);
+
 test("scores are printed with Valkey's digits", async () => {
   const random = seededRandom(SEED);
   const bytes = () => Uint8Array.from({ length: 8 }, () => 256 * random());

@@ -213,8 +213,6 @@ function trim(db: Session, args: Args): Reply {
   const [from, to] = sliceOf(start, end, list.size);
   list.splice(to, list.size - to);
   list.splice(0, from);
-  // As in Redis, WATCH notices even a trim that removes nothing.
-  value.onChanged();
   db.changed(value, "ltrim");
   return OK;
 }

@@ -88,7 +88,8 @@ export class Hash {
   /** Gives a field a lifetime, or none. Returns its earlier expiry time. */
   setExpiry(field: string, atMs: Integer | undefined): Integer | undefined {
     const oldMs = this.expiryOf(field);
-    if (oldMs === atMs) return oldMs;
+    // A lifetime that stays the same is written again, because WATCH notices that in Valkey.
+    if (oldMs === undefined && atMs === undefined) return undefined;
     const [byField, byTime] = [this.value.sequence(BY_FIELD), this.value.sequence(BY_TIME)];
     const prefix = packOne(field);
     const time = atMs === undefined ? undefined : halfOf(atMs);
