@@ -49,6 +49,7 @@ test.each(Object.keys(KINDS))(
     let ballastCount = 0;
     const addBallast = () => run(["SETRANGE", `ballast${ballastCount++}`, 2 ** 20, "x"]);
     while (ballastCount < 100) await addBallast();
+    const shrinking = new Set();
     for (const size of SIZES) {
       await redis.del("spare");
       await fill(size);
@@ -61,11 +62,15 @@ test.each(Object.keys(KINDS))(
       for (const { name, form } of commands) {
         await run(wordsOf(name, form, "large"));
         await redis.del("target");
-        if ((await sizeOf()) < whole - 1_000) await fill(size);
+        if ((await sizeOf()) >= whole) continue;
+        shrinking.add(name);
+        await fill(size);
       }
     }
     while (await addBallast());
-    for (const { name, form } of found.toReversed()) await run(wordsOf(name, form, "large"));
+    // A full store could not be filled again.
+    for (const { name, form } of found.filter(({ name }) => !shrinking.has(name)))
+      await run(wordsOf(name, form, "large"));
     for (const agent of agents)
       expect(await (await connectTo(agent.redis)).call("EXISTS", "ballast0")).toBe(":1");
   },
