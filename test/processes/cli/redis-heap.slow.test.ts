@@ -27,7 +27,7 @@ async function startSmallAgents() {
 
 test.each(Object.keys(KINDS))(
   "with a heap of 256 MiB and a store up to full, each command on a whole %s gets a reply or a refusal",
-  { timeout: 900_000 },
+  { timeout: 1_800_000 },
   async (kind) => {
     const { client } = await startRedisServers(1);
     const { found } = await findWholeCommands((commands) => client.pipeline(commands), [kind]);

@@ -3,18 +3,23 @@
 import { PRIMARY_COMMANDS } from "../../../src/redis/core/commands/primary-commands.js";
 
 /** Adds the items from ARGV[1] on, as many as ARGV[2] says. Short items take the most heap for their bytes. */
-const adding = (call) =>
-  `for i = ARGV[1], ARGV[1] + ARGV[2] - 1 do local id = tostring(1e7 + i) redis.call(${call}) end`;
+const adding = (step) =>
+  `for i = ARGV[1], ARGV[1] + ARGV[2] - 1 do local id = tostring(1e7 + i) ${step} end`;
+/** Adds 20 items with each command, which is about twice as fast. */
+const addingMany = (command, item) =>
+  `local words = {} ${adding(`
+    for _, word in ipairs({${item}}) do words[#words + 1] = word end
+    if i % 20 == 19 then redis.call('${command}', KEYS[1], unpack(words)) words = {} end`)}`;
 
 /** For each category of commands, a script that fills a key, and the command that gives its size. */
 export const KINDS = {
-  list: [adding("'RPUSH', KEYS[1], id"), "LLEN"],
-  set: [adding("'SADD', KEYS[1], id"), "SCARD"],
-  hash: [adding("'HSET', KEYS[1], id, 'text'"), "HLEN"],
+  list: [addingMany("RPUSH", "id"), "LLEN"],
+  set: [addingMany("SADD", "id"), "SCARD"],
+  hash: [addingMany("HSET", "id, 'text'"), "HLEN"],
   // These scores are valid positions too.
-  sortedset: [adding("'ZADD', KEYS[1], 3.3777e15 + i, id"), "ZCARD"],
+  sortedset: [addingMany("ZADD", "3.3777e15 + i, id"), "ZCARD"],
   stream: [
-    `${adding("'XADD', KEYS[1], id, 'aa', 'bb', 'cc', 'dd', 'ee', 'ff'")} redis.pcall('XGROUP', 'CREATE', KEYS[1], 'g', 0)`,
+    `${adding("redis.call('XADD', KEYS[1], id, 'aa', 'bb', 'cc', 'dd', 'ee', 'ff')")} redis.pcall('XGROUP', 'CREATE', KEYS[1], 'g', 0)`,
     "XLEN",
   ],
   string: ["redis.call('APPEND', KEYS[1], ('x'):rep(50 * ARGV[2]))", "STRLEN"],
