@@ -104,7 +104,7 @@ export interface StoreContext extends StoreHost {
   readonly silence: Silence;
   readonly usage: Usage;
   readonly shortage: GuardedStore & Pick<StoreRules, "whenFull">;
-  readonly gate: { readonly facts: JournalFacts };
+  readonly gate: { readonly facts: JournalFacts; onNeeded(now: number): void };
   readonly stamps: StampClock;
   readonly missing: MissingHolders;
   /** The program of an atomic store, if this member has opened the store. */

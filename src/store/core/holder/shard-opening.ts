@@ -51,6 +51,7 @@ export class ShardOpening {
       if (facts.hasServed) this.#merged.onReplaced();
     }
     this.waitReason = choice.type === "wait" ? choice.reason : undefined;
+    if (this.waitReason === "journals") this.#parts.context.gate.onNeeded(now);
     if (choice.type === "closed") this.waitReason = "old-copy";
     oldCopies.setClosed(copy.shard, choice.type === "closed", now);
     if (choice.type === "serve" && choice.from === "old-copy") losses.onOldAccepted(copy, now);

@@ -383,3 +383,12 @@ test.each([
     expect(member.gate.areOthersQuick).toBe(mayYield);
   },
 );
+
+test("a member names an absent journal once a shard waits for it, so that a member with hold: false loads it", () => {
+  const member = survivorOf(2);
+  const awaited = () => member.announced.at(-1)[2];
+  expect(awaited()).toEqual([]);
+  member.gate.onNeeded(member.now);
+  member.at(member.timers.nextAtMs);
+  expect(awaited()).toEqual([2]);
+});

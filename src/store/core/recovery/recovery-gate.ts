@@ -113,6 +113,8 @@ export class RecoveryGate {
    * `standIn`.
    */
   #isStarting = false;
+  /** Whether a shard at this member stays closed for an absent journal. */
+  #isNeeded = false;
   #isQuick = false;
   #heirs: readonly string[] = [];
   #wait: JournalWait | undefined;
@@ -234,6 +236,14 @@ export class RecoveryGate {
   onHandedOff(heirs: readonly string[], now: number): void {
     this.#heirs = heirs;
     this.#announce([], now);
+  }
+
+  /** Called when a shard waits for the absent journals. A member with `hold: false` loads its own only if it hears so. */
+  onNeeded(now: number): void {
+    if (this.#isNeeded) return;
+    this.#isNeeded = true;
+    this.#isDue = true;
+    this.#context.timers.setIfEarlier("recovery", now);
   }
 
   /** Called when an operator accepts old copies or forgets a member, which ends the wait for absent journals. */
@@ -371,6 +381,7 @@ export class RecoveryGate {
     }
     const awaited = absent.filter((id) => !this.#givenUp.has(id));
     this.#isStarting &&= awaited.length > 0;
+    this.#isNeeded &&= absent.length > 0;
     const { side, directory, shardCount } = this.#context;
     // A side that has stopped may still list all copies, while the absent members write on.
     const mayPrune = !this.#isStarting && side.goesOn && absent.length + this.#givenUp.size > 0;
@@ -388,13 +399,14 @@ export class RecoveryGate {
   /**
    * Publishes this member's journal state in the registry if it has changed. The state includes the absent journals
    * that this member waits for, but only after a restart, after `standIn`, after two members have failed, or while a
-   * shard has no copy. Otherwise even a newcomer finds each shard's latest writes at the running members.
+   * shard has no copy or waits. Otherwise even a newcomer finds each shard's latest writes at the running members.
    */
   #announce(awaited: readonly number[], now: number): void {
     const { registry, directory } = this.#context;
     if (this.#ownId === undefined) return;
     const hasLostTwo = this.#failed.size > 1;
-    const isTold = awaited.length > 0 && (this.#isStarting || hasLostTwo || this.#lacksShard);
+    const isTold =
+      awaited.length > 0 && (this.#isStarting || this.#isNeeded || hasLostTwo || this.#lacksShard);
     const told = isTold ? awaited : [];
     const givenUp = [...this.#givenUp].filter((id) => this.#roster.has(id));
     const lists = [told, givenUp, [...this.#standsFor]].map((ids) => ids.slice(0, MAX_ANNOUNCED));
