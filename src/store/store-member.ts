@@ -258,6 +258,7 @@ export class StoreMember implements StoreState {
   onPlacementChanged(): void {
     this.core.holder?.onMemberChanged();
     this.#context.registry.core.recheck();
+    this.waits.checkSoon();
     this.#host?.onChanged(undefined);
   }
 

@@ -58,6 +58,8 @@ export async function whenReady(
     if (confirmation !== "done" && store.opening !== "alone") return false;
     resolvesOnTimeout ||= store.awaitedJournals > 0 && store.rules.recoveryMs === undefined;
     if (!directory.hasAllCopies(shardCount)) return false;
+    // A deploy may end all old holders once the new ones are ready. Only those with a vote can then outweigh them.
+    if (store.core.holder !== undefined && !store.side.isAdmitted) return false;
     resolvesOnTimeout = true;
     // When no shard is moving, the store is ready unless this newly deployed member is still due to receive copies.
     // That can happen because the holders may not have planned moves to this member yet. If the caller gave no

@@ -391,3 +391,16 @@ test("a holder that has stopped in a split does not take itself for the last hol
   await sim.runForAsync(15_000);
   await expect(run(store.set("key", 1))).rejects.toThrow();
 });
+
+test("a new holder of a large store is ready only once it has a vote, because a deploy may then end all old ones", async () => {
+  const { sim, open, run } = await cluster(12);
+  const newcomers = sim.peers.slice(10);
+  await run(Promise.all(newcomers.map(({ peer }) => peer.leave())));
+  await sim.runForAsync(10_000);
+  for (const newcomer of newcomers) {
+    sim.restart(newcomer);
+    await run(open(newcomer).ready());
+    const { side } = newcomer.peer.runtime.features.stores.members.get("s");
+    expect(side.voters).toContain(newcomer.address);
+  }
+});
