@@ -276,9 +276,11 @@ class RandomWorld {
       // restarts stopped seeds.
       this.#endFaults();
     }
+    const frozenAtMs = this.sim.nowMs;
     checkers.checkRecovery();
     const withinMs = Math.max(AGREEMENT_WITHIN_MS, AGREEMENT_PERIODS * pingPeriodMs);
     if (checkers.checkAgreement(withinMs) === undefined) return;
+    this.#shards?.onFrozen(frozenAtMs);
     // Wait until the cluster is really idle. The simulated applications have reported failed calls through
     // `peer.report`, which can mark a member as degraded. A peer remembers such reports for `OUTCOME_KEPT_MS`, so wait
     // that much longer if the simulation has applications.

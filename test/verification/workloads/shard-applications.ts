@@ -29,6 +29,8 @@ interface Application extends ShardMember {
   readonly isCandidate: boolean;
   /** For each member's address, when this process listed that member again after a failure. */
   readonly metAtMs: Map<string, number>;
+  /** When each member was last added to the list, also for the first time. */
+  readonly joinedAtMs: Map<string, number>;
   readonly failed: Set<string>;
 }
 
@@ -118,6 +120,8 @@ export class ShardApplications implements StepObserver {
     if (type === "member-failed") application?.failed.add(member.address);
     if (type === "member-failed" && this.#standbys.delete(observer.peer))
       observer.host.work(0, () => this.#uncordon(observer));
+    if (type === "member-joined")
+      application?.joinedAtMs.set(member.address, this.#context.sim.nowMs);
     // Treat the joining member as returning from a failure if any process has seen it fail, even if this process has
     // not. A process that started after the failure also still has to receive the member's shard claims.
     const wasFailed = ({ failed }: Application): boolean => failed.has(member.address);
@@ -152,6 +156,16 @@ export class ShardApplications implements StepObserver {
       violate("shards", `the hand-over of ${address} does not end`);
   }
 
+  /**
+   * Call it after time has advanced synchronously since `sinceMs`. An `open` that was decided before two members met
+   * runs only now, so they count as having just met.
+   */
+  onFrozen(sinceMs: number): void {
+    for (const { joinedAtMs, metAtMs } of this.#applications.values())
+      for (const [address, atMs] of joinedAtMs)
+        if (atMs >= sinceMs) metAtMs.set(address, this.#context.sim.nowMs);
+  }
+
   #viewOf({ peer }: SimPeer): Omit<Application, "shards" | "isCandidate"> {
     const [metAtMs, failed] = [new Map<string, number>(), new Set<string>()];
     const isListed = ({ address }: ShardMember): boolean => peer.members().has(address);
@@ -160,6 +174,7 @@ export class ShardApplications implements StepObserver {
     return {
       address: peer.address,
       metAtMs,
+      joinedAtMs: new Map(),
       failed,
       overlooks: (other) => !isListed(other) || isNew(other.address),
       outnumbers: (other) => {
