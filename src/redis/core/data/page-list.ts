@@ -3,7 +3,9 @@
 //
 // Invariant: a page's `size` and `bytes` change only through `resize`, so each group has the sums over its pages.
 
-/** A group is split beyond this many pages. A search visits each group, and then each page of one group. */
+import { PrefixSums } from "./prefix-sums.js";
+
+/** A group is split beyond this many pages. A search visits each page of one group. */
 export const GROUP_PAGES = 128;
 
 /** What is known of a group without its pages. */
@@ -27,6 +29,8 @@ export class PageGroup implements PageGroupSummary {
   pages: Page[] = [];
   /** The page number in the key of the group's record, or 0 if it has none. */
   storedNumber = 0;
+  /** Its place among the groups. It is current while the list has its sums. */
+  index = 0;
   previous: PageGroup | undefined;
   next: PageGroup | undefined;
 
@@ -80,6 +84,8 @@ export class PageList {
   readonly changedGroups = new Set<PageGroup>();
   readonly #load: LoadPages;
   #lastNumber = 0;
+  /** The sums of the groups' sizes. They are dropped when a group is added or removed, and rebuilt when needed. */
+  #sums: PrefixSums | undefined;
 
   constructor(groups: PageGroup[], load: LoadPages) {
     this.groups = groups;
@@ -150,6 +156,7 @@ export class PageList {
     if (group.pageCount > 0) return;
     this.groups.splice(this.groups.indexOf(group), 1);
     link(group.previous, group.next);
+    this.#sums = undefined;
   }
 
   resize(page: Page, size: number, bytes: number): void {
@@ -165,10 +172,9 @@ export class PageList {
     const lastGroup = this.groups.at(-1) as PageGroup;
     if (index >= this.size - lastGroup.size)
       return this.#locateIn(lastGroup, this.size - lastGroup.size, index);
-    let group = this.groups[0] as PageGroup;
-    let start = 0;
-    for (; index >= start + group.size; group = group.next as PageGroup) start += group.size;
-    return this.#locateIn(group, start, index);
+    const isInFirst = index < (this.groups[0] as PageGroup).size;
+    const groupIndex = isInFirst ? 0 : this.#currentSums().countWithin(index);
+    return this.#locateIn(this.groups[groupIndex] as PageGroup, this.#startOf(groupIndex), index);
   }
 
   /** Finds the last page for which `isBefore` holds, or else the first page. It must hold for a prefix of the pages. */
@@ -177,10 +183,20 @@ export class PageList {
     const groupIndex = lastIndexWith(groups, (group) => isBefore(this.#firstIn(group)));
     const pages = this.#pagesOf(groups[groupIndex] as PageGroup);
     const pageIndex = lastIndexWith(pages, isBefore);
-    let start = 0;
-    for (let at = 0; at < groupIndex; at += 1) start += (groups[at] as PageGroup).size;
+    let start = this.#startOf(groupIndex);
     for (let at = 0; at < pageIndex; at += 1) start += (pages[at] as Page).size;
     return { page: pages[pageIndex] as Page, start };
+  }
+
+  #startOf(groupIndex: number): number {
+    return groupIndex === 0 ? 0 : this.#currentSums().sumOfFirst(groupIndex);
+  }
+
+  #currentSums(): PrefixSums {
+    if (this.#sums !== undefined) return this.#sums;
+    for (const [index, group] of this.groups.entries()) group.index = index;
+    this.#sums = new PrefixSums(this.groups.map(({ size }) => size));
+    return this.#sums;
   }
 
   #locateIn(group: PageGroup, groupStart: number, index: number): PagePlace {
@@ -216,6 +232,7 @@ export class PageList {
   #grow(group: PageGroup, size: number, bytes: number): void {
     group.size += size;
     group.bytes += bytes;
+    this.#sums?.add(group.index, size);
     this.size += size;
     this.bytes += bytes;
   }
@@ -229,6 +246,7 @@ export class PageList {
     link(group, second);
     this.groups.splice(this.groups.lastIndexOf(group) + 1, 0, second);
     this.changedGroups.add(group).add(second);
+    this.#sums = undefined;
   }
 }
 
