@@ -24,7 +24,7 @@ const HOSTS = [
   `next@${NEWEST_NEXT} ${REACT.join(" ")} better-auth@1.7.33`,
 ].flatMap((line) => line.split(" "));
 const FOLDER = projectOf([
-  ...["sessions", "fastify", "recipes"].map((name) => `docs/guides/${name}.md`),
+  ...["sessions", "fastify", "better-auth"].map((name) => `docs/guides/${name}.md`),
   ...["express", "nest", "nextjs"].map((name) => `examples/frameworks/${name}`),
 ]);
 const LOWEST_FOLDER = mkdtempSync(join(tmpdir(), "gossip-lowest-next-"));
