@@ -258,7 +258,6 @@ export class StoreMember implements StoreState {
   onPlacementChanged(): void {
     this.core.holder?.onMemberChanged();
     this.#context.registry.core.recheck();
-    this.waits.checkSoon();
     this.#host?.onChanged(undefined);
   }
 
@@ -435,6 +434,7 @@ export class StoreMember implements StoreState {
     this.core.gate.onOperatorActed();
     this.core.holder?.onSideChanged();
     this.#context.registry.core.recheck();
+    this.waits.checkSoon();
   }
 
   #explainLoss(report: string): string {
