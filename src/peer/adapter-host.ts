@@ -2,6 +2,7 @@
 
 import type { GossipError } from "../base/core/errors.js";
 import type { PubSubContext } from "../pubsub/pubsub-context.js";
+import { warnOfWaitingStart } from "../shards/group-vote.js";
 import type { Features } from "./features.js";
 import type { Peer } from "./peer.js";
 import type { AdapterDrain, PeerRuntime } from "./peer-runtime.js";
@@ -104,7 +105,12 @@ export class AdapterHost {
   voteOnJobs(): () => boolean | Promise<boolean> {
     const { voters } = this.#runtime.usable;
     voters.apply(JOBS_GROUP, {});
-    return () => voters.whenDecided(JOBS_GROUP);
+    const { setup, join } = this.#runtime;
+    return () => {
+      if (join.hasJoined())
+        warnOfWaitingStart({ logger: setup.options.logger, voters }, JOBS_GROUP);
+      return voters.whenDecided(JOBS_GROUP);
+    };
   }
 
   registryTable(name: string): RegistryTable {

@@ -1,7 +1,6 @@
 // Runs the protocol by which this peer claims and releases the shards of one shard set or singleton. It connects that
 // protocol to timers, to the application's callbacks and to the transfer of shard state.
 
-import { onAbort } from "../base/abort-listeners.js";
 import type { GossipError } from "../base/core/errors.js";
 import { loggedText } from "../base/core/thrown.js";
 import { pause } from "../base/time/timeouts.js";
@@ -25,6 +24,7 @@ import type { CloseReason, Parcel } from "./core/shard-slot.js";
 import { StepAside } from "./core/step-aside.js";
 import type { CutShutdowns } from "./cut-shutdowns.js";
 import type { FailedMembers } from "./failed-members.js";
+import { applyForVote, warnOfWaitingStart } from "./group-vote.js";
 import { fetchParcel, type PieceRequest, pieceOf } from "./hand-over.js";
 import { OpenShards, type ShardLifecycle } from "./open-shards.js";
 import { groupText, ShardFaults } from "./shard-faults.js";
@@ -175,15 +175,9 @@ export class ShardHost<State = unknown> {
       },
     });
     if (hosted.hasLease !== true) {
-      const { voters } = context;
-      this.#side = voters.sideOf(group);
+      this.#side = context.voters.sideOf(group);
       this.#goesOn = this.#side.goesOn;
-      const resign = voters.apply(group, hosted.application ?? {});
-      const stopObserving = voters.observe(group, () => this.#onSideChanged());
-      onAbort(this.#stopped.signal, () => {
-        stopObserving();
-        resign();
-      });
+      applyForVote(context, hosted, this.#stopped.signal, () => this.#onSideChanged());
     }
     this.wake();
   }
@@ -441,6 +435,7 @@ export class ShardHost<State = unknown> {
     // A shard only pauses on the smaller side, and keeps its state. A singleton's function cannot pause.
     const mustClose = this.faults.isSingleton && this.#side?.fault !== undefined;
     const lacksVote = this.#side?.isAdmitted === false;
+    if (lacksVote && standing.isJoined) warnOfWaitingStart(this.#context, this.#group);
     this.#claims.update({ ...standing, isBroken, mayTakeOver, mustClose, lacksVote }, now);
     if (this.#stopped.signal.aborted) return;
     const tickAtMs = this.#claims.size > 0 ? this.#stalls.nextAtMs : Infinity;
