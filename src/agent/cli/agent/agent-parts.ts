@@ -29,6 +29,7 @@ import { type FullSettings, topicOf } from "./agent-settings.js";
 import { keepInfo } from "./kept-info.js";
 import { lazyServers } from "./lazy-admin.js";
 import { runForMembers } from "./member-programs.js";
+import { refuseUnrunnablePrograms } from "./program-file.js";
 import { PROGRAM_CONCURRENCY, programHandler, runForEach } from "./program-handler.js";
 
 /** How long shutdown waits for the last change of the peer's name and metadata to be written to the data directory. */
@@ -58,13 +59,14 @@ export interface AgentParts extends Started {
 }
 
 /**
- * Validates the admin and Redis settings, and returns the Redis options. Call it before the peer starts, so that a
- * mistake fails before other members see the peer.
+ * Validates the programs and the admin and Redis settings, and returns the Redis options. Call it before the peer
+ * starts, so that a mistake fails before other members see the peer.
  */
 export async function prepareParts(
   settings: FullSettings,
   hasProgram: boolean,
 ): Promise<RedisOptions | undefined> {
+  refuseUnrunnablePrograms(settings);
   if (settings.admin !== "none") resolveAdminOptions(await adminOptionsOf(settings));
   const redis = await redisOptionsOf(settings, hasProgram);
   if (redis !== undefined) await probeRedisPort(redis);

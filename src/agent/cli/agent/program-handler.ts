@@ -11,6 +11,7 @@ import {
 import { jsonOrBytes } from "../common/json-or-bytes.js";
 import { formatDuration } from "../output/output.js";
 import { failureText } from "./command-check.js";
+import { wordsOf } from "./program-file.js";
 import { programEnd, SUPERVISED } from "./program-run.js";
 
 /** The number of programs that one handler runs concurrently. Further requests are queued. */
@@ -105,7 +106,7 @@ interface ProgramTask {
 /** Runs a program and returns its output; rejects if it fails. */
 export async function runProgram(command: string, task: ProgramTask): Promise<Buffer> {
   const { input, variables, timeoutMs, signal } = task;
-  const [program = "", ...words] = command.split(/\s+/).filter((word) => word !== "");
+  const [program = "", ...words] = wordsOf(command);
   const timeOut = AbortSignal.timeout(timeoutMs);
   const tooMuch = new AbortController();
   const child = spawn(program, words, {

@@ -5,12 +5,14 @@ import { resolveAdminOptions } from "../../admin/common/options.js";
 import { adminOptionsOf } from "./agent-parts.js";
 import { redisOptionsOf } from "./agent-redis.js";
 import { type FullSettings, peerOptionsOf, topicOf } from "./agent-settings.js";
+import { refuseUnrunnablePrograms } from "./program-file.js";
 
 /**
  * Validates the settings and their files, and throws the error that a real start would throw. It is safe to run next to
  * a running agent.
  */
 export async function checkAgent(settings: FullSettings): Promise<void> {
+  refuseUnrunnablePrograms(settings);
   if (settings.admin !== "none") resolveAdminOptions(await adminOptionsOf(settings));
   await redisOptionsOf(settings);
   const options = peerOptionsOf(settings);
