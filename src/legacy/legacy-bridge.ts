@@ -5,7 +5,7 @@ import type { PeerInfo, PeerRecord } from "../base/core/members/record.js";
 import type { InitialState } from "../membership/core/discovery/snapshot.js";
 import type { Dialect } from "../membership/core/links/node-io.js";
 import type { Node } from "../membership/core/node.js";
-import type { Member, MemberEvent } from "../membership/core/table/member.js";
+import { type Member, type MemberEvent, memberUpdated } from "../membership/core/table/member.js";
 import type { MemberRecord } from "../membership/core/table/member-record.js";
 import type { EngineListener } from "../membership/driver/driver.js";
 import type { BridgeHooks } from "../membership/driver/native-driver.js";
@@ -47,6 +47,12 @@ export class LegacyBridge implements BridgeHooks {
    */
   #searchUntilMs: number | undefined;
   #wasSearching = false;
+  readonly #engineListener: EngineListener;
+  /**
+   * The live legacy members, as their events describe them. Both protocols may list an address whose process was
+   * replaced. The native entry then hides the legacy one, in the events as in the list.
+   */
+  readonly #live = new Map<string, { member: Member; isHidden: boolean }>();
 
   /**
    * `drainNative` executes the effects that the native protocol's state machine has queued, such as frames to send. It
@@ -60,6 +66,7 @@ export class LegacyBridge implements BridgeHooks {
     this.#native = native;
     this.#drainNative = drainNative;
     this.#environment = environment;
+    this.#engineListener = setup.listener;
     this.#isSeedDialectOff = options.isSeedDialectOff;
     const natives = this.#natives();
     this.core = new LegacyCore(
@@ -129,11 +136,24 @@ export class LegacyBridge implements BridgeHooks {
     this.driver.drain();
   }
 
+  /** Returns a native event for the combined list. There, a join that replaces a legacy member is a restart. */
+  combined(event: MemberEvent): MemberEvent {
+    const legacy = this.#live.get(event.member.address);
+    if (event.type !== "member-joined" || legacy?.isHidden !== false) return event;
+    legacy.isHidden = true;
+    return memberUpdated(legacy.member, event.member);
+  }
+
   /**
    * Called when a member that speaks the native protocol has died. Starts sending its tombstone to legacy peers, which
    * might otherwise keep the dead member in their lists for ever.
    */
-  onNativeDead(): void {
+  onNativeDead(address: string): void {
+    const legacy = this.#live.get(address);
+    if (legacy?.isHidden) {
+      legacy.isHidden = false;
+      this.#engineListener.onMemberEvent({ type: "member-joined", member: legacy.member });
+    }
     if (this.core.liveCount === 1) return;
     this.core.onDead(this.#environment.now());
     this.driver.drain();
@@ -186,9 +206,14 @@ export class LegacyBridge implements BridgeHooks {
    * the other members that speak the native protocol to check that legacy peer at once.
    */
   #onMemberEvent(event: MemberEvent, listener: EngineListener): void {
-    listener.onMemberEvent(event);
-    if (event.type !== "member-failed" || this.#native.lists(event.member.address)) return;
-    this.#native.reportSilentLegacyPeer(event.member.address);
+    const { member } = event;
+    const { address } = member;
+    const isHidden = this.#live.get(address)?.isHidden ?? this.#native.lists(address);
+    if (member.status === "live") this.#live.set(address, { member, isHidden });
+    else this.#live.delete(address);
+    if (!isHidden) listener.onMemberEvent(event);
+    if (event.type !== "member-failed" || this.#native.lists(address)) return;
+    this.#native.reportSilentLegacyPeer(address);
     this.#drainNative();
   }
 

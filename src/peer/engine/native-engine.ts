@@ -202,11 +202,11 @@ export class NativeEngine extends Engine {
   #onMemberEvent(event: MemberEvent): void {
     if (event.type === "member-joined" && isWitness(event.member.info))
       this.#matchesBefore = this.native.matchCount;
-    this.setup.listener.onMemberEvent(event);
+    this.setup.listener.onMemberEvent(this.bridge.combined(event));
     if (event.type !== "member-failed" && event.type !== "member-left") return;
     const status = event.type === "member-left" ? "left" : "failed";
     this.driver.messages.onMemberDead(event.member.address, status);
-    this.bridge.onNativeDead();
+    this.bridge.onNativeDead(event.member.address);
   }
 
   #membership(native: Node): Membership {

@@ -85,7 +85,10 @@ export interface MemberUpdated {
   readonly member: Member;
   /** The member before the change. */
   readonly previous: Member;
-  /** Whether a new process has the address, so that connections to the previous one are dead. */
+  /**
+   * Whether a new process has the address, so that connections to the previous one are dead. The legacy protocol does
+   * not reveal a quick restart.
+   */
   readonly hasRestarted: boolean;
 }
 
