@@ -27,6 +27,7 @@ export {
   itemsOf,
   metadataHints,
   pairOf,
+  pairTextsOf,
   savedText,
   strictPem,
   typedAddress,

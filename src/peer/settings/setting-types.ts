@@ -166,29 +166,33 @@ export function list(basics: Basics, check: TextCheck): Setting<readonly string[
 
 /**
  * Defines a setting of key-value pairs. It accepts a map, a list of `key=value` strings, or a single string that
- * `split` divides into such a list.
+ * `split` divides into such a list. Of a repeated key, the last value counts, unless `refusesRepeats` is set.
  */
 export function pairs<T>(
-  basics: Basics,
+  { refusesRepeats = false, ...basics }: Basics & { readonly refusesRepeats?: boolean },
   value: v.GenericSchema<unknown, T>,
   split: (text: string) => readonly string[] = pairTextsOf,
 ): Setting<Readonly<Record<string, T>>> {
-  const asMap = (input: unknown): unknown => {
+  const asMap = v.rawTransform(({ dataset: { value: input }, addIssue }): unknown => {
     const texts: unknown = typeof input === "string" ? split(input.trim()) : input;
     if (!Array.isArray(texts)) return input;
     const entries = texts.flatMap((each) => {
       const pair = typeof each === "string" ? pairOf(each) : undefined;
       return pair === undefined ? [] : [pair];
     });
+    const keys = refusesRepeats ? entries.map(([key]) => key) : [];
+    const repeated = keys.find((key, index) => keys.indexOf(key) < index);
+    if (repeated !== undefined)
+      addIssue({ message: `names ${printable(repeated)} twice: give it one value` });
     return entries.length === texts.length ? Object.fromEntries(entries) : input;
-  };
+  });
   const shown = ([key, each]: readonly [string, T]): string => {
     return printable(`${key}=${/\s/.test(String(each)) ? JSON.stringify(each) : String(each)}`);
   };
   return {
     ...basics,
     isRepeatable: true,
-    schema: v.pipe(v.unknown(), v.transform(asMap), record(value)),
+    schema: v.pipe(v.unknown(), asMap, record(value)),
     ofFlags: (texts) => (split === itemsOf ? texts.flatMap(itemsOf) : texts),
     show: (values) => Object.entries(values).map(shown).join(" "),
   };

@@ -12,6 +12,7 @@ import {
   PEER_SETTINGS,
   type PeerOptions,
   pairs,
+  pairTextsOf,
   parseListenAddress,
   type Setting,
   type SettingValues,
@@ -55,6 +56,12 @@ const PROGRAM = v.pipe(
   TEXT_SCHEMA,
   v.check((program) => program.trim() !== "", "must name a program"),
 );
+
+/** Splits the variable of `listeners` into pairs. A comma after an event's name belongs to the key, so it is masked. */
+function listenerTextsOf(text: string): string[] {
+  const masked = text.replace(/(?<=(?:^|[,\n])\s*member-\w+\s*),/g, "\0");
+  return pairTextsOf(masked).map((pair) => pair.replaceAll("\0", ","));
+}
 
 /** Every setting, by its key in the config file. */
 const SETTINGS = {
@@ -171,8 +178,10 @@ const SETTINGS = {
       flag: "--on <event=program>",
       description:
         "a program that runs for member-joined, -left, -failed or -updated, or for topic:NAME",
+      refusesRepeats: true,
     },
     PROGRAM,
+    listenerTextsOf,
   ),
   handleTimeout: duration({
     flag: "--handle-timeout <duration>",

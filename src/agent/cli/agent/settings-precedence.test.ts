@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { refuseMistypedVariables } from "./settings-precedence.js";
+import { gatherSettings, refuseMistypedVariables } from "./settings-precedence.js";
 
 test.each(["\ufeffGOSSIP_KEYS", "export GOSSIP_KEYS", "GOSSIP_\u200bKEYS", "GOSSIP_KEY"])(
   "an agent refuses the variable %j, unless GOSSIP_KEYS is set too",
@@ -21,4 +21,20 @@ test.each([
   ["GOSSIP_REDIS_MAXMEMORY_POLICY", "GOSSIP_REDIS_WHEN_FULL"],
 ])("an agent refuses the guess %s, and names %s", (guess, name) => {
   expect(() => refuseMistypedVariables({ [guess]: "1" })).toThrow(name);
+});
+
+test("in GOSSIP_LISTENERS, a comma separates both the events of a key and the pairs", async () => {
+  const GOSSIP_LISTENERS =
+    "member-joined,member-updated=./a x,y,topic:t=./b,member-left, member-failed=./c";
+  const { settings } = await gatherSettings(new Map(), { GOSSIP_LISTENERS }, undefined);
+  expect(settings.listeners).toEqual({
+    "member-joined,member-updated": "./a x,y",
+    "topic:t": "./b",
+    "member-left, member-failed": "./c",
+  });
+});
+
+test("an agent refuses a repeated key of --on, instead of dropping the first program", async () => {
+  const flags = new Map([["listeners", ["member-joined=./a", "member-joined=./b"]]]);
+  await expect(gatherSettings(flags, {}, undefined)).rejects.toThrow("member-joined twice");
 });
