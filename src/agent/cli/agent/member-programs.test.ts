@@ -1,4 +1,6 @@
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { Simulator } from "gossip/simulator";
 import { expect, test } from "vitest";
@@ -79,4 +81,36 @@ test("gossip agent --on passes members as JSON, and never as part of a command",
   const changed = () => lines().filter((line) => !line.startsWith("member-updated"));
   await expect.poll(() => changed().sort()).toEqual(all.sort());
   await agent.says("the program for member-joined failed: exit code 3");
+});
+
+test("an --on program may write any amount of output", async () => {
+  needsPosix("/bin/sh");
+  const program = join(testFolder(), "loud.sh");
+  writeFileSync(program, "#!/bin/sh\nhead -c 5000000 /dev/zero && exit 3\n", { mode: 0o755 });
+  await using agent = await startAgent(["--on", `member-joined=${program}`]);
+  expect((await agent.says(/^the program for/)).reason).toBe("exit code 3");
+});
+
+test("an agent that a second signal ends kills its running program", async () => {
+  needsPosix("/bin/sh");
+  const program = join(testFolder(), "slow.sh");
+  // Unlike a process id, a connection ends even if nobody reaps the process.
+  await using server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const connect = `net.connect(${server.address().port}, "127.0.0.1")`;
+  writeFileSync(program, `#!/bin/sh\nexec "${process.execPath}" -e '${connect}'\n`, {
+    mode: 0o755,
+  });
+  const connected = once(server, "connection");
+  await using agent = await startAgent(["--on", `member-joined=${program}`]);
+  const [socket] = await connected;
+  try {
+    agent.signal("SIGTERM");
+    await agent.says(/^leaving because/);
+    socket.resume();
+    // The agent ignores a signal that follows the first one at once.
+    await expect.poll(() => socket.closed || void agent.signal("SIGINT")).toBe(true);
+  } finally {
+    socket.destroy();
+  }
 });

@@ -35,7 +35,13 @@ export function programHandler(
       GOSSIP_FROM: from,
       GOSSIP_HEADERS: JSON.stringify(headers),
     };
-    const output = await runProgram(command, { input: task, variables, timeoutMs, signal });
+    const output = await runProgram(command, {
+      input: task,
+      variables,
+      timeoutMs,
+      signal,
+      isAnswer: true,
+    });
     return output.length === 0 ? undefined : jsonOrBytes(output);
   };
 }
@@ -99,6 +105,8 @@ interface ProgramTask {
   readonly input: Uint8Array;
   readonly variables: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
+  /** Whether the standard output is an answer. Otherwise it is discarded, and has no limit. */
+  readonly isAnswer?: boolean;
   /** Kills the program when it aborts. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -110,7 +118,7 @@ export async function runProgram(command: string, task: ProgramTask): Promise<Bu
   const timeOut = AbortSignal.timeout(timeoutMs);
   const tooMuch = new AbortController();
   const child = spawn(program, words, {
-    stdio: ["pipe", "pipe", "pipe"],
+    stdio: ["pipe", task.isAnswer ? "pipe" : "ignore", "pipe"],
     ...SUPERVISED,
     env: { ...passedVariables(), ...variables },
   });

@@ -13,6 +13,13 @@ const KILLED = { code: null, signalName: "SIGKILL" } as const;
  */
 export const SUPERVISED = { detached: HAS_GROUPS, windowsHide: true } satisfies SpawnOptions;
 
+/** The functions that kill the running programs. A program has its own process group, so it would outlive the agent. */
+const kills = new Set<() => void>();
+
+function killAll(): void {
+  for (const kill of kills) kill();
+}
+
 /** How a program ended, or why it never ran. */
 export type ProgramEnd =
   | {
@@ -24,18 +31,20 @@ export type ProgramEnd =
 
 /**
  * Waits for a program that was started with {@link SUPERVISED} to exit, and for its remaining output. Kills it
- * and its children when `signal` aborts.
+ * and its children when `signal` aborts, or when this process exits.
  */
 export function programEnd(child: ChildProcess, signal: AbortSignal): Promise<ProgramEnd> {
   return new Promise((resolve) => {
     const kill = (): void => (HAS_GROUPS ? killGroup(child) : killTree(child));
     const end = (how: ProgramEnd): void => {
       signal.removeEventListener("abort", kill);
+      if (kills.delete(kill) && kills.size === 0) process.off("exit", killAll);
       // Despite their type, the pipes are undefined when file descriptors run out.
       for (const pipe of child.stdio ?? []) pipe?.destroy();
       resolve(how);
     };
     signal.addEventListener("abort", kill);
+    if (kills.add(kill).size === 1) process.on("exit", killAll);
     child.once("error", (error) => end({ type: "not-run", error }));
     child.once("exit", (code, signalName) => {
       kill();
