@@ -44,7 +44,9 @@ async function startService(name: string, role: string, answer: (peer: Peer) => 
 async function call(peer: Peer, role: string): Promise<string> {
   for (const { info } of peer.members({ where: `role=${role} and ready and serving` }).values()) {
     // A crashed member stays listed until its failure is detected, so a failed call tries the next one.
-    const response = await fetch(String(info.metadata?.["url"])).catch(() => undefined);
+    // The timeout is for a frozen process or a lost machine, which refuses no connection.
+    const signal = AbortSignal.timeout(5_000);
+    const response = await fetch(String(info.metadata?.["url"]), { signal }).catch(() => undefined);
     if (response?.ok) return await response.text();
   }
   throw new Error(`no member with the role ${role} answers`);
