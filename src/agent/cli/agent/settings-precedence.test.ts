@@ -15,6 +15,13 @@ test("an agent accepts the variables that Kubernetes sets for a service named go
   expect(() => refuseMistypedVariables(variables)).not.toThrow();
 });
 
+test.each(["PORT", "HOST", "URL"])(
+  "an agent accepts GOSSIP_REDIS_%s, which names a server",
+  (name) => {
+    expect(() => refuseMistypedVariables({ [`GOSSIP_REDIS_${name}`]: "1" })).not.toThrow();
+  },
+);
+
 test.each([
   ["GOSSIP_MAX_BYTES", "GOSSIP_REDIS_MAX_BYTES"],
   ["GOSSIP_MAXMEMORY", "GOSSIP_REDIS_MAX_BYTES"],

@@ -105,6 +105,9 @@ const GUESSED_NAMES = [
   [/^GOSSIP_REDIS_(TLS|SSL|CERT)$/, "REDIS_TLS_CERT"],
 ] as const;
 
+/** These resemble GOSSIP_REDIS_HOLD, but tell clients where agents are. Kubernetes sets the port for a Service `gossip-redis`. */
+const CLIENT_VARIABLE = /^GOSSIP_REDIS_(HOST|PORT|URL)$/;
+
 /** Refuses an unknown environment variable whose name resembles that of a setting, unless that variable is set too. */
 export function refuseMistypedVariables(variables: Variables): void {
   refuseStrayCharacters(variables);
@@ -117,7 +120,7 @@ export function refuseMistypedVariables(variables: Variables): void {
   ];
   const names = known.map((name) => name.slice(PREFIX.length));
   const others = Object.keys(variables).filter(
-    (name) => name.startsWith(PREFIX) && !known.includes(name),
+    (name) => name.startsWith(PREFIX) && !known.includes(name) && !CLIENT_VARIABLE.test(name),
   );
   for (const name of others.filter((each) => variables[each] && !hasStrayCharacters(each))) {
     const guessed = GUESSED_NAMES.find(([pattern]) => pattern.test(name))?.[1];
