@@ -80,6 +80,14 @@ describe("a member without a vote", () => {
     listed.delete("b");
     expect([isDropped(1_499), isDropped(1_500)]).toEqual([false, true]);
   });
+
+  test("never counts as dropped while the seeds list it, even if that time is 0", () => {
+    const { absences, listed } = absencesWith();
+    absences.update([B], true, 0);
+    expect(absences.isDropped(B, voters("a"), 0, 1_000)).toBe(false);
+    listed.delete("b");
+    expect(absences.isDropped(B, voters("a"), 0, 1_000)).toBe(true);
+  });
 });
 
 test.each([

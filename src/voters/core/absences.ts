@@ -54,8 +54,9 @@ export class Absences {
     const absence = this.#absences.get(id);
     if (absence === undefined) return false;
     const addresses = present.map((voter) => voter.address);
-    if (!this.#context.seeds.hasDropped(address, addresses)) absence.unlistedSinceMs = now;
-    return now - absence.unlistedSinceMs >= forMs;
+    const isUnlisted = this.#context.seeds.hasDropped(address, addresses);
+    if (!isUnlisted) absence.unlistedSinceMs = now;
+    return isUnlisted && now - absence.unlistedSinceMs >= forMs;
   }
 
   /** Whether the voter's process is listed as live, although its ballot is not here. */
