@@ -7,10 +7,14 @@ import { LEASE_WAIT_MS, Leases } from "./leases.js";
 function member(holders = ["a"], prefetch = new LeasePrefetch()) {
   const asked: string[] = [];
   const queued: string[] = [];
+  const frames = [];
   const clock = { now: 0, offsetMs: 1e9 };
   const channelTo = (address: string) => ({
     address,
-    send: ({ kind, id }) => queued.push(`${kind} ${address} at ${id - clockAt(0)}`),
+    send: (frame) => {
+      frames.push(frame);
+      queued.push(`${frame.kind} ${address} at ${frame.id - clockAt(0)}`);
+    },
   });
   const channels = new Map(holders.map((address) => [address, channelTo(address)]));
   const context = {
@@ -31,7 +35,11 @@ function member(holders = ["a"], prefetch = new LeasePrefetch()) {
     leases.onLease(channels.get("a"), { kind: "lease", ...frame }, now);
   };
   const useOwn = (now: number) => leases.useOwn(now, now);
-  return { leases, context, channels, clock, asked, use, useOwn, answer };
+  const grant = (granter: string, askedAtMs: number, now: number) => {
+    const frame = { kind: "lease", id: clockAt(askedAtMs), allowsOwn: true };
+    leases.onLease(channels.get(granter), frame, now);
+  };
+  return { leases, context, channels, clock, asked, frames, use, useOwn, answer, grant };
 }
 
 describe.each([
@@ -131,26 +139,26 @@ test("a holder's read lease is not shortened when the grant of an earlier reques
 });
 
 test("a holder's read lease is valid only once enough holders have granted it to form the larger side", () => {
-  const { leases, context, channels, useOwn, asked } = member(["self", "a", "b", "c", "d"]);
+  const { leases, context, grant, useOwn, asked } = member(["self", "a", "b", "c", "d"]);
   context.side.prevailsWith = (others) => others.length > 1;
   leases.keepers = () => ["c", "d"];
   useOwn(0);
   expect(asked).toEqual(["renew a at 0", "renew b at 0", "renew c at 0", "renew d at 0"]);
   const isValidAfter = (granter) => {
-    leases.onLease(channels.get(granter), { kind: "lease", id: clockAt(0), allowsOwn: true }, 1);
+    grant(granter, 0, 1);
     return useOwn(1);
   };
   expect(["a", "a", "b"].map(isValidAfter)).toEqual([false, false, true]);
 });
 
 test("in a large cluster, a holder requests its read lease from the members with copies of its shards, and needs all their grants", () => {
-  const { leases, context, channels, useOwn, asked } = member([..."abcdefghijk"]);
+  const { leases, context, grant, useOwn, asked } = member([..."abcdefghijk"]);
   context.side.prevailsWith = (others) => others.length > 5;
   leases.keepers = () => ["j", "k"];
   useOwn(0);
   expect(asked).toEqual(["renew j at 0", "renew k at 0"]);
   const isValidAfter = (granter) => {
-    leases.onLease(channels.get(granter), { kind: "lease", id: clockAt(0), allowsOwn: true }, 1);
+    grant(granter, 0, 1);
     return useOwn(1);
   };
   expect(["j", "k"].map(isValidAfter)).toEqual([false, true]);
@@ -162,6 +170,65 @@ test("a holder does not request a lease from itself, or from members that are bl
   channels.delete("unlinked");
   useOwn(0);
   expect(asked).toEqual(["renew a at 0", "renew b at 0"]);
+});
+
+test.each([
+  ["another member could replace it", true, () => true],
+  ["it is no quorum by itself", false, (others) => others.length > 0],
+])("a holder needs a read lease if %s", (_, isReplaceable, prevailsWith) => {
+  const { useOwn, context } = member();
+  context.directory.isReplaceable = isReplaceable;
+  context.side.prevailsWith = prevailsWith;
+  expect(useOwn(0)).toBe(false);
+});
+
+test("a holder's read lease runs from the oldest grant that it needs, in whatever order the grants arrive", () => {
+  const { leases, context, useOwn, grant } = member(["a", "b", "c"]);
+  context.side.prevailsWith = (others) => others.length > 1;
+  leases.keepers = () => ["a", "b", "c"];
+  grant("a", 100, 101);
+  grant("b", 50, 102);
+  expect([useOwn(299), useOwn(300)]).toEqual([true, false]);
+  grant("c", 200, 301);
+  expect([useOwn(349), useOwn(350)]).toEqual([true, false]);
+});
+
+test("a lease request says whether it is only for the holder's own shards", () => {
+  const { use, useOwn, frames } = member();
+  use(0);
+  useOwn(1_000);
+  expect(frames.map(({ isForOwn }) => isForOwn)).toEqual([false, true]);
+});
+
+test("a holder asks at most nine members at once, and the remaining ones 40 ms later", () => {
+  const { useOwn, asked } = member([..."abcdefghijk"]);
+  for (const now of [0, 39, 40]) useOwn(now);
+  expect(asked.slice(8)).toEqual(["renew i at 0", "renew j at 40", "renew k at 40"]);
+});
+
+test("a cluster of nine holders is small, so a holder asks them all", () => {
+  const { leases, useOwn, asked } = member([..."abcdefghi"]);
+  leases.keepers = () => ["a"];
+  useOwn(0);
+  expect(asked).toHaveLength(9);
+});
+
+test("a holder whose read lease has expired awaits the linked keepers that have not answered its request", () => {
+  const { leases, useOwn, grant } = member(["answered", "silent"]);
+  leases.keepers = () => ["answered", "silent", "unlinked"];
+  expect(leases.awaited(0)).toEqual([]);
+  useOwn(0);
+  grant("answered", 0, 1);
+  expect([leases.awaited(249), leases.awaited(250)]).toEqual([[], ["silent"]]);
+});
+
+test("a holder that no longer needs a read lease awaits no keeper, and may answer anyone", () => {
+  const { leases, context, useOwn } = member();
+  leases.keepers = () => ["a"];
+  useOwn(0);
+  context.directory.isReplaceable = false;
+  context.side.prevailsWith = () => true;
+  expect([leases.awaited(1), leases.isValidFor({ isOwn: true }, 1)]).toEqual([[], true]);
 });
 
 describe("the prefetch of leases", () => {
@@ -252,6 +319,14 @@ describe("a holder without a lease of its own", () => {
       expect(leases.mayAnswer(READERS[reader], 249, 900)).toBe(true);
     },
   );
+
+  test("a holder can check whether it may answer a reader without requesting a lease", () => {
+    const { leases, answer, asked } = holder();
+    answer(0, 1);
+    expect(leases.isValidFor(READERS.caller, 249)).toBe(true);
+    expect(leases.isValidFor(READERS.caller, 250)).toBe(false);
+    expect([leases.isValidFor(READERS.holder, 250), asked]).toEqual([true, []]);
+  });
 
   test("a holder without a read lease still grants near-cache leases to other holders, but not to non-holders", () => {
     const { leases, asked } = holder();
