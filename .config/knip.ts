@@ -33,7 +33,11 @@ export default {
   paths: {
     "gossip/internal/*.js": ["./src/internal/*.ts"],
   },
-  ignoreDependencies: ["@bufbuild/protoc-gen-es", "lua-redis-wasm"],
+  ignoreDependencies: [
+    "@bufbuild/protoc-gen-es",
+    "@stryker-mutator/vitest-runner",
+    "lua-redis-wasm",
+  ],
   ignoreBinaries: [
     "pngquant",
     "systemd-analyze",
