@@ -232,7 +232,7 @@ export class VoterGroup {
     if (remembered === undefined || remembered.list?.origin !== this.ballot.list?.origin) return;
     this.#remembered = undefined;
     const before = this.ballot.list;
-    this.ballot = learn(this.ballot, [{ ...remembered, applies: false }]);
+    this.ballot = learn(this.ballot, [remembered]);
     if (this.ballot.list !== before) this.#hasNewsSinceMs = -Infinity;
   }
 

@@ -165,8 +165,9 @@ export class Readers {
 
   revokeShard(shard: number, now: number, keptCount = 0): void {
     const grants = this.#shards[shard];
-    for (const hash of grants?.readers.keys() ?? []) {
-      if (grants === undefined || grants.count <= keptCount) return;
+    if (grants === undefined) return;
+    for (const hash of grants.readers.keys()) {
+      if (grants.count <= keptCount) return;
       this.#revoke(grants, hash, now, undefined);
     }
   }
