@@ -124,6 +124,10 @@ describe("the verdict", () => {
     expect(sideWith({ ...facts, isIsolated: true }).verdict).toBe(verdict);
   });
 
+  test("an isolated side that loses its quorum, but awaits nobody, is only unsure", () => {
+    expect(verdictAt(sideWith({ isIsolated: true }), { list: undefined }, 1)).toBe("unsure");
+  });
+
   test("an isolated side that loses its quorum is outnumbered at once", () => {
     expect(verdictAt(sideWith({ isIsolated: true }), ALONE, 1)).toBe("outnumbered");
   });

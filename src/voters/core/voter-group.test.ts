@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { ballot, lettersOf, list } from "../../../test/support/voters/builders.js";
 import { VoterNet } from "../../../test/support/voters/net.js";
 import { SILENT_VOTE_MS } from "./absences.js";
-import { fieldsOfBallot } from "./ballot-format.js";
+import { ballotIn, fieldsOfBallot } from "./ballot-format.js";
 
 /** Members that have agreed on their first list. `a` proposes, and breaks ties. */
 function cluster(addresses, fields = {}, application = {}) {
@@ -71,6 +71,13 @@ describe("the first list", () => {
     expect(a.signers).toBe("a");
   });
 
+  test("no list begins if a seed falls silent during the confirmation", () => {
+    const { net, a } = cluster("a", { isConfirming: false });
+    Object.assign(a, { isConfirming: true, silentSeeds: ["x"] });
+    net.settle();
+    expect(a.signers).toBe("");
+  });
+
   test("a peer that has not joined is told once all its seeds are forgotten", () => {
     const { net, a } = cluster("a", { hasJoined: false, silentSeeds: ["x", "y"] });
     a.group.forget("x", net.now);
@@ -81,7 +88,7 @@ describe("the first list", () => {
     expect(a.hasForgottenSeeds).toBe(true);
   });
 
-  test("a member's own address among the silent seeds is not presumed to have ended", () => {
+  test("a silent seed is not presumed to have ended merely because a member has its address", () => {
     const net = new VoterNet();
     const [a, b] = net.join("ab", { silentSeeds: ["b"] });
     expect([a.signers, b.ballot.ends]).toEqual(["", {}]);
@@ -100,10 +107,10 @@ describe("the first list", () => {
     const a = net.start("a", { isConfirming: false });
     a.apply();
     net.settle();
-    Object.assign(net, { now: 5_000.5, nextId: 3 * 2 ** 42 + 2 ** 41 });
+    Object.assign(net, { now: 5_000.5, nextId: 2 ** 52 });
     a.isConfirming = true;
     net.settle();
-    expect(a.ballot.list.origin).toBe(5_000 * 1_024 + 3);
+    expect(a.ballot.list.origin).toBe(5_000 * 1_024 + 1_023);
   });
 
   test("a member that ignores splits does not vote, and outweighs nobody", () => {
@@ -188,6 +195,25 @@ describe("joins and leaves", () => {
     expect([b.signers, b.side.goesOn]).toEqual(["b", true]);
   });
 
+  test("a member that has resigned signs nothing", () => {
+    const { net, b } = cluster("ab");
+    const { signed } = b.ballot;
+    b.isPaused = true;
+    net.join("c");
+    b.group.resign(net.now);
+    b.isPaused = false;
+    net.settle();
+    expect(b.ballot.signed).toEqual(signed);
+  });
+
+  test("a proposer keeps reviewing while its proposal is open, even if it awaits nobody", () => {
+    const { net, a, b } = cluster("abc");
+    b.isPaused = true;
+    net.crash("c", "witnessed");
+    net.skip(50);
+    expect([a.ballot.awaited, a.group.nextAtMs]).toEqual([[], net.now + 250]);
+  });
+
   test("a member publishes its resignation for 10 s", () => {
     const { net, a } = cluster("ab");
     a.group.resign(net.now);
@@ -260,6 +286,17 @@ describe("a split", () => {
     expect(a.side.voters).toEqual(["a", "b"]);
   });
 
+  test("a member stops awaiting a former voter in the review that drops it from the list", () => {
+    const { net, a } = cluster("ab");
+    net.crash("b");
+    net.jump(SILENT_VOTE_MS);
+    expect([a.ballot.list.absent, a.awaited]).toEqual([[], ""]);
+  });
+
+  test("an unanswered member without a list only waits", () => {
+    expect(cluster("a", { hasJoined: false, isUnanswered: true }).a.side.verdict).toBe("unsure");
+  });
+
   test("the voters agree on a list without a blocked voter's signature", () => {
     const { net, a, b, c } = cluster("abc");
     a.isPaused = true;
@@ -329,16 +366,43 @@ describe("the end of a voter", () => {
     expect([b.signers, b.side.voters]).toEqual(["b", ["b"]]);
   });
 
+  test("a newcomer is not proposed if its crash is known when its ballot arrives", () => {
+    const { net, a } = cluster("a");
+    a.isPaused = true;
+    const [b] = net.join("b");
+    b.isPaused = true;
+    a.crashes.set("b", "witnessed");
+    a.isPaused = false;
+    net.settle();
+    expect([a.ballot.list.number, a.ballot.proposals]).toEqual([1, []]);
+  });
+
+  test("a newcomer that witnesses the last voter's crash still waits for silent seeds", () => {
+    const { net, a } = cluster("a");
+    a.isPaused = true;
+    const [b] = net.join("b", { silentSeeds: ["x"] });
+    b.crashes.set("a", "witnessed");
+    net.settle();
+    expect([b.side.goesOn, b.awaited]).toEqual([false, "x"]);
+  });
+
+  test("a member ignores a report of its own crash", () => {
+    const { net, a } = cluster("a");
+    a.known.set("a", { generation: 1 });
+    a.crashes.set("a", "witnessed");
+    net.settle();
+    expect(a.side.goesOn).toBe(true);
+  });
+
   test("each presumed end needs a fresh confirmation of all ballots", () => {
-    const { net, a, b } = cluster("ab");
+    const { net, a } = cluster("ab");
     a.isConfirming = false;
     net.crash("b", "presumed");
-    expect(a.endOf(b)).toBeUndefined();
-    a.isConfirming = true;
+    expect(a.awaited).toBe("b");
     receiveUnreadable(a, "x");
     a.confirmations.pop()();
     a.group.review(net.now);
-    expect(a.endOf(b)).toBeUndefined();
+    expect(a.awaited).toBe("b");
   });
 
   test("no end is presumed for a voter whose ballot is here", () => {
@@ -378,17 +442,14 @@ describe("the end of a voter", () => {
   });
 
   test("while a voter is present, neither a newcomer nor a bystander presumes an end", () => {
-    const { net, a, b } = cluster("ab");
+    const { net, b } = cluster("ab");
     net.crash("a");
     const crashes = new Map([["a", "presumed"]]);
     const others = [net.start("c", { crashes }), ...net.join("d", { crashes })];
     for (const { known } of others) known.set("a", { generation: 1 });
     net.settle();
-    expect([b, ...others].map((member) => member.endOf(a))).toEqual([
-      undefined,
-      undefined,
-      undefined,
-    ]);
+    net.skip(1_000);
+    expect([b, ...others].map(({ awaited }) => awaited)).toEqual(["a", "a", "a"]);
   });
 
   test("a member that was taken for ended applies anew", () => {
@@ -437,10 +498,10 @@ describe("forgetting", () => {
   });
 
   test("all awaited members are forgotten together only if no voter is running", () => {
-    const { net, a, b } = cluster("ab");
+    const { net, b } = cluster("ab");
     net.crash("a");
     b.group.forgetIfDeserted(net.now);
-    expect(b.endOf(a)).toBeUndefined();
+    expect(b.awaited).toBe("a");
     const [c] = net.join("c");
     net.crash("b");
     c.group.forgetIfDeserted(net.now);
@@ -452,23 +513,24 @@ describe("forgetting", () => {
     const STORE = { mayNeed: () => true, recoveryMs: () => 1_000 };
 
     test("is forgotten only after it has lost its vote", () => {
-      const { net, a, c } = cluster("abc", { droppedSeeds: ["c"] }, STORE);
+      const { net, a } = cluster("abc", { droppedSeeds: ["c"] }, STORE);
       net.crash("c");
       net.jump(SILENT_VOTE_MS - 250);
-      expect(a.endOf(c)).toBeUndefined();
+      expect(a.side.voters).toContain("c");
       net.skip(1_000);
       expect([a.awaited, a.ballot.list.absent]).toEqual(["", []]);
     });
 
-    test("is forgotten after the recovery time", () => {
-      const { net, a } = cluster("ab", {}, STORE);
+    test("is forgotten with its disk after the recovery time", () => {
+      const { net, a } = cluster("a", {}, STORE);
+      net.join("b", { directory: 7 }, STORE);
       net.crash("b");
       net.skip(2_000);
       a.droppedSeeds = ["b"];
       net.skip(750);
       expect(a.awaited).toBe("b");
       net.skip(250);
-      expect(a.awaited).toBe("");
+      expect([a.awaited, [...a.side.forgottenDirectories]]).toEqual(["", [7]]);
     });
 
     test("is not forgotten by a side that has stopped, even if the recovery time is 0", () => {
@@ -501,7 +563,7 @@ describe("a bystander", () => {
     const { net, bystander } = withBystander("ab");
     net.split("ab", "xz");
     const [x] = net.join("x");
-    expect([x.awaited, x.side.goesOn]).toEqual(["ab", false]);
+    expect([x.awaited, x.side.goesOn, x.checkedLocally.size]).toEqual(["ab", false, 0]);
     expect(bystander.group.isOver(net.now + 60_000)).toBe(false);
   });
 
@@ -519,6 +581,7 @@ describe("a bystander", () => {
   test("presumes an end itself once no voter is left", () => {
     const { net, a, bystander } = withBystander("a");
     net.crash("a");
+    net.skip(1_000);
     bystander.crashes.set("a", "presumed");
     net.skip(250);
     expect(bystander.endOf(a)).toBe("presumed");
@@ -582,6 +645,10 @@ describe("a saved ballot", () => {
     expect(a.checkedLocally.size).toBe(0);
   });
 
+  test("is harmless if it has no list", () => {
+    expect(cluster("a", { saved: ballot("former") }).a.signers).toBe("a");
+  });
+
   test("does not stop a store, whose journals name the members to wait for", () => {
     const { net, ...disks } = afterPowerCut();
     const [a] = net.join("a", disks.a, { hasOwnFiles: true });
@@ -642,6 +709,14 @@ describe("with an arbiter", () => {
     arbiter.fault = "down";
     net.settle();
     expect(a.asked).toBeUndefined();
+  });
+
+  test("a voter that names no arbiter cannot go on without the other voters", () => {
+    const { net, a } = cluster("abc");
+    a.group.onStored({ ...a.ballot.list, number: 2, arbiter: "X" });
+    net.split("ab", "c");
+    net.skip(10_000);
+    expect([a.side.verdict, a.asked]).toEqual(["outnumbered", undefined]);
   });
 
   test("a join needs no arbiter", () => {
@@ -726,6 +801,13 @@ describe("a group of more than eight voters", () => {
     a.blocked.add("b");
     net.settle();
     expect(a.signers).toBe("acdefghij");
+  });
+
+  test("has a stopped member publish whom it awaits, although a lower member does so too", () => {
+    const { net, i } = cluster(NINE);
+    net.split("abcdefg", "hi");
+    net.skip(1_250);
+    expect(lettersOf(ballotIn(JSON.parse(i.text)).awaited)).toBe("abcdefg");
   });
 
   test("has its signers publish once for a new list, where eight voters publish twice", () => {

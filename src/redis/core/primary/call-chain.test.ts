@@ -8,6 +8,10 @@ function chainOf(...numbers) {
   return chain;
 }
 
+test("a chain names the agent's start, because each start numbers its calls anew", () => {
+  expect(new CallChain("second").startId).toBe("second");
+});
+
 test("a lane that follows no call may always run", () => {
   expect(chainOf().mayChain(0, "ticket")).toBe(true);
 });

@@ -75,14 +75,20 @@ describe("a grant", () => {
     expect([grantAndSweep(), grantAndSweep(), grantAndSweep()]).toEqual([false, false, true]);
   });
 
-  test("beyond 4,096 in a shard revokes the older half, unless the store is atomic", () => {
-    const hashes = Array.from({ length: 4_097 }, (_, index) => 2 * index);
-    const [sharded, atomic] = [holder(), holder(true)];
-    for (const { readerOf } of [sharded, atomic]) readerOf(...hashes);
-    expect([sharded.readers.countIn(0), atomic.readers.countIn(0)]).toEqual([2_049, 4_097]);
-    expect(hashes.filter((hash) => sharded.readers.isRevoking(hash))).toEqual(
-      hashes.slice(0, 2_048),
-    );
+  test("beyond 4,096 in a shard revokes the older half", () => {
+    const { readers, readerOf } = holder();
+    const hashes = Array.from({ length: 4_096 }, (_, index) => 2 * index);
+    const reader = readerOf(...hashes);
+    expect(readers.countIn(0)).toBe(4_096);
+    readers.grant(reader, 2 * 4_096, 0);
+    expect(hashes.filter((hash) => readers.isRevoking(hash))).toEqual(hashes.slice(0, 2_048));
+  });
+
+  test("beyond 131,072 in an atomic store revokes half of them", () => {
+    const { readers } = holder(true);
+    const reader = link();
+    for (let index = 0; index <= 131_072; index += 1) readers.grant(reader, 2 * index, 0);
+    expect(readers.countIn(0)).toBe(65_537);
   });
 });
 
@@ -198,6 +204,7 @@ describe("a function that waits for revocations", () => {
   test("runs once all revocations up to its id have ended", () => {
     const { readers, links, ran, runAfter, acknowledge } = revoking();
     for (const lastId of [0, 2, readers.lastRevocation]) runAfter(lastId);
+    expect(ran).toEqual([0]);
     acknowledge(links[0]);
     expect(ran).toEqual([0]);
     acknowledge(links[1]);
