@@ -174,10 +174,6 @@ export class StoreMember implements StoreState {
     return this.#disk?.journal;
   }
 
-  get needsUpdate(): boolean {
-    return this.#haveHoldersChanged || this.core.needsUpdate;
-  }
-
   get isLoading(): boolean {
     return this.role === "holder" && this.#host === undefined;
   }
@@ -288,12 +284,12 @@ export class StoreMember implements StoreState {
     this.#haveHoldersChanged = true;
   }
 
-  update(now: number): void {
-    if (this.#haveHoldersChanged) this.#reviewHolders();
-    const arriving = this.core.holder?.targets.arriving;
-    const before = arriving?.size ?? 0;
-    this.core.update(now);
-    if ((arriving?.size ?? 0) < before) this.#host?.wake();
+  /** Without `hadOnlyOwnInput`, the member list, the registry or a link may have changed. */
+  update(now: number, hadOnlyOwnInput: boolean): void {
+    const { core } = this;
+    if (!hadOnlyOwnInput || this.#haveHoldersChanged || core.needsReconcile) this.#reconcile(now);
+    else if (!core.needsFlush) return;
+    core.flush(now);
   }
 
   /**
@@ -349,6 +345,14 @@ export class StoreMember implements StoreState {
     this.core.calls.stop(this.#context.environment.now());
     this.#disk?.close();
     reportLastCopies(this, this.#context, { hasLeft, areSaved: this.#disk?.isLoaded === true });
+  }
+
+  #reconcile(now: number): void {
+    if (this.#haveHoldersChanged) this.#reviewHolders();
+    const arriving = this.core.holder?.targets.arriving;
+    const before = arriving?.size ?? 0;
+    this.core.reconcile(now);
+    if ((arriving?.size ?? 0) < before) this.#host?.wake();
   }
 
   /**

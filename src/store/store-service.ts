@@ -81,11 +81,8 @@ export class StoreService implements Service<StoreFrame> {
   }
 
   update(now: number, hadOnlyOwnInput: boolean): void {
-    for (const member of this.#members.values()) {
-      if (!hadOnlyOwnInput || member.needsUpdate) member.update(now);
-    }
+    for (const member of this.#members.values()) member.update(now, hadOnlyOwnInput);
     this.#context.moveQueue.update(now);
-    this.#context.blockedMembers.update(now);
   }
 
   nextAtMs(): number {

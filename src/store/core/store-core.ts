@@ -49,6 +49,8 @@ const STAMP_HEADROOM = 2 ** 50;
  */
 const MAX_UNREAD_FRAMES = 65_536;
 
+type ControlFrame = Exclude<FrameBody, { kind: "calls" | "writes" | "ack" | "answers" }>;
+
 /** These replace the fields of the same names in the member's `StoreShare`. */
 export type UserShare = Record<
   "commands" | "hits" | "misses" | "writes" | "evictions" | "refusedWrites",
@@ -89,6 +91,8 @@ export class StoreCore {
   readonly channels: Channels;
   /** Whether the core has received input since `nextAtMs` was last called. */
   #hasInput = true;
+  /** Whether that input was more than calls, their answers, replicated writes and their acknowledgements. */
+  #isReconcileDue = true;
   /**
    * It sees only this store's overdue timers. Late writes skip `CallerCheck` after a stall, so a more sensitive detector
    * would let more of them through.
@@ -128,7 +132,7 @@ export class StoreCore {
       program: () => this.atomicUser?.program,
       channelTo: (address) => this.channels.to(address),
       wake: () => {
-        this.#hasInput = true;
+        this.#isReconcileDue = true;
         host.wake();
       },
     };
@@ -153,13 +157,19 @@ export class StoreCore {
   }
 
   /** Whether this store has work to do. It lets the peer skip idle stores while another store is busy. */
-  get needsUpdate(): boolean {
-    return this.#hasInput || this.channels.hasDue || this.shortage.hasNewAllowance;
+  get needsFlush(): boolean {
+    return this.#hasInput || this.channels.hasDue;
+  }
+
+  get needsReconcile(): boolean {
+    if (this.#isReconcileDue || this.handoff !== undefined) return true;
+    return this.shortage.hasNewAllowance || this.holder?.needsReconcile === true;
   }
 
   call(operation: Operation, onResult: OnResult, now: number): void {
     this.#hasInput = true;
     this.#prefetch.onCall(operation, now);
+    this.#context.patience.onCall(now);
     this.calls.add(operation, onResult, now);
   }
 
@@ -194,6 +204,7 @@ export class StoreCore {
   }
 
   onClaimChanged(shard: number, now: number): void {
+    this.#isReconcileDue = true;
     this.cache.onClaimChanged(shard);
     this.calls.onRoutesChanged();
     this.atomicUser?.onRouteChanged();
@@ -204,7 +215,7 @@ export class StoreCore {
   /** Called when a link has become ready, has drained, or has closed. */
   onLinkChanged({ linkId, address }: ReadyLink): void {
     const channel = this.channels.find(linkId);
-    this.#hasInput = true;
+    this.#isReconcileDue = true;
     if (channel?.isCongested === false) this.holder?.resumeAll();
     if (channel !== undefined && this.#context.mesh.links.get(linkId) !== undefined)
       return channel.endBurst();
@@ -223,8 +234,9 @@ export class StoreCore {
     this.copies.log?.onClockStepped();
   }
 
-  update(now: number): void {
-    this.#hasInput = true;
+  /** Adapts the shards, their copies and the routes of calls to whatever has changed. Calls alone never need this. */
+  reconcile(now: number): void {
+    this.#isReconcileDue = false;
     if (this.gate.update(now)) this.copies.log?.onRosterChanged();
     this.copies.checkClock(now);
     if (this.shortage.hasNewAllowance) {
@@ -236,14 +248,20 @@ export class StoreCore {
     this.calls.update(now);
     // While this leaving member hands its last shard copies to other members, do not run its holder logic, which would
     // take those copies back.
-    if (this.handoff?.pausesHolder !== true) this.holder?.update(now);
+    if (this.handoff?.pausesHolder !== true) this.holder?.reconcile(now);
+    if (this.holder !== undefined || this.copies.all.size > 0) this.#sweep.schedule(now);
+  }
+
+  /** Runs this member's calls to its own shards and the calls that have waited, and sends all frames. */
+  flush(now: number): void {
+    this.#hasInput = true;
+    if (this.handoff?.pausesHolder !== true) this.holder?.serveResumed(now);
     this.channels.own.flush(now);
-    this.holder?.budget.update(now);
+    this.holder?.budget.shrink(now);
     this.holder?.readers.flush();
     if (this.usage.slabs.needsCompaction) this.#timers.setIfEarlier("compaction", now);
-    if (this.holder !== undefined || this.copies.all.size > 0) this.#sweep.schedule(now);
     this.channels.flush(now);
-    // Write the journal now. The frames that this update has queued are sent only after it returns, so the changes are
+    // Write the journal now. The frames that this flush has queued are sent only after it returns, so the changes are
     // in the journal before any of those frames is sent.
     this.copies.log?.flush();
   }
@@ -259,7 +277,7 @@ export class StoreCore {
 
   onTimeout(now: number): void {
     if (now < this.#timers.nextAtMs) return;
-    this.#hasInput = true;
+    this.#isReconcileDue = true;
     this.#stalls.measure(this.#timers.nextAtMs, now);
     this.#timers.fire(now);
   }
@@ -275,14 +293,26 @@ export class StoreCore {
   }
 
   #handle(channel: Channel, frame: FrameBody, now: number): void {
-    const { holder, copies, missing } = this;
     switch (frame.kind) {
+      case "calls":
+        return this.holder?.onCalls(channel, frame, now);
+      case "writes":
+        this.copies.onWrites(channel, frame, now);
+        return channel.send({ kind: "ack" });
+      case "ack":
+        if (channel.onAck(now, frame) !== "writes") this.#isReconcileDue = true;
+        return;
       case "answers":
         return this.calls.onAnswers(channel, frame, now);
-      case "calls":
-        return holder?.onCalls(channel, frame, now);
-      case "ack":
-        return channel.onAck(now, frame);
+      default:
+        this.#isReconcileDue = true;
+        return this.#onControlFrame(channel, frame, now);
+    }
+  }
+
+  #onControlFrame(channel: Channel, frame: ControlFrame, now: number): void {
+    const { holder, copies, missing } = this;
+    switch (frame.kind) {
       case "adopt":
         return this.#onAdopt(channel, frame, now);
       case "pull":
@@ -299,9 +329,6 @@ export class StoreCore {
         return holder?.onRemoteCopyFrame(channel, frame, now);
       case "page":
         holder?.onRemoteCopyFrame(channel, frame, now);
-        break;
-      case "writes":
-        copies.onWrites(channel, frame, now);
         break;
       case "keep":
         copies.onKeep(channel, frame, now);

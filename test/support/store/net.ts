@@ -90,7 +90,7 @@ class Member {
       directory: this.directory,
       shardCount: 1,
       rules: net.rules,
-      patience: { factorAt: () => 1, onTick: () => {}, watch: () => {} },
+      patience: { factorAt: () => 1, onTick: () => {}, onCall: () => {}, watch: () => {} },
       // The test decides which side holds the shard, so both sides of a split go on.
       side: {
         goesOn: true,
@@ -345,7 +345,11 @@ export class StoreNet {
   }
 
   update() {
-    for (const { core, isStalled } of this.members) if (!isStalled) core.update(this.now);
+    for (const { core, isStalled } of this.members) {
+      if (isStalled) continue;
+      core.reconcile(this.now);
+      core.flush(this.now);
+    }
   }
 
   rewire() {

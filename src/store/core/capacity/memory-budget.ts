@@ -168,9 +168,8 @@ export class MemoryBudget {
   }
 
   /** Drops tombstones and evicts values if this holder is over its budget. */
-  update(now: number): void {
+  shrink(now: number): void {
     this.#evictionsLeft = STEP.evictions;
-    this.share.update(now);
     if (this.#isOverBudget) this.#shrinkShare(now);
     if (this.#context.directory.shortages.size > 0)
       for (const shard of this.#open.values()) this.#shrinkShard(shard, now);

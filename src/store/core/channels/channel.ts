@@ -255,11 +255,13 @@ export class Channel {
     return this.#open.writes as QueuedFrame;
   }
 
-  onAck(now: number, ack?: AckFrame): void {
+  /** Returns the kind of the frame that has been acknowledged. */
+  onAck(now: number, ack?: AckFrame): FrameBody["kind"] | undefined {
     const queued = this.#unacknowledged.shift();
-    if (queued === undefined) return;
+    if (queued === undefined) return undefined;
     queued.isAcknowledged = true;
     for (const listener of queued.listeners ?? []) listener.onAck(now, ack);
+    return queued.body.kind;
   }
 
   endBurst(): void {

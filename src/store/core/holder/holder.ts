@@ -42,6 +42,8 @@ interface HeldShard {
   readonly jobs: ShardJobs;
   /** The state of the shard's replication to its backups. Undefined while the shard is closed. */
   remotes: RemoteCopies | undefined;
+  /** Whether an adoption or a transfer may be unfinished, so that ticks check the shard even if it has no calls. */
+  mayAwaitCopies: boolean;
 }
 
 /** This member as a holder of one store. */
@@ -129,6 +131,10 @@ export class Holder implements Waiter {
   /** The counts of an atomic store's records by class, if its shard is open here. */
   get classCounts(): Int32Array | undefined {
     return this.#open.get(0)?.copy.records.classCounts();
+  }
+
+  get needsReconcile(): boolean {
+    return this.#dirty.size > 0 || this.mover.hasGrown;
   }
 
   get shardCount(): number {
@@ -260,16 +266,26 @@ export class Holder implements Waiter {
     this.#open.get(frame.shard)?.remotes?.onFrame(channel, frame, now);
   }
 
-  update(now: number): void {
+  reconcile(now: number): void {
     if (this.#isReviewDue) this.budget.countHolders(now);
     this.#isReviewDue = false;
     this.#latestCopies.update(now);
     if (this.#dirty.size > 0) this.mover.onOwnShardChanged();
     this.mover.update(now);
+    this.budget.share.update(now);
     if (this.#dirty.size > 0) this.#updateDirty(now);
-    if (this.callBudget.shouldRetryWrites()) this.resumeAll();
-    if (this.#resumed.size > 0) this.#serveResumed(now);
     this.eviction.update(now);
+  }
+
+  serveResumed(now: number): void {
+    if (this.callBudget.shouldRetryWrites()) this.resumeAll();
+    if (this.#resumed.size === 0) return;
+    for (const shard of this.#resumed) {
+      const held = this.#open.get(shard);
+      this.#resumed.delete(shard);
+      held?.jobs.resume();
+      if (held !== undefined) this.#serve(shard, held, now);
+    }
   }
 
   onTick(now: number): string[] {
@@ -279,11 +295,12 @@ export class Holder implements Waiter {
     if (shards.length > 0) awaited.push(...this.#leases.awaited(now));
     for (const shard of shards) {
       const held = this.#held.get(shard);
-      if (held === undefined) continue;
+      if (held === undefined || (held.jobs.isIdle && !held.mayAwaitCopies)) continue;
       const owing = held.remotes?.awaited() ?? [];
       awaited.push(...owing);
       if (held.remotes?.onTick() === true) this.#dirty.add(shard);
-      if (owing.length > 0) this.#watch(shard, now);
+      held.mayAwaitCopies = owing.length > 0;
+      if (held.mayAwaitCopies) this.#watch(shard, now);
       held.jobs.dropTimedOut(now);
       if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
     }
@@ -317,16 +334,8 @@ export class Holder implements Waiter {
       if (held?.remotes?.waitReason !== "transfer") this.targets.setArriving(shard, false);
       if (held === undefined) continue;
       this.#serve(shard, held, now);
+      held.mayAwaitCopies = true;
       this.#watch(shard, now);
-    }
-  }
-
-  #serveResumed(now: number): void {
-    for (const shard of this.#resumed) {
-      const held = this.#open.get(shard);
-      this.#resumed.delete(shard);
-      held?.jobs.resume();
-      if (held !== undefined) this.#serve(shard, held, now);
     }
   }
 
@@ -336,8 +345,9 @@ export class Holder implements Waiter {
     if (held?.claimId !== job.call.claimId) return;
     if (!this.callBudget.hasRoomFor(job.channel))
       return this.#context.mesh.reject("store-overloaded", job.channel.address);
-    held.jobs.add(job);
-    if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
+    const mayRun = !this.#dirty.has(shard) && this.#waitReason(held, now) === undefined;
+    held.jobs.add(job, mayRun, now);
+    if (!held.jobs.isIdle) this.#watch(shard, now);
   }
 
   #begin(shard: number, claimId: number, now: number): void {
@@ -347,7 +357,7 @@ export class Holder implements Waiter {
     const before = this.#held.get(shard);
     const jobs = before?.copy === copy ? before.jobs : new ShardJobs(this.#jobsParts, copy);
     if (before?.jobs !== jobs) before?.jobs.moveTo(jobs);
-    const held: HeldShard = { claimId, copy, jobs, remotes: undefined };
+    const held: HeldShard = { claimId, copy, jobs, remotes: undefined, mayAwaitCopies: true };
     const parts: RemoteCopiesParts = {
       context,
       copies,

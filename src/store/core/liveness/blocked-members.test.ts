@@ -25,7 +25,6 @@ function search(holdsWith = () => true) {
     for (const endMs = now + delayMs; now < endMs;) {
       now += 50;
       members.onTimeout(now);
-      members.update(now);
     }
     members.onPong({ ...link, address }, now);
     return now;

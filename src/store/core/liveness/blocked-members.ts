@@ -143,11 +143,8 @@ export class BlockedMembers implements Patience {
     this.nextAtMs = Math.min(this.nextAtMs, now + this.#tickMsAt(now));
   }
 
-  update(now: number): void {
-    if (this.nextAtMs !== Infinity) return;
-    const tickMs = this.#tickMsAt(now);
-    const pingAtMs = this.#context.oldestCallAtMs() + TICKS.untilPing * tickMs;
-    this.nextAtMs = Math.max(now + tickMs, this.#watches.size > 0 ? now : pingAtMs);
+  onCall(now: number): void {
+    if (this.nextAtMs === Infinity) this.nextAtMs = now + TICKS.untilPing * this.#tickMsAt(now);
   }
 
   onTimeout(now: number): void {
@@ -163,6 +160,9 @@ export class BlockedMembers implements Patience {
       this.#judge(address, watch, missed.length <= 1, now);
     for (const address of awaitedSince(now - TICKS.untilPing * this.#tickMsAt(now)))
       this.watch(address, now);
+    const tickMs = this.#tickMsAt(now);
+    const pingAtMs = this.#context.oldestCallAtMs() + TICKS.untilPing * tickMs;
+    this.nextAtMs = Math.max(now + tickMs, this.#watches.size > 0 ? now : pingAtMs);
   }
 
   /**

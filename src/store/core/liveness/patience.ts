@@ -9,6 +9,8 @@ export interface Patience {
   factorAt(now: number): number;
   /** Reports a timer tick. A late tick shows that this process itself is slow. */
   onTick(dueAtMs: number, now: number): void;
+  /** Reports a call, whose holder is pinged if the answer is late. */
+  onCall(now: number): void;
   /** Starts pinging a member, to measure the delay of its answers. */
   watch(address: string, now: number): void;
 }
