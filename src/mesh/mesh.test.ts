@@ -9,6 +9,7 @@ import { RequestsCore } from "../requests/core/requests-core.js";
 import { requestCodec } from "../requests/request-codec.js";
 import { realEnvironment } from "../transport/host/environment.js";
 import { MeshCore } from "./core/mesh-core.js";
+import { Gathering } from "./gathering.js";
 import { LEGACY_BASE } from "./legacy-base.js";
 import { Mesh } from "./mesh.js";
 import { MessageOutbox } from "./message-stream.js";
@@ -163,7 +164,8 @@ function meshWithBusyService(clock) {
   const simulated = { defer: undefined, nextTurn: undefined, setTimer: (end) => ends.push(end) };
   const environment = { ...ENVIRONMENT, now: () => 0, ...{ real, simulated }[clock] };
   const mesh = new Mesh(LEGACY_BASE, environment, DEFAULT_LIMITS);
-  const [busy, idle] = [true, false].map((isBusy) => ({ isBusy: () => isBusy, update: vi.fn() }));
+  vi.spyOn(Gathering.prototype, "pays").mockReturnValue(true);
+  const [busy, idle] = [true, false].map((gathers) => ({ gathers, update: vi.fn() }));
   mesh.add(busy);
   mesh.add(idle);
   mesh.drain();
@@ -192,6 +194,19 @@ test("an idle service does not wait for the update of a busy one", async () => {
   await mesh.run(() => {}, idle);
   expect(idle.update).toHaveBeenCalledOnce();
   expect(busy.update).not.toHaveBeenCalled();
+});
+
+test("the collectors of several inputs run once, just before the update that sends their calls", async () => {
+  const { mesh, busy, ends } = meshWithBusyService("real");
+  const collect = vi.fn(() => mesh.run(() => {}, busy));
+  for (const _ of [1, 2]) await mesh.beforeFlush(collect, busy);
+  expect(collect).not.toHaveBeenCalled();
+  await vi.waitFor(() => {
+    ends.shift()?.();
+    expect(busy.update).toHaveBeenCalledOnce();
+  });
+  expect(collect).toHaveBeenCalledExactlyOnceWith();
+  expect(collect).toHaveBeenCalledBefore(busy.update);
 });
 
 test("a call notices that the machine has slept, although an update is already postponed", () => {

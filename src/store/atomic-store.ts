@@ -141,6 +141,11 @@ export class AtomicStore {
     );
   }
 
+  /** Calls `collect` when the calls of this tick, or under load of this event-loop iteration, are about to be sent. */
+  beforeFlush(collect: () => void): void {
+    this.#context.mesh.beforeFlush(collect, this.#context.service);
+  }
+
   /** Whether a read may be answered now with what was granted under this permit, and has not been revoked. */
   mayUse(permit: Permit, now: number): boolean {
     const { cache, holder } = this.#member.core;

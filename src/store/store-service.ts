@@ -4,7 +4,6 @@ import type { ReadyLink } from "../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../mesh/core/service.js";
 import { STORES_QUESTION } from "../requests/core/message.js";
 import { CANDIDATES_TABLE, CLAIMS_TABLE, readClaimKey } from "../shards/core/shard-entries.js";
-import { FrameLoad } from "./core/channels/frame-load.js";
 import {
   ACCEPTING_TABLE,
   COPIES_TABLE,
@@ -27,17 +26,16 @@ import type { MemberContext, StoresContext } from "./stores-context.js";
 
 export class StoreService implements Service<StoreFrame> {
   readonly timesOutAlone = true;
+  readonly gathers = true;
   readonly table: StoreTable;
   readonly #members = new Map<string, StoreMember>();
   readonly #context: MemberContext;
-  readonly #load = new FrameLoad();
 
   readonly frames: ServiceFrames<StoreFrame> = {
     store: (link, frame, now) => {
       if (frame.kind === "pong") return this.#context.blockedMembers.onPong(link, now);
       if (frame.kind === "ping") return this.#context.blockedMembers.onPing(link);
       const member = this.#members.get(frame.name) ?? this.#newHeir(frame);
-      this.#load.onFrame(frame, now);
       member?.core.onFrame(link, frame, now);
     },
   };
@@ -74,10 +72,6 @@ export class StoreService implements Service<StoreFrame> {
       this.#members.get(name)?.core.gate.onAnnouncement(owner, now);
       offers.onAnnouncement(name, value === undefined);
     });
-  }
-
-  isBusy(now: number): boolean {
-    return this.#load.isBusy(now);
   }
 
   update(now: number, hadOnlyOwnInput: boolean): void {

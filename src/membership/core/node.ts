@@ -3,9 +3,10 @@
 
 import type { PeerInfo } from "../../base/core/members/record.js";
 import { KEEP_ALIVE_MS } from "../../base/core/timing/native-timing.js";
+import { BULK_BYTES } from "./detection/silent-links.js";
 import { Dispatcher } from "./dispatcher.js";
 import type { Fact } from "./links/facts.js";
-import type { Frame } from "./links/frames.js";
+import type { Frame, Messages } from "./links/frames.js";
 import type { Module } from "./links/module.js";
 import type { NodeEffect, NodeInput } from "./links/node-io.js";
 import type { NodeOptions } from "./node-options.js";
@@ -17,6 +18,8 @@ import { wholeRecord, writeInfo } from "./table/own-member.js";
 import { type Wiring, wire } from "./wiring.js";
 
 const SETTLED: Fact = { type: "settled" };
+/** A busy link's frames of messages are reported to the modules only this often. Their timeouts are far longer. */
+const HEARD_EVERY_MS = 10;
 
 /** The membership state machine of one peer. */
 export class Node extends NodeView {
@@ -202,15 +205,17 @@ export class Node extends NodeView {
    *
    * After this call, the caller needs to reschedule its timer only if {@link hasEffects} is true.
    */
-  passMessages(linkId: number, frame: Frame, now: number): boolean {
+  passMessages(linkId: number, frame: Messages, now: number): boolean {
     const { links, stalls } = this.#parts;
     const link = links.get(linkId);
     if (link === undefined || !link.isReady || link.missed > 0) return false;
+    link.heardAtMs = now;
+    link.usedAtMs = now;
+    if (now < link.reportedAtMs + HEARD_EVERY_MS && frame.data.length < BULK_BYTES) return true;
+    link.reportedAtMs = now;
     const { dueAtMs } = stalls;
     this.#enter(now);
     stalls.dueAtMs = dueAtMs;
-    link.heardAtMs = now;
-    link.usedAtMs = now;
     this.#dispatcher.onFact({ type: "heard", link, frame }, now);
     if (this.hasEffects) this.#dispatcher.onFact(SETTLED, now);
     return true;

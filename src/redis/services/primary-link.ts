@@ -1,4 +1,4 @@
-// Sends the commands of an agent's connections to the primary. The lanes of one turn share a call.
+// Sends the commands of an agent's connections to the primary. The lanes of one flush share a call.
 //
 // Without a primary, the agent acts like a Redis that is out of reach, because clients retry after a timeout or a lost
 // connection, and take most errors as final. So a lane that has not been sent waits, and a write whose outcome is
@@ -6,7 +6,6 @@
 
 import { GossipError } from "../../base/core/errors.js";
 import { thrownText } from "../../base/core/thrown.js";
-import { afterLoopIteration } from "../../base/time/clock.js";
 import type { AtomicStore } from "../../store/atomic-store.js";
 import type { GrantedAnswer } from "../../store/core/client/calls.js";
 import type { Environment } from "../../transport/host/environment.js";
@@ -93,7 +92,6 @@ export class PrimaryLink {
   #waitedMs = new WeakMap<LaneSource, number>();
   /** The sources that fail as soon as an outage begins. */
   readonly #impatient = new Set<LaneSource>();
-  #isScheduled = false;
   #callCount = 0;
   #lastNumber = 0;
   /** A primary of release 0.12.0 does not. */
@@ -184,17 +182,16 @@ export class PrimaryLink {
   }
 
   #flushSoon(): void {
-    if (this.#isScheduled || this.#due.size === 0 || !this.#mayCall() || this.linger.delays())
-      return;
-    this.#isScheduled = true;
-    void afterLoopIteration(this.#environment, () => {
-      this.#isScheduled = false;
-      if (!this.#mayCall()) return;
-      this.#flush(false);
-      this.#flush(true);
-      this.#flushSoon();
-    });
+    if (this.#due.size > 0 && this.#mayCall() && !this.linger.delays())
+      this.store.beforeFlush(this.#collect);
   }
+
+  readonly #collect = (): void => {
+    if (!this.#mayCall()) return;
+    this.#flush(false);
+    this.#flush(true);
+    this.#flushSoon();
+  };
 
   /** Only a lane that has not been sent can be dropped when its connection closes, so an outage keeps them here. */
   #mayCall(): boolean {

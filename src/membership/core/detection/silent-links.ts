@@ -11,6 +11,9 @@ import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import { FRAME_BYTES } from "../replication/frame-batches.js";
 import type { Prober } from "./prober.js";
 
+/** A frame of messages of this size shows that its link carries bulk data. */
+export const BULK_BYTES = FRAME_BYTES / 2;
+
 export interface SilentLinksContext extends ModuleContext<"links"> {
   readonly control: LinkControl;
   readonly prober: Prober;
@@ -32,7 +35,7 @@ export class SilentLinks implements Module {
   readonly facts: FactHandlers = {
     heard: ({ link, frame }, now) => {
       this.#silences.delete(link);
-      if (frame.type !== "messages" || frame.data.length < FRAME_BYTES / 2) return;
+      if (frame.type !== "messages" || frame.data.length < BULK_BYTES) return;
       link.bulkAtMs = now;
       // We are receiving bulk data on this link, so probe the remote peer to show it that we are alive. On a slow
       // connection, that peer's own probe is stuck behind its bulk data. It would then receive nothing from us, and
@@ -55,7 +58,7 @@ export class SilentLinks implements Module {
    * `nextAtMs` earlier, so that the caller must reset its timer.
    */
   watch(link: LinkState, now: number): boolean {
-    if (this.#silences.has(link)) return false;
+    if (link.heardAtMs <= (this.#silences.get(link)?.sinceMs ?? -Infinity)) return false;
     const dueAtMs = now + 2 * this.#context.timing.probeTimeoutMs;
     this.#silences.set(link, { sinceMs: now, step: "probe", dueAtMs });
     if (dueAtMs >= this.#dueAtMs) return false;
@@ -75,6 +78,11 @@ export class SilentLinks implements Module {
     if (now < this.#dueAtMs) return;
     this.#dueAtMs = Number.POSITIVE_INFINITY;
     for (const [link, silence] of this.#silences) {
+      // Not every frame of messages is reported as `heard`.
+      if (link.heardAtMs > silence.sinceMs) {
+        this.#silences.delete(link);
+        continue;
+      }
       if (now >= silence.dueAtMs) this.#takeStep(link, silence, now);
       this.#dueAtMs = Math.min(this.#dueAtMs, silence.dueAtMs);
     }

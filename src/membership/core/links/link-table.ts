@@ -48,6 +48,8 @@ export interface LinkState {
   usedAtMs: number;
   /** When the link last received a frame. */
   heardAtMs: number;
+  /** When the modules were last told of a frame of application messages. */
+  reportedAtMs: number;
   /** When the link last received a large chunk of application messages. */
   bulkAtMs: number;
   /**
@@ -271,6 +273,7 @@ export class LinkTable {
       isForMessages: false,
       usedAtMs: now,
       heardAtMs: now,
+      reportedAtMs: Number.NEGATIVE_INFINITY,
       bulkAtMs: Number.NEGATIVE_INFINITY,
       missed: 0,
       bypassedAtMs: Number.NEGATIVE_INFINITY,
