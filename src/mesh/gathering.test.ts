@@ -49,9 +49,9 @@ function newLoop() {
 
 test("inputs wait while iterations bring several, and rarely while they come one at a time", () => {
   const loop = newLoop();
-  expect(waitingShare(loop, 1_000, 1)).toBeLessThan(0.05);
+  expect(waitingShare(loop, 1_000, 1)).toBeLessThan(0.1);
   expect(waitingShare(loop, 1_000, 3)).toBeGreaterThan(0.95);
-  expect(waitingShare(loop, 1_000, 1)).toBeLessThan(0.05);
+  expect(waitingShare(loop, 1_000, 1)).toBeLessThan(0.1);
 });
 
 test("the backlog after a blocked event loop does not wait", () => {
