@@ -18,7 +18,7 @@ const GATHERING_MS = 2;
  */
 const AFTER_GAP = { gapMs: 200, delayMs: 50 };
 /** After `misses` waits in a row that have joined nothing, only one input in `probeEvery` waits. */
-const PAYOFF = { misses: 32, probeEvery: 16 };
+const PAYOFF = { misses: 32, probeEvery: 32 };
 
 /** Calls `flush` once for any number of inputs. It sets no real timer, so it never waits in an idle event loop. */
 export class Gathering {

@@ -18,8 +18,8 @@ import { wholeRecord, writeInfo } from "./table/own-member.js";
 import { type Wiring, wire } from "./wiring.js";
 
 const SETTLED: Fact = { type: "settled" };
-/** A busy link's frames of messages are reported to the modules only this often. Their timeouts are far longer. */
-const HEARD_EVERY_MS = 10;
+/** A busy link's frames of messages are reported to the modules only this many times in a probe's timeout. */
+const REPORTS_PER_TIMEOUT = 10;
 
 /** The membership state machine of one peer. */
 export class Node extends NodeView {
@@ -206,12 +206,13 @@ export class Node extends NodeView {
    * After this call, the caller needs to reschedule its timer only if {@link hasEffects} is true.
    */
   passMessages(linkId: number, frame: Messages, now: number): boolean {
-    const { links, stalls } = this.#parts;
+    const { links, stalls, timing } = this.#parts;
     const link = links.get(linkId);
     if (link === undefined || !link.isReady || link.missed > 0) return false;
     link.heardAtMs = now;
     link.usedAtMs = now;
-    if (now < link.reportedAtMs + HEARD_EVERY_MS && frame.data.length < BULK_BYTES) return true;
+    const isRecent = now < link.reportedAtMs + timing.probeTimeoutMs / REPORTS_PER_TIMEOUT;
+    if (isRecent && frame.data.length < BULK_BYTES) return true;
     link.reportedAtMs = now;
     const { dueAtMs } = stalls;
     this.#enter(now);
