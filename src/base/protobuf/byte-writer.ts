@@ -50,6 +50,14 @@ export class ByteWriter {
     return bytes;
   }
 
+  /** Like {@link taken} for a few bytes, which `content` follows. */
+  takenBefore(content: Uint8Array): Uint8Array {
+    const bytes = Buffer.allocUnsafe(this.#position + content.length);
+    for (let index = 0; index < this.#position; index += 1) bytes[index] = this.#buffer[index] ?? 0;
+    bytes.set(content, this.#position);
+    return bytes;
+  }
+
   /** Returns a copy of the written bytes in a buffer of their own, which is safe to keep. */
   kept(): Uint8Array {
     return this.#buffer.slice(0, this.#position);
@@ -203,7 +211,7 @@ export class ByteWriter {
   }
 }
 
-function varintSize(value: number): number {
+export function varintSize(value: number): number {
   let size = 1;
   for (let rest = value; rest > 0x7f; rest >>>= 7) size += 1;
   return size;

@@ -1,6 +1,6 @@
 // Encodes frames of the native protocol, as proto/gossip/v1/gossip.proto defines them.
 
-import { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import { ByteWriter, varintSize } from "../../base/protobuf/byte-writer.js";
 import type { Frame, Hello, Rumors } from "../core/links/frames.js";
 import type { Probe, ProbeAnswer, Records } from "../core/replication/exchange-frames.js";
 import { deflated } from "./native-deflate.js";
@@ -41,6 +41,7 @@ export class NativeFrameWriter {
   write(frame: Frame): Uint8Array {
     const writer = this.#writer;
     writer.reset();
+    if (frame.type === "messages" && frame.data.length > 0) return this.#wrap(frame.data);
     const start = writer.open(FRAME[frame.type]);
     if ("seq" in frame) writer.number(SEQ, frame.seq);
     this.#writeFields(frame);
@@ -48,11 +49,18 @@ export class NativeFrameWriter {
     return writer.taken();
   }
 
+  /** The sizes of a chunk's two envelopes are known, so the chunk is copied only once. */
+  #wrap(data: Uint8Array): Uint8Array {
+    const writer = this.#writer;
+    writer.number(FRAME.messages, 1 + varintSize(data.length) + data.length);
+    writer.number(MESSAGES.data, data.length);
+    return writer.takenBefore(data);
+  }
+
   #writeFields(frame: Frame): void {
     const writer = this.#writer;
     switch (frame.type) {
       case "messages":
-        if (frame.data.length > 0) writer.bytes(MESSAGES.data, frame.data);
         return;
       case "hello":
         return writeHello(writer, frame);
