@@ -128,11 +128,11 @@ describe("trace hashes", () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "50fb71d4b137001f after 13006 steps, suspicion: seed 1",
+        "c8d0073edfd289ba after 13102 steps, suspicion: seed 1",
         "4d64692d9dd1f13a after 3930 steps, suspicion: seed 2",
         "9c1aac1dbaca594e after 10687 steps, suspicion: seed 3",
-        "eecb40422d263e39 after 135980 steps, suspicion: seed 17",
-        "c19f748934457395 after 40203 steps, suspicion: seed 119",
+        "1343a714d98cb059 after 135978 steps, suspicion: seed 17",
+        "51cb21aeef4cd711 after 40086 steps, suspicion: seed 119",
         "111ce8e6bedbf638 after 13291 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3973 steps, immediate: seed 2",
