@@ -2,6 +2,7 @@
 // and the primary runs them in order. A blocked command waits here, and is sent again when it is woken.
 
 import { MAX_TIMER_MS } from "../../base/platform-timers.js";
+import { afterLoopIteration } from "../../base/time/clock.js";
 import type { Environment } from "../../transport/host/environment.js";
 import {
   BLOCKED,
@@ -95,6 +96,8 @@ export class CommandQueue implements LaneSource {
   #isWoken = false;
   #isPaused = false;
   #isAbandoned = false;
+  /** Set while a new blocking pop waits for the socket's next read. */
+  #awaitsRead = false;
 
   constructor(services: QueueServices, id: number, owner: QueueOwner) {
     this.#services = services;
@@ -150,6 +153,7 @@ export class CommandQueue implements LaneSource {
     if (effect === "write" || effect === "blocking pop") this.#writeEnd = this.#start + count;
     if (effect === "blocking read" || effect === "blocking pop")
       this.#blockingEnd = this.#start + count;
+    if (effect === "blocking pop" && !this.#awaitsRead) this.#awaitRead();
     const { link } = this.#services;
     if (this.isFull) link.linger.end();
     else link.linger.onCommand(count === 1 ? this.#repliedAtMs : undefined);
@@ -296,9 +300,24 @@ export class CommandQueue implements LaneSource {
   /** A lane that may block, or whose replies have messages between them, is alone in flight. */
   #maySend(): boolean {
     const flights = this.#flights;
+    if (this.#awaitsRead) return false;
     if (flights.size === 0) return true;
     if (flights.isBroken || this.#blockingEnd > this.#start) return false;
     return this.#services.link.allowsChaining && !this.#owner.getsMessages();
+  }
+
+  /**
+   * The end of the input may stand right behind a pop, for example if the client gave up while this process was paused.
+   * Node reads that end only in the next event-loop iteration.
+   */
+  #awaitRead(): void {
+    const { environment, link } = this.#services;
+    const onRead = (): void => {
+      this.#awaitsRead = false;
+      if (!this.isEmpty) link.schedule(this);
+    };
+    this.#awaitsRead = true;
+    void afterLoopIteration(environment, () => void afterLoopIteration(environment, onRead));
   }
 
   #onReplies(call: number, outcome: LaneOutcome): void {

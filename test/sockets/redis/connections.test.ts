@@ -63,8 +63,7 @@ test("commands that a client has sent still run after it has closed its side", a
 test("the writes before a closed connection's BRPOP still run, and it takes no item", async () => {
   const { client, connect } = await startRedisServers(2);
   const other = await connect();
-  // WATCH keeps the later commands at the agent until it has read the end of the input.
-  client.socket.end(`WATCH a\r\nRPUSH jobs x\r\nBRPOP jobs 0\r\nSET later 1\r\n`);
+  client.socket.end(`RPUSH jobs x\r\nBRPOP jobs 0\r\nSET later 1\r\n`);
   await client.closed;
   expect(await other.pipeline(["LLEN jobs", "EXISTS later"])).toEqual([":1", ":0"]);
 });
