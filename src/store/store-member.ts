@@ -414,6 +414,7 @@ export class StoreMember implements StoreState {
         application: {
           opensAlone: () => this.opening === "alone",
           ignoresSeeds: () => isCache() || this.opening === "alone" || core.gate.roster.length > 0,
+          isCache,
           hasOwnFiles: true,
           admissionMs: ADMISSION_MS,
           isWhole: () =>

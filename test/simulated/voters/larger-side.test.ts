@@ -404,3 +404,35 @@ test("a new holder of a large store is ready only once it has a vote, because a 
     expect(side.voters).toContain(newcomer.address);
   }
 });
+
+test("most disks are no quorum after a crash, because a witness may have gone on alone", async () => {
+  const sim = new Simulator({ seed: 1, peers: 3, options: { dataDir: "data" } });
+  const start = ({ peer }) => peer.singleton("job", () => {});
+  const [witness, ...crashed] = sim.peers;
+  const [survivor] = sim.peers.map(start);
+  await sim.runForAsync(10_000);
+  for (const member of crashed) sim.crash(member);
+  await sim.runForAsync(2_000);
+  sim.partition([witness], crashed);
+  const seeds = sim.peers.map(({ address }) => address);
+  for (const member of crashed) sim.restart(member, { seeds });
+  const restarted = crashed.map(start);
+  await sim.runForAsync(30_000);
+  expect([survivor, ...restarted].map(({ isRunning }) => isRunning)).toEqual([true, false, false]);
+});
+
+test.each([
+  ["a cache begins again", { whenFull: "evict" }, true],
+  ["a durable store waits", {}, FAILED],
+])("%s if the host of its only holder has vanished", async (_, options, outcome) => {
+  const sim = new Simulator({ seed: 1, peers: 3 });
+  const write = ({ peer }) => {
+    const store = peer.store("s", { ...options, onError() {} });
+    return settle(sim, store.set("key", 1)).catch(() => FAILED);
+  };
+  await write(sim.peer(0));
+  await sim.runForAsync(1_000);
+  sim.killHost(sim.peer(0));
+  await sim.runForAsync(20_000);
+  expect(await write(sim.peer(1))).toBe(outcome);
+});
