@@ -14,8 +14,9 @@ import { bindingLists } from "./core/agreement.js";
 import type { Application, GroupContext } from "./core/group-context.js";
 import type { Side } from "./core/side.js";
 import { VoterGroup } from "./core/voter-group.js";
-import { membersOf, nameOf, type VoterList } from "./core/voter-list.js";
+import { isStandIn, membersOf, nameOf, type VoterList } from "./core/voter-list.js";
 import { CrashWitness } from "./crash-witness.js";
+import { OlderHolders } from "./older-holders.js";
 import { VoterFile, type VoterFolder } from "./voter-file.js";
 
 /** The registry table of the ballots. The key is the group's id. */
@@ -62,6 +63,7 @@ export class PeerVoters implements Feature, Service {
   readonly called = new Set<string>();
   readonly #context: VotersContext;
   readonly #file: VoterFile | undefined;
+  readonly #older: OlderHolders;
   readonly #watches = new Map<string, Watch>();
   readonly #due = new Set<string>();
   readonly #stopped = new AbortController();
@@ -115,6 +117,9 @@ export class PeerVoters implements Feature, Service {
       if (owner === context.address || !isKept) return;
       this.#watchOf(group).voters.onEntry(owner, value && textOfBytes(value));
       this.#due.add(group);
+    });
+    this.#older = new OlderHolders(registry.core, mesh.context.membership, (group) => {
+      if (this.#watches.has(group)) this.#due.add(group);
     });
     join.observe(() => this.onChanged());
     mesh.add(this);
@@ -314,6 +319,7 @@ export class PeerVoters implements Feature, Service {
       takesWork: this.#context.takesWork,
       arbiter: this.arbiter,
       crashes: this.crashes,
+      olderHolders: () => this.#older.addressesIn(group),
       uniqueId: environment.uniqueId,
       hasJoined: () => join.hasJoined(),
       onSeedsForgotten: () => mesh.context.later(this.#context.onSeedsForgotten),
@@ -353,7 +359,9 @@ export class PeerVoters implements Feature, Service {
     const hadFault = side.fault !== undefined;
     voters.review(now);
     const { ballot } = voters;
-    if (watch.isSaved && ballot.list !== undefined) this.#file?.save(group, ballot);
+    // After a rollback, older holders would be replaced without a later list, and a saved list would await them for ever.
+    if (watch.isSaved && ballot.list?.signers.some(isStandIn) === false)
+      this.#file?.save(group, ballot);
     if (!watch.isUsed && voters.isOver(now)) return void this.#watches.delete(group);
     const names = bindingLists(ballot).map(nameOf);
     const summary = JSON.stringify([side.verdict, side.silent, names, ballot.ends]);

@@ -51,6 +51,8 @@ export interface GroupContext {
     /** Finds out whether a voter on this machine has ended. */
     checkLocal(voter: Voter, now: number): void;
   };
+  /** The live members that hold the group, but whose release publishes no ballots. */
+  olderHolders(): readonly string[];
   uniqueId(): number;
   hasJoined(): boolean;
   /** Called while this peer has not joined, although an operator has forgotten all members that it waits for. */

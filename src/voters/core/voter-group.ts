@@ -26,7 +26,9 @@ import {
   type End,
   idsOf,
   isLeftToArbiter,
+  isStandIn,
   membersOf,
+  standInFor,
   type Voter,
   type VoterList,
   votersOf,
@@ -93,7 +95,7 @@ export class VoterGroup {
 
   /** This member's proposal, if it only lacks the arbiter's consent. */
   get signedProposal(): VoterList | undefined {
-    return signedProposal(this.ballot, this.#others.all);
+    return signedProposal(this.ballot, [...this.#others.all, ...this.#standIns]);
   }
 
   /** Whether the group goes on here with all its data, and either outnumbers these members, or has had them as voters. */
@@ -254,9 +256,19 @@ export class VoterGroup {
     return { id: uniqueId().toString(36), address, generation: membership.generation(), directory };
   }
 
+  /** A ballot for each older holder. It signs whatever this member signs, so it is no protection against a split. */
+  get #standIns(): Ballot[] {
+    const { membership, olderHolders } = this.#context;
+    return olderHolders().map((address) => ({
+      ...newBallot(standInFor(address, membership.generationOf(address))),
+      applies: true,
+      signed: this.ballot.signed,
+    }));
+  }
+
   get #applying(): Ballot[] {
     const { ends } = this.ballot;
-    const all = [this.ballot, ...this.#others.all];
+    const all = [this.ballot, ...this.#others.all, ...this.#standIns];
     return all.filter(({ applies, voter }) => applies && !ends[voter.id]);
   }
 
@@ -277,10 +289,11 @@ export class VoterGroup {
     const present = idsOf(this.#present);
     const hasVoter = this.#hasVoter;
     this.#isRestored &&= !hasVoter;
-    // While a voter is here, the other members leave these conclusions to it.
+    // While a voter is here, the other members leave these conclusions to it. A stand-in draws none.
     const isVoter =
       this.ballot.applies && idsOf(membersOf(bindingLists(this.ballot))).has(this.ballot.voter.id);
-    for (const voter of isVoter || !hasVoter ? others : []) {
+    const concludes = isVoter || !hasVoter || this.#present.some(isStandIn);
+    for (const voter of concludes ? others : []) {
       if (present.has(voter.id) || this.ballot.ends[voter.id] || voter.generation === 0) continue;
       if (this.#isRestored && voter.address !== membership.address) crashes.checkLocal(voter, now);
       if (this.#seemsEnded(voter, now) && this.#isConfirmed(now)) this.#end(voter, "presumed");
@@ -350,7 +363,8 @@ export class VoterGroup {
   #propose(application: Application, now: number): void {
     const { ballot } = this;
     const signers = this.#signers(application);
-    const isFirst = ({ voter }: Ballot): boolean => voter.address >= ballot.voter.address;
+    const isFirst = ({ voter }: Ballot): boolean =>
+      isStandIn(voter) || voter.address >= ballot.voter.address;
     const mayAsk = this.#mayAskArbiter(signers, now);
     if (!signers.includes(ballot) || !signers.every(isFirst) || !mayAsk) return;
     if (now < this.#proposeAtMs || this.#isCatchingUp) return;

@@ -13,6 +13,15 @@ export interface Voter {
   readonly directory: number;
 }
 
+/** The voter that stands for a holder whose release publishes no ballots. All members derive the same id. */
+export function standInFor(address: string, generation: number): Voter {
+  return { id: `older ${address} ${generation}`, address, generation, directory: 0 };
+}
+
+export function isStandIn({ id }: Voter): boolean {
+  return id.startsWith("older ");
+}
+
 /** An agreed list of voters, or the proposal of one. */
 export interface VoterList {
   /** Shared by all lists that descend from one first list. It is lower if that list is older. */

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { runCoordinator } from "../../../src/adapters/cron.js";
 import { readinessOf } from "../../../src/adapters/http.js";
+import { CAPABILITIES } from "../../../src/base/core/capabilities.js";
 import { Simulator } from "../../../src/simulator/index.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
 import { testEach } from "../../support/test-sets.js";
@@ -435,4 +436,27 @@ test.each([
   sim.killHost(sim.peer(0));
   await sim.runForAsync(20_000);
   expect(await write(sim.peer(1))).toBe(outcome);
+});
+
+test("a holder of the previous release has a vote, so a pause of the youngest of three holders stops no store", async () => {
+  // The last holder publishes no ballot, and the others see it without that capability.
+  const optionsOf = (index) => ({ whenSplit: index === 2 ? "continue" : "stop" });
+  const sim = new Simulator({ seed: 1, peers: 3, optionsOf });
+  const [youngest, upgraded, older] = sim.peers;
+  for (const { peer } of [youngest, upgraded]) {
+    const { membership } = peer.runtime.mesh.context;
+    const capabilitiesOf = membership.capabilitiesOf.bind(membership);
+    membership.capabilitiesOf = (address) =>
+      capabilitiesOf(address) & ~(address === older.address ? CAPABILITIES.ballots : 0);
+  }
+  const stores = sim.peers.map(({ peer }) => peer.store("s"));
+  const increment = (store) => settle(sim, Promise.all(KEYS.map((key) => store.increment(key))));
+  await increment(stores[0]);
+  await sim.runForAsync(5_000);
+  sim.pause(youngest);
+  await sim.runForAsync(10_000);
+  await increment(stores[1]);
+  sim.resume(youngest);
+  await sim.runForAsync(5_000);
+  expect((await increment(stores[0])).map(({ value }) => value)).toEqual(KEYS.map(() => 3));
 });

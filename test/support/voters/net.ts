@@ -106,6 +106,7 @@ function contextOf(net, member) {
       isProbing: (address) => member.probing.has(address),
       checkLocal: ({ address }) => member.checkedLocally.add(address),
     },
+    olderHolders: () => [],
     uniqueId: () => net.nextId++,
     hasJoined: () => member.hasJoined,
     onSeedsForgotten: () => Object.assign(member, { hasForgottenSeeds: true }),
