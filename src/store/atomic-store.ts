@@ -10,7 +10,7 @@ import type { AtomicUser } from "./core/store-core.js";
 import type { StoreMember } from "./store-member.js";
 import { settingsOf } from "./store-options.js";
 import type { StoreTable } from "./store-table.js";
-import { timeoutError, timeoutReason } from "./store-timeouts.js";
+import { causeOf, timeoutReason } from "./store-timeouts.js";
 import type { StoreOptions } from "./store-types.js";
 
 export type AtomicOptions = {
@@ -105,14 +105,15 @@ export class AtomicStore {
     return this.#member.rules.timeoutMs;
   }
 
-  /** Why batches are not answered, as the error of another store's call would say. */
+  /** Why batches are not answered. It names no time, because a batch outlasts `timeoutMs`. */
   get waitCause(): string {
     const [store, context] = [this.#member, this.#context];
     const { fault } = store.side;
     if (fault !== undefined) return `${store.subject} has stopped here, because ${fault}`;
     const call = { store, context, operation: batchOf("", true) };
     const progress = store.core.calls.progressAt(call.operation);
-    return timeoutError(call, timeoutReason(call, progress, context.environment.now())).message;
+    const reason = timeoutReason(call, progress, context.environment.now());
+    return `${store.subject} does not answer: ${causeOf(call, reason, store.directory.holderOf(0))}`;
   }
 
   /** Like `Store.ready`. */

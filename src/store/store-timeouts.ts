@@ -56,7 +56,11 @@ export function timeoutError(call: TimedOutCall, reason: WaitReason): GossipErro
   return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
 }
 
-function causeOf(call: TimedOutCall, reason: WaitReason, holder: string | undefined): string {
+export function causeOf(
+  call: TimedOutCall,
+  reason: WaitReason,
+  holder: string | undefined,
+): string {
   const { store, context, operation } = call;
   const copies = [...store.directory.copiesOf(operation.shard).keys()];
   const others = copies.filter((address) => address !== holder).join(" and ") || "another member";

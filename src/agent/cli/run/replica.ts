@@ -151,9 +151,11 @@ async function awaitKeys({ peer, settings, redis }: AgentParts): Promise<string>
     await pause(USUAL_START_MS.seeds, over.signal);
     if (peer.health().isJoined) await pause(USUAL_START_MS.keys, over.signal);
     if (over.signal.aborted) return;
+    const orAlone =
+      settings.aloneAfter === undefined ? "set GOSSIP_ALONE_AFTER" : "wait for GOSSIP_ALONE_AFTER";
     const awaited = peer.health().isJoined
       ? "the cluster's keys are ready"
-      : `another replica answers (GOSSIP_SEEDS: ${settings.seeds.join(", ")}). Start one, or set GOSSIP_ALONE_AFTER`;
+      : `another replica answers (GOSSIP_SEEDS: ${settings.seeds.join(", ")}). Start one, or ${orAlone}`;
     console.error(printable(`gossip: the program starts once ${awaited}`));
   };
   void explain();
