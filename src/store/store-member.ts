@@ -414,7 +414,6 @@ export class StoreMember implements StoreState {
         application: {
           opensAlone: () => this.opening === "alone",
           ignoresSeeds: () => isCache() || this.opening === "alone" || core.gate.roster.length > 0,
-          isCache,
           hasOwnFiles: true,
           admissionMs: ADMISSION_MS,
           isWhole: () =>

@@ -157,7 +157,6 @@ export class PeerVoters implements Feature, Service {
 
   sideOf(group: string): Side {
     const watch = this.#watchOf(group);
-    if (!watch.isUsed) watch.voters.side.onFirstUse();
     watch.isUsed = true;
     return watch.voters.side;
   }

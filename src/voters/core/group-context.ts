@@ -10,8 +10,6 @@ export interface Application {
   opensAlone?(): boolean;
   /** Whether the group may begin while seeds are silent: its data can be reloaded, or it knows itself whom to await. */
   ignoresSeeds?(): boolean;
-  /** Whether the group's data can be reloaded, so that newcomers need not wait for voters that are all silent. */
-  isCache?(): boolean;
   /** Set by a store, whose journal names the members to wait for after a restart, so that its saved list alone stops nobody. */
   readonly hasOwnFiles?: boolean;
   /** How long a newcomer may wait for its vote in a large group, and so for its share of the work. */

@@ -151,12 +151,6 @@ export class Side {
     );
   }
 
-  /** Lets the first calls wait, if this member has only watched the group so far. It may be about to begin a cache again. */
-  onFirstUse(): void {
-    if (this.verdict === "outnumbered") this.verdict = "unsure";
-    this.#waitsSinceMs = Infinity;
-  }
-
   update(facts: SideFacts, now: number): void {
     if (this.ignoresSplits) return;
     const { list, ends, voter } = facts.ballot;

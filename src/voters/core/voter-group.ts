@@ -304,8 +304,6 @@ export class VoterGroup {
   #seemsEnded(voter: Voter, now: number): boolean {
     const trustsSeeds = (): boolean => this.#founding.trustsSeeds;
     if (this.#context.crashes.endOf(voter, now) !== undefined) return true;
-    // A list that the arbiter has stored shows that its voters go on.
-    if (this.application?.isCache?.() && !this.#hasVoter && !this.ballot.list?.via) return true;
     return this.#absences.seemsEnded(voter, this.#present, trustsSeeds);
   }
 

@@ -106,9 +106,9 @@ describe("trace hashes", () => {
     expect(hashes).toMatchInlineSnapshot(`
       [
         "06e7ce6d9fff056e after 9471 steps, suspicion: a quiet cluster of 50 that begins joined",
-        "2ef2bead9d138e7e after 1242 steps, suspicion: a join of 30 through one seed",
-        "6e5856771aac0fb3 after 10654 steps, suspicion: a partition under loss, between zones, with encryption",
-        "6579d0802e500e34 after 14198 steps, suspicion: troubled processes among originals",
+        "1415c4e1141ab7f7 after 1242 steps, suspicion: a join of 30 through one seed",
+        "4c7e39c8e39ef280 after 10654 steps, suspicion: a partition under loss, between zones, with encryption",
+        "c769ce75a204b4bd after 14198 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -128,12 +128,12 @@ describe("trace hashes", () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "c8d0073edfd289ba after 13102 steps, suspicion: seed 1",
-        "4d64692d9dd1f13a after 3930 steps, suspicion: seed 2",
-        "9c1aac1dbaca594e after 10687 steps, suspicion: seed 3",
-        "1343a714d98cb059 after 135978 steps, suspicion: seed 17",
-        "51cb21aeef4cd711 after 40086 steps, suspicion: seed 119",
-        "111ce8e6bedbf638 after 13291 steps, suspicion: seed 4000000000",
+        "edafdfd24f9e5eb0 after 13106 steps, suspicion: seed 1",
+        "d8ea03d49ef9808e after 3930 steps, suspicion: seed 2",
+        "d46e83c6f9570fc3 after 10687 steps, suspicion: seed 3",
+        "ddeb989426b2e94e after 126974 steps, suspicion: seed 17",
+        "644a667b05cee53b after 40251 steps, suspicion: seed 119",
+        "096431a64af29668 after 13291 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3973 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",

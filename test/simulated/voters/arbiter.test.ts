@@ -101,14 +101,3 @@ test("the record of an earlier cluster does not lock a new cluster out", async (
   sim.killHost(sim.peer(1));
   expect(await each(0, "set", 2)).not.toContain(FAILED);
 });
-
-test("a holder of a cache that has lost at the arbiter does not begin the cache again", async () => {
-  const records = new Map();
-  const optionsOf = () => ({ arbiter: memoryLease(records) });
-  const { sim, stores, run } = await cluster(2, { optionsOf, whenFull: "evict" });
-  await sim.runForAsync(3_000);
-  sim.partition([sim.peer(0)], [sim.peer(1)]);
-  await sim.runForAsync(30_000);
-  const writes = stores.map((store) => store.set("key", 1).catch(() => FAILED));
-  expect(await run(Promise.all(writes))).toEqual([true, FAILED]);
-});

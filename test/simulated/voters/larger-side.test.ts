@@ -422,20 +422,17 @@ test("most disks are no quorum after a crash, because a witness may have gone on
   expect([survivor, ...restarted].map(({ isRunning }) => isRunning)).toEqual([true, false, false]);
 });
 
-test.each([
-  ["a cache begins again", { whenFull: "evict" }, true],
-  ["a durable store waits", {}, FAILED],
-])("%s if the host of its only holder has vanished", async (_, options, outcome) => {
+test("a cache waits if the host of its only holder has vanished, because that holder may still serve", async () => {
   const sim = new Simulator({ seed: 1, peers: 3 });
   const write = ({ peer }) => {
-    const store = peer.store("s", { ...options, onError() {} });
+    const store = peer.store("s", { whenFull: "evict", onError() {} });
     return settle(sim, store.set("key", 1)).catch(() => FAILED);
   };
   await write(sim.peer(0));
   await sim.runForAsync(1_000);
   sim.killHost(sim.peer(0));
   await sim.runForAsync(20_000);
-  expect(await write(sim.peer(1))).toBe(outcome);
+  expect(await write(sim.peer(1))).toBe(FAILED);
 });
 
 test("a holder of the previous release has a vote, so a pause of the youngest of three holders stops no store", async () => {
