@@ -96,7 +96,7 @@ async function take(browser: Browser, url: string, picture: Picture): Promise<vo
   // The pictures ship in the package, and a palette cuts them to a third.
   writeFileSync(
     `${FOLDER}/${name}.png`,
-    execFileSync("pngquant", ["--nofs", "--strip", "128", "-"], { input }),
+    execFileSync("pngquant", ["--nofs", "--strip", "64", "-"], { input }),
   );
   await page.close();
   console.log(`${FOLDER}/${name}.png`);
