@@ -96,6 +96,8 @@ export class CommandQueue implements LaneSource {
   #isWoken = false;
   #isPaused = false;
   #isAbandoned = false;
+  /** Set if a pop of a closed connection could not be dropped at once, because it may have been in flight. */
+  #dropsPops = false;
   /** Set while a new blocking pop waits for the socket's next read. */
   #awaitsRead = false;
 
@@ -198,8 +200,10 @@ export class CommandQueue implements LaneSource {
     const index = this.isBlocked
       ? 0
       : this.#entries.findIndex(({ effect }) => effect === "blocking pop");
-    if (index >= 0) this.#dropFrom(index);
-    return index >= 0;
+    if (index < 0) return false;
+    this.#dropsPops = true;
+    this.#dropFrom(index);
+    return true;
   }
 
   resume(): void {
@@ -355,6 +359,7 @@ export class CommandQueue implements LaneSource {
       this.#block(last as string);
     }
     if (this.#isAbandoned) this.#dropFrom(0);
+    else if (this.#dropsPops) this.dropFromBlocking();
     if (this.#wait?.end !== undefined) this.unblock();
     const { environment, link } = this.#services;
     const hasUnsent = this.#neededCount() > this.#sentCount();
