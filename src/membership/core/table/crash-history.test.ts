@@ -55,6 +55,13 @@ test.each([
   ["members that are declared failed but turn out to be live", lives(fresh, ["failed", "live"])],
   ["crashes that are 16 minutes apart", lives(same, ["failed"], 16)],
   [
+    "replicas that crash together just after their start",
+    [
+      ...[0, 1, 2].map((index) => [index / 100, fresh(index), "start"]),
+      ...[0, 1, 2].map((index) => [0.05 + index / 1_000, fresh(index), "failed"]),
+    ],
+  ],
+  [
     "replicas that are killed one by one",
     [...lives(fresh, []), ...[0, 1, 2].map((index) => [9 + index, fresh(index), "failed"])],
   ],

@@ -17,6 +17,8 @@ const CHAIN_GAP_MS = 15 * 60_000;
  * crash of its predecessor.
  */
 const DETECTION_MS = 5_000;
+/** Two crashes at different addresses within this time are simultaneous, so neither process has replaced the other. */
+const TOGETHER_MS = 1_000;
 const MAX_CRASHES = 128;
 
 /** A member that keeps crashing. */
@@ -93,13 +95,12 @@ export class CrashHistory {
   /**
    * Finds the crash that precedes this one in a crash loop: the crash of the process that the process in `record`
    * replaced. A process at a different address counts as a replacement only if it started after that crash, allowing
-   * for `DETECTION_MS`. So replicas that are killed together do not count as a crash loop.
+   * for `DETECTION_MS`, and outlived it. So replicas that are killed together do not count as a crash loop.
    */
   #predecessorOf(record: MemberRecord, startedAtMs: number, now: number): Crash | undefined {
     const older = this.#chainEnds(now).filter(({ generation }) => generation < record.generation);
-    const replaced = older.filter(
-      ({ atMs, isRestarted }) => !isRestarted && atMs < startedAtMs + DETECTION_MS,
-    );
+    const latestMs = Math.min(startedAtMs + DETECTION_MS, now - TOGETHER_MS);
+    const replaced = older.filter(({ atMs, isRestarted }) => !isRestarted && atMs < latestMs);
     return (
       older.findLast(({ address }) => address === record.address) ??
       replaced.findLast(({ name }) => name === record.name) ??
