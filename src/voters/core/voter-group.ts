@@ -296,7 +296,9 @@ export class VoterGroup {
     for (const voter of concludes ? others : []) {
       if (present.has(voter.id) || this.ballot.ends[voter.id] || voter.generation === 0) continue;
       if (this.#isRestored && voter.address !== membership.address) crashes.checkLocal(voter, now);
-      if (this.#seemsEnded(voter, now) && this.#isConfirmed(now)) this.#end(voter, "presumed");
+      // A stand-in cannot resign, but neither can it have signed a list of its own.
+      const end = isStandIn(voter) ? "witnessed" : "presumed";
+      if (this.#seemsEnded(voter, now) && this.#isConfirmed(now)) this.#end(voter, end);
     }
     this.#giveUpUnlisted(now);
   }

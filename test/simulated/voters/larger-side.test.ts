@@ -435,25 +435,47 @@ test("a cache waits if the host of its only holder has vanished, because that ho
   expect(await write(sim.peer(1))).toBe(FAILED);
 });
 
-test("a holder of the previous release has a vote, so a pause of the youngest of three holders stops no store", async () => {
-  // The last holder publishes no ballot, and the others see it without that capability.
-  const optionsOf = (index) => ({ whenSplit: index === 2 ? "continue" : "stop" });
-  const sim = new Simulator({ seed: 1, peers: 3, optionsOf });
-  const [youngest, upgraded, older] = sim.peers;
-  for (const { peer } of [youngest, upgraded]) {
-    const { membership } = peer.runtime.mesh.context;
-    const capabilitiesOf = membership.capabilitiesOf.bind(membership);
-    membership.capabilitiesOf = (address) =>
-      capabilitiesOf(address) & ~(address === older.address ? CAPABILITIES.ballots : 0);
+describe("of three holders, those of the previous release have a vote", () => {
+  /** The last `olderCount` holders publish no ballot, and the others see them without that capability. */
+  async function startMixed(olderCount) {
+    const optionsOf = (index) => ({ whenSplit: index < 3 - olderCount ? "stop" : "continue" });
+    const sim = new Simulator({ seed: 1, peers: 3, optionsOf });
+    const older = sim.peers.slice(-olderCount).map(({ address }) => address);
+    for (const { peer } of sim.peers.slice(0, -olderCount)) {
+      const { membership } = peer.runtime.mesh.context;
+      const capabilitiesOf = membership.capabilitiesOf.bind(membership);
+      membership.capabilitiesOf = (address) =>
+        capabilitiesOf(address) & ~(older.includes(address) ? CAPABILITIES.ballots : 0);
+    }
+    const stores = sim.peers.map(({ peer }) => peer.store("s"));
+    const incrementAt = async (index) => {
+      const results = await settle(
+        sim,
+        Promise.all(KEYS.map((key) => stores[index].increment(key))),
+      );
+      return [...new Set(results.map(({ value }) => value))];
+    };
+    await incrementAt(0);
+    await sim.runForAsync(5_000);
+    return { sim, incrementAt };
   }
-  const stores = sim.peers.map(({ peer }) => peer.store("s"));
-  const increment = (store) => settle(sim, Promise.all(KEYS.map((key) => store.increment(key))));
-  await increment(stores[0]);
-  await sim.runForAsync(5_000);
-  sim.pause(youngest);
-  await sim.runForAsync(10_000);
-  await increment(stores[1]);
-  sim.resume(youngest);
-  await sim.runForAsync(5_000);
-  expect((await increment(stores[0])).map(({ value }) => value)).toEqual(KEYS.map(() => 3));
+
+  test("so a pause of the youngest stops no store", async () => {
+    const { sim, incrementAt } = await startMixed(1);
+    sim.pause(sim.peer(0));
+    await sim.runForAsync(10_000);
+    await incrementAt(1);
+    sim.resume(sim.peer(0));
+    await sim.runForAsync(5_000);
+    expect(await incrementAt(0)).toEqual([3]);
+  });
+
+  test("until they leave, so the deploy can go on while one is silent", async () => {
+    const { sim, incrementAt } = await startMixed(2);
+    sim.pause(sim.peer(2));
+    await sim.runForAsync(10_000);
+    await settle(sim, sim.peer(1).peer.leave());
+    await sim.runForAsync(10_000);
+    expect(await incrementAt(0)).toEqual([2]);
+  });
 });
