@@ -78,6 +78,11 @@ export class AtomicStore {
     return (this.#member.core.holder?.shardCount ?? 0) > 0;
   }
 
+  /** The address of the member that runs the batches, as far as this member knows. */
+  get holder(): string | undefined {
+    return this.#member.directory.holderOf(0);
+  }
+
   /** Whether this member only calls the store, and knows no member that holds it. */
   get lacksHolder(): boolean {
     return this.#member.role === "caller" && this.#member.directory.holders.size === 0;
@@ -113,7 +118,7 @@ export class AtomicStore {
     const call = { store, context, operation: batchOf("", true) };
     const progress = store.core.calls.progressAt(call.operation);
     const reason = timeoutReason(call, progress, context.environment.now());
-    return `${store.subject} does not answer: ${causeOf(call, reason, store.directory.holderOf(0))}`;
+    return `${store.subject} does not answer: ${causeOf(call, reason, this.holder)}`;
   }
 
   /** Like `Store.ready`. */

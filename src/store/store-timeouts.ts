@@ -13,6 +13,9 @@ import type { StoresContext } from "./stores-context.js";
 
 type Context = Pick<StoresContext, "join" | "standing">;
 
+const TOO_FEW =
+  "this member is cut off, or reaches fewer than minMembers. Repair the network, or start members";
+
 export interface TimedOutCall {
   readonly store: StoreState;
   readonly context: Context;
@@ -89,7 +92,7 @@ export function causeOf(
     case "backup":
       return `the call waited for the backup at ${others} to acknowledge a write. Check that member`;
     case "members":
-      return "a write had no backup, and fewer than minMembers are reachable. Start members, or repair the network";
+      return `a write had no backup, and ${TOO_FEW}`;
     case "answer":
       return OPERATIONS[operation.name].isWrite && copies.length > 1
         ? `the write waited for its holder ${holder}, which answers once the backup at ${others} has it. Check those members`
@@ -100,5 +103,5 @@ export function causeOf(
 function whyNoClaim(context: Context): string {
   return context.standing().mayTakeOver
     ? "the key's shard is moving, and its next holder waits for the other members to confirm that. Look for a silent member with gossip doctor"
-    : "the key's shard has no holder, and fewer than minMembers are reachable. Start members, or repair the network";
+    : `the key's shard has no holder, and ${TOO_FEW}`;
 }

@@ -88,6 +88,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       redis_mode: "standalone",
       server_mode: "standalone",
       gossip_version: VERSION,
+      gossip_primary: bytesOf(services.link.store.holder ?? ""),
       gossip_outage: bytesOf(services.link.outage.cause ?? ""),
       os: `${type()} ${release()} ${machine()}`,
       process_id: process.pid,

@@ -217,5 +217,5 @@ export function forgetCure(addresses: readonly string[]): string {
     .filter((address) => /^[\w[][\w.:[\]%-]*$/.test(address))
     .slice(0, MAX_NAMED)
     .map((address) => (address.startsWith("[") ? `'${address}'` : address));
-  return `If they still run, the next command loses writes. If they are gone for good, run: gossip forget ${words.join(" ")} --join`;
+  return `Forgetting a member that still runs loses writes. If they are gone for good, run: gossip forget ${words.join(" ")} --join`;
 }

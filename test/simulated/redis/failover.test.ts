@@ -95,6 +95,14 @@ test("nothing is popped for a client whose agent has died, and the next client g
   expect(await run(popped, 1_000)).toEqual([["*", "$jobs", "$a"]]);
 });
 
+test("INFO names the primary at every agent", async () => {
+  const { sim, run, connect, primary } = await startAgents(3);
+  for (const member of sim.running)
+    expect(await run(connect(member).call("INFO server"))).toEqual([
+      expect.stringContaining(`gossip_primary:${primary().address}\r`),
+    ]);
+});
+
 test("the clients that send INFO at once share their requests to the other agents", async () => {
   const { sim, run, connect, servicesOf } = await startAgents(3);
   const ask = vi.spyOn(servicesOf(sim.peer(0)).roster, "ask");
