@@ -104,8 +104,12 @@ export const CONNECTION_COMMANDS: AgentCommands = {
     await client.reset();
     return { type: "status", text: "RESET" };
   }),
-  quit: outOfTurn((client) => {
-    client.output.quit();
-    return OK;
-  }),
+  quit: {
+    // A connection that is closing ends a blocked command without a reply.
+    waits: (client) => client.queue.mayBlock,
+    run(client) {
+      client.output.quit();
+      return OK;
+    },
+  },
 };

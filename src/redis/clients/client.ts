@@ -186,28 +186,17 @@ export class Client {
 
   /** Drops the commands that have not run, and ends a wait without a reply. */
   abandon(): void {
-    this.#dropHeld(!this.queue.isEmpty);
+    if (this.#next !== undefined || !this.queue.isEmpty) this.#isHeld = false;
+    this.#next = undefined;
+    this.#afterChanges = undefined;
+    this.transaction = undefined;
     this.#subscriptions?.abandon();
     this.queue.abandon();
-  }
-
-  /** Like {@link abandon}, from the first command on that waits or may wait. Returns whether there is one. */
-  dropFromBlocking(): boolean {
-    if (!this.queue.dropFromBlocking()) return false;
-    this.#dropHeld(true);
-    return true;
   }
 
   end(): void {
     this.services.clients.delete(this.id);
     this.reset().catch(() => {});
-  }
-
-  #dropHeld(hadCommands: boolean): void {
-    if (this.#next !== undefined || hadCommands) this.#isHeld = false;
-    this.#next = undefined;
-    this.#afterChanges = undefined;
-    this.transaction = undefined;
   }
 
   #onConfirmed(): void {
@@ -282,7 +271,7 @@ export class Client {
     this.tracking?.onCommand(command, words);
     if (command.access !== "read") this.services.cache.onWrite(command, this.database, words);
     const cached = mayBeCached ? this.services.cache.find(unit) : undefined;
-    if (cached === undefined) this.queue.add(unit, effectOf(command));
+    if (cached === undefined) this.queue.add(unit, effectOf(command, words));
     else this.queue.addCached(unit, cached);
   }
 
@@ -298,8 +287,10 @@ export class Client {
   }
 }
 
-function effectOf({ access, isBlocking }: PrimaryCommand): Effect {
-  if (isBlocking) return access === "read" ? "blocking read" : "blocking pop";
+function effectOf({ name, access, isBlocking }: PrimaryCommand, words: readonly string[]): Effect {
+  const mayBlock =
+    isBlocking && (!name.startsWith("xread") || words.some((word) => /^block$/i.test(word)));
+  if (mayBlock) return access === "read" ? "blocking read" : "blocking pop";
   return access === "read" ? "read" : "write";
 }
 

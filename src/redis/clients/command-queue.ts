@@ -31,6 +31,7 @@ import { omittedOf, withOmitted } from "./omitted-reads.js";
 /** The queue accepts no further command at this many entries or bytes, which also limits the size of a lane. */
 const FULL = { entries: 1_024, bytes: 256 * 1_024 };
 const HELD_RETRY_MS = 1;
+const CLOSED_POP = "-ERR a closed connection's blocking pop takes no item: wait for its reply\r\n";
 
 interface QueuedCommand {
   /** The encoded unit, or an empty text if the agent has answered the command itself. */
@@ -96,10 +97,10 @@ export class CommandQueue implements LaneSource {
   #isWoken = false;
   #isPaused = false;
   #isAbandoned = false;
-  /** Set if a pop of a closed connection could not be dropped at once, because it may have been in flight. */
-  #dropsPops = false;
-  /** Set while a new blocking pop waits for the socket's next read. */
+  /** Set while a pop waits for the socket's next read. */
   #awaitsRead = false;
+  /** The last pop that had arrived before that read. */
+  #checkedPop: QueuedCommand | undefined;
 
   constructor(services: QueueServices, id: number, owner: QueueOwner) {
     this.#services = services;
@@ -133,6 +134,11 @@ export class CommandQueue implements LaneSource {
     return this.#wait !== undefined;
   }
 
+  /** Whether an unanswered command is blocked, or could be. */
+  get mayBlock(): boolean {
+    return this.#blockingEnd > this.#start;
+  }
+
   get hasTimeout(): boolean {
     return this.#wait?.cancelTimer !== undefined;
   }
@@ -155,7 +161,6 @@ export class CommandQueue implements LaneSource {
     if (effect === "write" || effect === "blocking pop") this.#writeEnd = this.#start + count;
     if (effect === "blocking read" || effect === "blocking pop")
       this.#blockingEnd = this.#start + count;
-    if (effect === "blocking pop" && !this.#awaitsRead) this.#awaitRead();
     const { link } = this.#services;
     if (this.isFull) link.linger.end();
     else link.linger.onCommand(count === 1 ? this.#repliedAtMs : undefined);
@@ -188,22 +193,23 @@ export class CommandQueue implements LaneSource {
 
   /** Drops all commands that have not run. A wait ends without a reply. */
   abandon(): void {
+    const keptCount = Math.max(this.#sentCount(), Number(this.isBlocked));
     this.#isAbandoned = true;
-    this.#dropFrom(0);
+    this.#setEntries(this.#entries.slice(0, keptCount));
+    this.unblock(NOTHING);
   }
 
-  /**
-   * Like {@link abandon}, but keeps the commands before the first that waits or may wait, because nobody would get its
-   * item. Returns whether there is such a command. Call it again after each progress.
-   */
-  dropFromBlocking(): boolean {
-    const index = this.isBlocked
-      ? 0
-      : this.#entries.findIndex(({ effect }) => effect === "blocking pop");
-    if (index < 0) return false;
-    this.#dropsPops = true;
-    this.#dropFrom(index);
-    return true;
+  /** Refuses the pops that have not been sent, because their client has gone. The other commands still run. */
+  refusePops(): void {
+    const sentCount = this.#sentCount();
+    const pops = this.#entries.slice(sentCount).filter(isPop);
+    if (pops.length === 0) return;
+    for (const pop of pops) Object.assign(pop, { effect: "read", reply: CLOSED_POP });
+    const lastWrite = this.#entries.findLastIndex((each) => each.effect === "write" || isPop(each));
+    this.#writeEnd = this.#start + lastWrite + 1;
+    if (sentCount === 0) this.#passOn();
+    if (!this.isEmpty) this.#services.link.schedule(this);
+    this.#owner.onProgress();
   }
 
   resume(): void {
@@ -243,7 +249,7 @@ export class CommandQueue implements LaneSource {
     const count = this.#neededCount();
     if (count <= this.#sentCount() || !this.#maySend()) return "";
     this.#isPaused = this.#owner.isCongested();
-    if (this.#isPaused) return "";
+    if (this.#isPaused || (this.mayBlock && !this.#mayPop())) return "";
     this.#isWoken = false;
     this.needsOrder = this.#owner.getsMessages();
     const before = flights.before(isWrite);
@@ -252,7 +258,7 @@ export class CommandQueue implements LaneSource {
       .slice(start - this.#start, count)
       .filter(({ reply }) => reply === undefined);
     this.hasReads = entries.some(({ effect }) => effect === "read");
-    const mayOmit = !isWrite && !this.needsOrder && this.#blockingEnd <= this.#start;
+    const mayOmit = !isWrite && !this.needsOrder && !this.mayBlock;
     const omitted = mayOmit ? omittedOf(entries) : [];
     let lane = packOne(this.ticket);
     for (let index = 0; index < entries.length; index += 1) {
@@ -306,22 +312,28 @@ export class CommandQueue implements LaneSource {
     const flights = this.#flights;
     if (this.#awaitsRead) return false;
     if (flights.size === 0) return true;
-    if (flights.isBroken || this.#blockingEnd > this.#start) return false;
+    if (flights.isBroken || this.mayBlock) return false;
     return this.#services.link.allowsChaining && !this.#owner.getsMessages();
   }
 
   /**
-   * The end of the input may stand right behind a pop, for example if the client gave up while this process was paused.
-   * Node reads that end only in the next event-loop iteration.
+   * Before each attempt of a pop, the socket is read once more. Its end may be waiting there, for example if the client
+   * gave up while this process was paused. Node reads that end only in the next event-loop iteration.
    */
-  #awaitRead(): void {
+  #mayPop(): boolean {
+    const pop = this.#entries.findLast(isPop);
+    const isChecked = pop === undefined || pop === this.#checkedPop;
+    this.#checkedPop = undefined;
+    if (isChecked) return true;
     const { environment, link } = this.#services;
     const onRead = (): void => {
       this.#awaitsRead = false;
+      this.#checkedPop = pop;
       if (!this.isEmpty) link.schedule(this);
     };
     this.#awaitsRead = true;
     void afterLoopIteration(environment, () => void afterLoopIteration(environment, onRead));
+    return false;
   }
 
   #onReplies(call: number, outcome: LaneOutcome): void {
@@ -358,8 +370,7 @@ export class CommandQueue implements LaneSource {
       if (ticket !== this.ticket) this.#waitCount -= 1;
       this.#block(last as string);
     }
-    if (this.#isAbandoned) this.#dropFrom(0);
-    else if (this.#dropsPops) this.dropFromBlocking();
+    if (this.#isAbandoned) this.abandon();
     if (this.#wait?.end !== undefined) this.unblock();
     const { environment, link } = this.#services;
     const hasUnsent = this.#neededCount() > this.#sentCount();
@@ -438,12 +449,6 @@ export class CommandQueue implements LaneSource {
     });
   }
 
-  #dropFrom(index: number): void {
-    const keptCount = Math.max(index, this.#sentCount(), Number(this.isBlocked));
-    this.#setEntries(this.#entries.slice(0, keptCount));
-    this.unblock(NOTHING);
-  }
-
   #setEntries(entries: QueuedCommand[]): void {
     const end = this.#start + entries.length;
     this.#entries = entries;
@@ -479,4 +484,8 @@ export class CommandQueue implements LaneSource {
     this.#waitCount += 1;
     this.#services.blocked.delete(this);
   }
+}
+
+function isPop({ effect }: QueuedCommand): boolean {
+  return effect === "blocking pop";
 }

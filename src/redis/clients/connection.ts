@@ -185,12 +185,16 @@ export class Connection implements ClientOutput {
 
   /** Drops what need not run for a client that has gone. Its writes still run. */
   #dropUnwanted(): void {
-    const client = this.#client;
-    // Each `quit` schedules another call of this method.
-    if (client.dropFromBlocking() && this.#stage !== "closing") this.quit();
+    const [client, socket] = [this.#client, this.#socket];
+    if (client.queue.isBlocked) {
+      // As in Redis, the commands behind a blocked one never run.
+      client.abandon();
+      // Each `quit` schedules another call of this method.
+      if (this.#stage !== "closing") this.quit();
+    } else if (!socket.readable) client.queue.refusePops();
     if (client.isIdle || !client.services.link.outage.isRunning) return;
     // Clients reconnect again and again during an outage, and their old sockets would use up the file descriptors.
-    this.#socket.destroy();
+    socket.destroy();
     if (!client.queue.hasWrite && this.#parser.bytes === 0) client.abandon();
   }
 

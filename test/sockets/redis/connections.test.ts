@@ -60,12 +60,33 @@ test("commands that a client has sent still run after it has closed its side", a
   expect(await (await connect(1)).call("LLEN", "a")).toBe(":500");
 });
 
-test("the writes before a closed connection's BRPOP still run, and it takes no item", async () => {
+test("a closed connection's BRPOP is refused, and its other commands still run", async () => {
+  const { client } = await startRedisServers(2);
+  await client.pipeline(["XGROUP CREATE s g 0 MKSTREAM", "XADD s 1-1 a b"]);
+  client.socket.end(
+    "RPUSH jobs x\r\nBRPOP jobs 0\r\nXREADGROUP GROUP g c STREAMS s >\r\nLLEN jobs\r\n",
+  );
+  const replies = [];
+  for (const _ of range(4)) replies.push(JSON.stringify(await client.next()));
+  expect(replies.join()).toMatch(/^":1","-ERR a closed connection's .*"\$1-1".*":1"$/);
+});
+
+test("QUIT waits for a blocked command", async () => {
+  const { client } = await startRedisServers(1);
+  const replies = await client.pipeline(["BLPOP jobs 0.01", "INCR a", "QUIT"]);
+  expect(replies.slice(1)).toEqual([":1", "+OK"]);
+  await client.closed;
+});
+
+test("the commands behind a blocked one never run after their connection has closed", async () => {
   const { client, connect } = await startRedisServers(2);
   const other = await connect();
-  client.socket.end(`RPUSH jobs x\r\nBRPOP jobs 0\r\nSET later 1\r\n`);
+  client.write("BRPOP jobs 0\r\nSET later 1\r\n");
+  await eventually(async () => expect(await other.call("INFO")).toContain("blocked_clients:1"));
+  client.socket.end();
   await client.closed;
-  expect(await other.pipeline(["LLEN jobs", "EXISTS later"])).toEqual([":1", ":0"]);
+  const replies = await other.pipeline(["RPUSH jobs x", "LLEN jobs", "EXISTS later"]);
+  expect(replies).toEqual([":1", ":1", ":0"]);
 });
 
 test("a RESP3 connection gets its replies and messages in the order of the commands", async () => {
@@ -292,8 +313,9 @@ test("a connection that is drained during the retry of its BLPOP gets the item a
   );
   const { take } = CommandQueue.prototype;
   vi.spyOn(CommandQueue.prototype, "take").mockImplementation(function (call) {
-    if (this.isBlocked) connection.drain();
-    return take.call(this, call);
+    const lane = take.call(this, call);
+    if (this.isBlocked && lane !== "") connection.drain();
+    return lane;
   });
   await client.call("RPUSH", "jobs", "a");
   expect(await worker.next()).toEqual(["*", "$jobs", "$a"]);
