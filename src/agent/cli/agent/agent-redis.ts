@@ -92,7 +92,7 @@ export async function probeRedisPort({ address }: RedisOptions): Promise<void> {
 /** Makes an agent without a Redis port a holder of the store `redis`, so that it can be the primary or its backup. */
 export async function holdRedisKeys(peer: Peer, settings: FullSettings): Promise<void> {
   const { AgentServices } = await import("gossip/internal/redis.js");
-  limitInlining();
+  tuneCompiler();
   const options = {
     store: storeOptionsOf(settings),
     notifications: settings.redisNotifications,
@@ -109,7 +109,7 @@ export async function startRedis(
   logger: PinoLogger,
 ): Promise<AgentRedis> {
   const { RedisServer } = await import("gossip/internal/redis.js");
-  limitInlining();
+  tuneCompiler();
   const server = new RedisServer(peer, options);
   const closing = new AbortController();
   const listen = async (): Promise<string> => {
@@ -131,12 +131,14 @@ export async function startRedis(
 }
 
 /**
- * A command runs through hundreds of functions, none of them hot. V8's default budget compiles each into many callers,
- * which costs a busy agent more CPU time than it saves. Call it after the imports, because a changed flag makes V8
- * reject Node's cached code.
+ * A command runs through hundreds of functions, none of them hot. Call it after the imports, because a changed flag
+ * makes V8 reject Node's cached code.
  */
-function limitInlining(): void {
+function tuneCompiler(): void {
+  // V8's default budget compiles each function into many callers, which costs more CPU time than it saves.
   setFlagsFromString("--max-inlined-bytecode-size-cumulative=250");
+  // By default, an agent's first thousands of commands run without optimization.
+  setFlagsFromString("--invocation-count-for-maglev=30 --minimum-invocations-after-ic-update=10");
 }
 
 function namingTheFlag(error: unknown): never {
