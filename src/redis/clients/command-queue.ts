@@ -14,7 +14,14 @@ import {
 } from "../core/batch-format.js";
 import { detached, packOne, unpack, unpackOne } from "../core/packing.js";
 import { GRANTED } from "../core/primary/grants.js";
-import { type ErrorReply, encodeReply, NOTHING, NULL_ARRAY, type Reply } from "../core/replies.js";
+import {
+  type ErrorReply,
+  encodeReply,
+  Failure,
+  NOTHING,
+  NULL_ARRAY,
+  type Reply,
+} from "../core/replies.js";
 import type { SharedFrame } from "../services/channels.js";
 import type { EventFollower } from "../services/event-follower.js";
 import {
@@ -31,7 +38,9 @@ import { omittedOf, withOmitted } from "./omitted-reads.js";
 /** The queue accepts no further command at this many entries or bytes, which also limits the size of a lane. */
 const FULL = { entries: 1_024, bytes: 256 * 1_024 };
 const HELD_RETRY_MS = 1;
-const CLOSED_POP = "-ERR a closed connection's blocking pop takes no item: wait for its reply\r\n";
+const CLOSED_POP = new Failure(
+  "ERR a closed connection's blocking pop takes no item: wait for its reply",
+);
 
 interface QueuedCommand {
   /** The encoded unit, or an empty text if the agent has answered the command itself. */
@@ -201,10 +210,12 @@ export class CommandQueue implements LaneSource {
 
   /** Refuses the pops that have not been sent, because their client has gone. The other commands still run. */
   refusePops(): void {
+    if (!this.mayBlock) return;
     const sentCount = this.#sentCount();
     const pops = this.#entries.slice(sentCount).filter(isPop);
     if (pops.length === 0) return;
-    for (const pop of pops) Object.assign(pop, { effect: "read", reply: CLOSED_POP });
+    const reply = encodeReply(CLOSED_POP, 2);
+    for (const pop of pops) Object.assign(pop, { effect: "read", reply });
     const lastWrite = this.#entries.findLastIndex((each) => each.effect === "write" || isPop(each));
     this.#writeEnd = this.#start + lastWrite + 1;
     if (sentCount === 0) this.#passOn();
