@@ -61,13 +61,12 @@ export async function configGet({ services }: Client, patterns: Words): Promise<
 
 /** A setting that cannot be changed may be set to its present value. */
 export async function configSet({ services }: Client, args: Words): Promise<Reply> {
-  if (args.length % 2 === 1) failSyntax();
+  const changes = changesOf(args);
   const settings = await settingsOf(services);
   const thresholds: Record<string, number> = {};
   const limits: { maxBytes?: number; whenFull?: string } = {};
   let flags: string | undefined;
-  for (const [given, value] of pairsOf(args)) {
-    const name = given.toLowerCase();
+  for (const [name, value] of changes) {
     const threshold = thresholdNamed(name);
     if (name === NOTIFICATIONS) flags = flagsOf(value);
     else if (name === "maxmemory") limits.maxBytes = maxBytesOf(value, services.settings.roomBytes);
@@ -85,6 +84,16 @@ export async function configSet({ services }: Client, args: Words): Promise<Repl
   if (Object.keys(thresholds).length > 0)
     await services.link.ask(UNIT.thresholds, [JSON.stringify(thresholds)], true);
   return OK;
+}
+
+function changesOf(args: Words): Map<string, string> {
+  if (args.length % 2 === 1) failSyntax();
+  const changes = new Map<string, string>();
+  for (const [name, value] of pairsOf(args)) {
+    if (changes.has(name.toLowerCase())) failValue(name, "duplicate parameter");
+    changes.set(name.toLowerCase(), value);
+  }
+  return changes;
 }
 
 async function setLimits(

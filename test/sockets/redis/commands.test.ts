@@ -71,12 +71,14 @@ test("CONFIG SET accepts a fixed setting's present value, and otherwise changes 
       "CONFIG SET appendonly no",
       "CONFIG SET list-compress-depth 1 appendonly yes",
       "CONFIG SET list-compress-depth -1",
+      "CONFIG SET list-compress-depth 1 LIST-compress-depth 2",
       "CONFIG GET list-compress-depth",
     ]),
   ).toEqual([
     "+OK",
     expect.stringContaining("refuses CONFIG SET of appendonly"),
     expect.stringContaining("refuses"),
+    "-ERR CONFIG SET failed (possibly related to argument 'LIST-compress-depth') - duplicate parameter",
     ["*", "$list-compress-depth", "$0"],
   ]);
 });
