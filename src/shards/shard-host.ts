@@ -6,6 +6,7 @@ import { loggedText } from "../base/core/thrown.js";
 import { pause } from "../base/time/timeouts.js";
 import { Waits } from "../base/time/waits.js";
 import type { FeatureContext } from "../mesh/feature.js";
+import { StallWatch } from "../mesh/stall-watch.js";
 import type { OnConfirmed } from "../registry/core/confirmations.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { BulkAnswer } from "../requests/handlers.js";
@@ -28,7 +29,6 @@ import { applyForVote, warnOfWaitingStart } from "./group-vote.js";
 import { fetchParcel, type PieceRequest, pieceOf } from "./hand-over.js";
 import { OpenShards, type ShardLifecycle } from "./open-shards.js";
 import { groupText, ShardFaults } from "./shard-faults.js";
-import { StallWatch } from "./stall-watch.js";
 
 const FETCH_RETRY_MS = 100;
 /**

@@ -7,6 +7,7 @@
 import { isLoopback, parseAddress } from "../base/core/members/address.js";
 import type { Breakage } from "../membership/core/links/link-details.js";
 import type { FeatureContext } from "../mesh/feature.js";
+import { StallWatch } from "../mesh/stall-watch.js";
 import type { PortProbeOutcome } from "../transport/transport.js";
 import type { End, Voter } from "./core/voter-list.js";
 
@@ -17,6 +18,8 @@ const PROBE_HOLD_MS = 270;
 const FROZEN_HOLD_MS = 3_600_000;
 /** How long a crash is remembered. It must last until the member is declared failed. */
 const REMEMBERED_MS = 20_000;
+/** How long after a stall this peer may still lack the lists that the others have agreed on without it. */
+const CATCH_UP_MS = 5_000;
 
 interface Suspicion {
   readonly generation: number;
@@ -30,13 +33,25 @@ export class CrashWitness {
   /** The functions to call when the probe of a member's port has ended. */
   readonly listeners = new Set<(address: string, now: number) => void>();
   readonly #context: FeatureContext;
+  readonly #stalls: StallWatch;
+  #caughtUpAtMs = -Infinity;
   /** By address, oldest first. */
   readonly #suspicions = new Map<string, Suspicion>();
   /** The failed members at whose port a connection waits, each with its generation. */
   readonly #watched = new Map<string, number>();
 
-  constructor(context: FeatureContext) {
+  constructor(context: FeatureContext, stallMs: number) {
     this.#context = context;
+    this.#stalls = new StallWatch(context.environment, context.mesh.context.membership, stallMs);
+  }
+
+  /** When {@link update} must be called. */
+  get nextAtMs(): number {
+    return this.#stalls.nextAtMs;
+  }
+
+  update(now: number): void {
+    if (now >= this.nextAtMs || this.#stalls.needsStep) this.#step(now);
   }
 
   endOf({ address, generation }: Voter, now: number): End | undefined {
@@ -60,10 +75,15 @@ export class CrashWitness {
     this.#watched.delete(address);
   }
 
-  /** If the link had stopped working before it broke, this peer may have missed the member's latest lists. */
+  /**
+   * If the link had stopped working before it broke, this peer may have missed the member's latest lists. The same holds
+   * after a stall of this peer, during which its links miss no probe.
+   */
   onLinkBroken(address: string, breakage: Breakage, knowsLists: boolean, now: number): void {
+    this.#step(now);
     const generation = this.#context.mesh.context.membership.generationOf(address);
-    const end = breakage === "sudden" && knowsLists ? "witnessed" : "presumed";
+    const isInformed = breakage === "sudden" && knowsLists && now >= this.#caughtUpAtMs;
+    const end = isInformed ? "witnessed" : "presumed";
     const earlier = this.#suspicions.get(address);
     const isKnown = earlier?.end === "witnessed" && earlier.generation === generation;
     if (isKnown && earlier.port !== "open") return;
@@ -95,6 +115,11 @@ export class CrashWitness {
     const isRecent = now < (this.#suspicions.get(address)?.atMs ?? -Infinity) + PROBE_TIMEOUT_MS;
     if (isNear && !isRecent && !this.hasCrashed(address, now))
       this.#presumeIfRefused(address, generation, now);
+  }
+
+  #step(now: number): void {
+    if (this.#stalls.hasStalled(now)) this.#caughtUpAtMs = now + CATCH_UP_MS;
+    this.#stalls.onStep(now);
   }
 
   #presumeIfRefused(address: string, generation: number, now: number): void {

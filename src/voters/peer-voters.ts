@@ -38,6 +38,7 @@ interface VotersContext extends FeatureContext, VoterFacts {
   readonly registry: PeerRegistry;
   readonly storeFolder: VoterFolder | undefined;
   readonly isDev: boolean;
+  readonly stallMs: number;
   /** How messages name a group. */
   subjectOf(group: string): string;
 }
@@ -110,7 +111,7 @@ export class PeerVoters implements Feature, Service {
     this.#file = storeFolder && !isDev ? new VoterFile(storeFolder) : undefined;
     this.arbiter =
       arbiter && new Arbiter(arbiter, context, this.#stopped.signal, () => this.onChanged());
-    this.crashes = new CrashWitness(context);
+    this.crashes = new CrashWitness(context, context.stallMs);
     this.crashes.listeners.add(() => this.onChanged());
     registry.core.observe(BALLOTS_TABLE, (group, owner, value) => {
       const isKept = this.#watches.has(group) || (value && this.#watches.size < MAX_GROUPS);
@@ -274,6 +275,7 @@ export class PeerVoters implements Feature, Service {
   }
 
   update(now: number): void {
+    if (this.#watches.size > 0) this.crashes.update(now);
     if (this.#due.size === 0 && now < this.#reviewAtMs) return;
     for (const [group, { voters }] of this.#watches)
       if (now >= voters.nextAtMs) this.#due.add(group);
@@ -287,7 +289,7 @@ export class PeerVoters implements Feature, Service {
   }
 
   nextAtMs(): number {
-    return this.#reviewAtMs;
+    return this.#watches.size > 0 ? Math.min(this.#reviewAtMs, this.crashes.nextAtMs) : Infinity;
   }
 
   stop(): void {

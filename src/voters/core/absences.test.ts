@@ -16,7 +16,7 @@ function absencesWith({
     membership: {
       address: "a",
       statusOf: () => status,
-      generationOf: () => generation,
+      generationOf: () => (status === "live" ? generation : 0),
       endedGenerationOf: () => endedGeneration,
     },
     blocked: new Set(blocked),
@@ -125,6 +125,7 @@ describe("a voter whose ballot is not here", () => {
   test("seems ended if another process has its address, unless silent seeds matter", () => {
     const restarted = { status: "live", generation: 2, endedGeneration: 1 };
     expect(verdicts(B, restarted)).toEqual([false, true]);
+    expect(verdicts(B, { status: "left", endedGeneration: 2 })).toEqual([false, true]);
     expect(verdicts(voter("former", { address: "a" }))).toEqual([false, true]);
   });
 });

@@ -66,17 +66,23 @@ export class Absences {
     return isListed && membership.generationOf(address) === generation;
   }
 
+  /** Whether the voter's process has left, or is live and so no longer applies. */
+  hasWithdrawn(voter: Voter): boolean {
+    const { membership } = this.#context;
+    if (membership.statusOf(voter.address) !== "left") return this.isLive(voter);
+    return membership.endedGenerationOf(voter.address) === voter.generation;
+  }
+
   /**
-   * Whether the voter seems to have ended: it has left, it no longer applies, or another process has its data directory
-   * or its address. A new process at the address knows nothing of the voter's lists, so that needs `trustsSeeds`.
+   * Whether the voter seems to have ended: it has withdrawn, or another process has its data directory or its
+   * address. A new process at the address knows nothing of the voter's lists, so that needs `trustsSeeds`.
    */
   seemsEnded(voter: Voter, present: readonly Voter[], trustsSeeds: () => boolean): boolean {
     const { membership } = this.#context;
     const { address, generation, directory } = voter;
     if (directory !== 0 && present.some((each) => each.directory === directory)) return true;
     if (address === membership.address) return trustsSeeds();
-    if (this.isLive(voter)) return true;
-    if (membership.endedGenerationOf(address) < generation) return false;
-    return membership.generationOf(address) === generation || trustsSeeds();
+    if (this.hasWithdrawn(voter)) return true;
+    return membership.endedGenerationOf(address) >= generation && trustsSeeds();
   }
 }

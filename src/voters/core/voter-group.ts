@@ -118,7 +118,7 @@ export class VoterGroup {
   /** Whether this member knows the lists of the member at the address, as far as they have arrived. */
   knowsBallotOf(address: string): boolean {
     this.#others.read(this.ballot);
-    return this.#others.isCurrent(address);
+    return this.#others.isCurrent(address) || this.#context.olderHolders().includes(address);
   }
 
   onEntry(address: string, text: string | undefined): void {
@@ -296,8 +296,8 @@ export class VoterGroup {
     for (const voter of concludes ? others : []) {
       if (present.has(voter.id) || this.ballot.ends[voter.id] || voter.generation === 0) continue;
       if (this.#isRestored && voter.address !== membership.address) crashes.checkLocal(voter, now);
-      // A stand-in cannot resign, but neither can it have signed a list of its own.
-      const end = isStandIn(voter) ? "witnessed" : "presumed";
+      // A stand-in cannot resign, so its withdrawal counts instead.
+      const end = isStandIn(voter) && this.#absences.hasWithdrawn(voter) ? "witnessed" : "presumed";
       if (this.#seemsEnded(voter, now) && this.#isConfirmed(now)) this.#end(voter, end);
     }
     this.#giveUpUnlisted(now);

@@ -128,11 +128,11 @@ describe("trace hashes", () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "edafdfd24f9e5eb0 after 13106 steps, suspicion: seed 1",
+        "0b1501f3511c1ebe after 13166 steps, suspicion: seed 1",
         "d8ea03d49ef9808e after 3930 steps, suspicion: seed 2",
         "d46e83c6f9570fc3 after 10687 steps, suspicion: seed 3",
         "ddeb989426b2e94e after 126974 steps, suspicion: seed 17",
-        "644a667b05cee53b after 40251 steps, suspicion: seed 119",
+        "e6d2a2fae5a0fa21 after 40916 steps, suspicion: seed 119",
         "096431a64af29668 after 13291 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3973 steps, immediate: seed 2",

@@ -28,6 +28,18 @@ async function filled(count, options = {}) {
   return { ...world, each, values, splitOff };
 }
 
+/** The youngest of three members is paused while the oldest crashes, and resumes cut off from the survivor. */
+async function missCrash(sim) {
+  const [youngest, survivor, oldest] = sim.peers;
+  sim.pause(youngest);
+  await sim.runForAsync(8_000);
+  sim.crash(oldest);
+  await sim.runForAsync(4_000);
+  sim.partition([youngest], [survivor]);
+  sim.resume(youngest);
+  await sim.runForAsync(90_000);
+}
+
 describe("a store", () => {
   testEach({
     quick: [
@@ -358,6 +370,14 @@ test("a holder that has gone on does not revive the stopped side by restarting t
   await expect(settle(sim, store.get("key"))).rejects.toThrow(newcomer.address);
 });
 
+test("a member that finds a crash after its pause is no witness, because the others may have gone on", async () => {
+  const sim = new Simulator({ seed: 1, peers: 3 });
+  const jobs = sim.peers.map(({ peer }) => peer.singleton("job", () => {}));
+  await sim.runForAsync(10_000);
+  await missCrash(sim);
+  expect(jobs.slice(0, 2).map(({ isRunning }) => isRunning)).toEqual([false, true]);
+});
+
 test("a crashed holder costs one new list, although its ballot stays until it is declared failed", async () => {
   const { sim } = await cluster(2);
   const { side } = sim.peer(0).peer.runtime.features.stores.members.get("s");
@@ -439,7 +459,10 @@ describe("of three holders, those of the previous release have a vote", () => {
   /** The last `olderCount` holders publish no ballot, and the others see them without that capability. */
   async function startMixed(olderCount) {
     const optionsOf = (index) => ({ whenSplit: index < 3 - olderCount ? "stop" : "continue" });
-    const sim = new Simulator({ seed: 1, peers: 3, optionsOf });
+    const sim = new Simulator({ seed: 1, peers: 3, start: "stopped", optionsOf });
+    const seeds = sim.peers.map(({ address }) => address);
+    for (const member of sim.peers) sim.restart(member, { seeds });
+    await sim.runForAsync(5_000);
     const older = sim.peers.slice(-olderCount).map(({ address }) => address);
     for (const { peer } of sim.peers.slice(0, -olderCount)) {
       const { membership } = peer.runtime.mesh.context;
@@ -470,12 +493,24 @@ describe("of three holders, those of the previous release have a vote", () => {
     expect(await incrementAt(0)).toEqual([3]);
   });
 
-  test("until they leave, so the deploy can go on while one is silent", async () => {
+  test.each([
+    ["leave", (sim, member) => settle(sim, member.peer.leave())],
+    ["crash", (sim, member) => sim.crash(member)],
+  ])("until they %s, so the deploy can go on while one is silent", async (_, end) => {
     const { sim, incrementAt } = await startMixed(2);
     sim.pause(sim.peer(2));
     await sim.runForAsync(10_000);
-    await settle(sim, sim.peer(1).peer.leave());
+    await end(sim, sim.peer(1));
     await sim.runForAsync(10_000);
     expect(await incrementAt(0)).toEqual([2]);
+  });
+
+  test("and their crash counts only at a member that has seen it", async () => {
+    const { sim, incrementAt } = await startMixed(1);
+    await missCrash(sim);
+    expect(await incrementAt(1)).toEqual([2]);
+    expect(sim.peer(0).peer.runtime.features.voters.outages).toEqual([
+      expect.stringContaining("has stopped here"),
+    ]);
   });
 });

@@ -1,7 +1,7 @@
 // Decides whether this process has stalled: it has if work runs much later than it was due. Each user passes its own
 // deadlines and threshold, because a stall that matters to one protocol is noise to another.
 //
-// `StallWatch` in `src/shards` does not use this. It fences a holder, so it must also see a suspended machine, whose
+// `StallWatch` in `src/mesh` does not use this. It fences a holder, so it must also see a suspended machine, whose
 // monotonic clock has stood still.
 
 export class StallMeter {

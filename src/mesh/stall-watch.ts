@@ -1,14 +1,11 @@
-// Detects a stall of this process that is long enough for other members to take over its shards. A lone member cannot
+// Detects a stall of this process that is long enough for other members to go on without it. A lone member cannot
 // be replaced, so it runs no timer.
 
 import { nextTickMs } from "../base/core/timing/ticks.js";
 import type { Clock } from "../base/time/clock.js";
-import type { Membership } from "../mesh/core/member-lookup.js";
+import type { Membership } from "./core/member-lookup.js";
 
-/**
- * Detects that this process has stalled, by measuring the time between consecutive `onStep` calls. One group of shards
- * makes such a call each time it updates its state.
- */
+/** Detects that this process has stalled, by measuring the time between consecutive `onStep` calls. */
 export class StallWatch {
   readonly #clock: Clock;
   readonly #membership: Membership;
