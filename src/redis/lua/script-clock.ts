@@ -4,6 +4,8 @@ import { performance } from "node:perf_hooks";
 
 /** A turn counts for at most this long, so a pause of the process stops no script. */
 const MAX_TURN_MS = 500;
+/** A turn's CPU time includes garbage collections, and one of a large heap must not look like an endless loop. */
+const MAX_IDLE_TURN_MS = 100;
 
 export class ScriptClock {
   /** How long other clients have waited. */
@@ -21,7 +23,7 @@ export class ScriptClock {
     const turnMs = threadMs - (this.#threadMs ?? threadMs);
     this.elapsedMs += Math.min(MAX_TURN_MS, nowMs - this.#pausedAtMs);
     this.cpuMs += turnMs;
-    this.idleMs = hasCalled ? 0 : this.idleMs + turnMs;
+    this.idleMs = hasCalled ? 0 : this.idleMs + Math.min(MAX_IDLE_TURN_MS, turnMs);
     this.#pausedAtMs = nowMs;
     this.#threadMs = threadMs;
   }
