@@ -64,6 +64,16 @@ test("a peer checks whether a member's port is open when an established link bre
   expect(parts.effects).toContainEqual(expect.objectContaining({ type: "port-probe" }));
 });
 
+test("an overdue dial does not hold up the dial of a process that has started after it", () => {
+  const { control, wallClock } = loneParts();
+  control.onOverdue(control.open(BOB, { type: "other" }, false, 1_000).id, 3_000);
+  const mayDialAfterStartAt = (startMs) => {
+    control.closeBefore(BOB, wallClock.wallMs(startMs));
+    return control.congestion.dialAtMs(BOB, 3_000) === 3_000;
+  };
+  expect([500, 2_000].map(mayDialAfterStartAt)).toEqual([false, true]);
+});
+
 test("during congestion, a peer allows more time for a member's probe answer if that member has recently refuted a failure report", () => {
   const parts = loneParts();
   const { congestion } = parts.control;

@@ -272,11 +272,15 @@ export class LinkControl implements Module {
 
   /**
    * Closes the links to earlier process instances at this address. A machine that vanishes does not close its links.
+   * An overdue dial from before this instance's start is closed too, because it would hold up new dials for a minute.
    */
   closeBefore(address: string, generation: number): void {
-    for (const link of this.#context.links.readyBefore(address, generation)) {
+    const { links, wallClock } = this.#context;
+    const isStaleDial = (link: LinkState): boolean =>
+      !link.isReady && isHung(link) && wallClock.wallMs(link.openedAtMs) < generation;
+    const dials = links.allTo(address).filter(isStaleDial);
+    for (const link of [...links.readyBefore(address, generation), ...dials])
       this.close(link, "its process has ended");
-    }
   }
 
   onAccepted(linkId: number, now: number): void {
