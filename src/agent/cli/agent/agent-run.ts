@@ -22,6 +22,7 @@ import type { ConfigSource } from "./agent-reload.js";
 import { peerOptionsOf } from "./agent-settings.js";
 import { readKeptInfo } from "./kept-info.js";
 import { openLog } from "./log.js";
+import { killPrograms } from "./program-run.js";
 import type { GivenSettings } from "./settings-precedence.js";
 
 /** The `noticeMs` of an agent that has no Redis port, or is the only member. */
@@ -58,7 +59,13 @@ export async function runAgent(setup: AgentSetup): Promise<never> {
   const { settings, program } = setup;
   // Standard output belongs to the program.
   const log = openLog(settings.logFormat, settings.logLevel, program === undefined ? 1 : 2);
-  return processSignals.end(await new Agent(setup, log.logger).run().finally(log.close));
+  return end(await new Agent(setup, log.logger).run().finally(log.close));
+}
+
+/** A further signal can end the process before its `exit` listeners have killed the programs. */
+function end(ending: Ending): never {
+  killPrograms();
+  return processSignals.end(ending);
 }
 
 class Agent {
@@ -172,7 +179,7 @@ class Agent {
   #onLaterSignal(signal: NodeJS.Signals): void {
     const { program } = this.#setup;
     if (this.#shutdown?.skipSuccessorWait()) return;
-    if (!program?.isRunning) processSignals.end(this.#endingAfter(signal));
+    if (!program?.isRunning) end(this.#endingAfter(signal));
     if (this.#isDraining) void program.stop(signal, this.#shutdown?.leftMs("leave") ?? 0);
   }
 

@@ -91,7 +91,7 @@ test("an --on program may write any amount of output", async () => {
   expect((await agent.says(/^the program for/)).reason).toBe("exit code 3");
 });
 
-test("an agent that a second signal ends kills its running program", async () => {
+test("an agent that a second signal ends kills its running program, even if a third cuts its exit short", async () => {
   needsPosix("/bin/sh");
   const program = join(testFolder(), "slow.sh");
   // Unlike a process id, a connection ends even if nobody reaps the process.
@@ -102,7 +102,10 @@ test("an agent that a second signal ends kills its running program", async () =>
     mode: 0o755,
   });
   const connected = once(server, "connection");
-  await using agent = await startAgent(["--on", `member-joined=${program}`]);
+  const thirdSignal = "process.on('exit',()=>process.kill(process.pid))";
+  await using agent = await startAgent(["--on", `member-joined=${program}`], {
+    env: { NODE_OPTIONS: `--import=data:text/javascript,${thirdSignal}` },
+  });
   const [socket] = await connected;
   try {
     agent.signal("SIGTERM");

@@ -16,7 +16,7 @@ export const SUPERVISED = { detached: HAS_GROUPS, windowsHide: true } satisfies 
 /** The functions that kill the running programs. A program has its own process group, so it would outlive the agent. */
 const kills = new Set<() => void>();
 
-function killAll(): void {
+export function killPrograms(): void {
   for (const kill of kills) kill();
 }
 
@@ -38,13 +38,13 @@ export function programEnd(child: ChildProcess, signal: AbortSignal): Promise<Pr
     const kill = (): void => (HAS_GROUPS ? killGroup(child) : killTree(child));
     const end = (how: ProgramEnd): void => {
       signal.removeEventListener("abort", kill);
-      if (kills.delete(kill) && kills.size === 0) process.off("exit", killAll);
+      if (kills.delete(kill) && kills.size === 0) process.off("exit", killPrograms);
       // Despite their type, the pipes are undefined when file descriptors run out.
       for (const pipe of child.stdio ?? []) pipe?.destroy();
       resolve(how);
     };
     signal.addEventListener("abort", kill);
-    if (kills.add(kill).size === 1) process.on("exit", killAll);
+    if (kills.add(kill).size === 1) process.on("exit", killPrograms);
     child.once("error", (error) => end({ type: "not-run", error }));
     child.once("exit", (code, signalName) => {
       kill();
