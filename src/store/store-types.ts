@@ -34,8 +34,8 @@ export interface StoreOptions<
    */
   readonly journal?: boolean | undefined;
   /**
-   * How long a shard waits for absent members that may have its latest copy. Then it opens empty if it has no copy at
-   * all, and stays closed if it has only an old one. Default 120,000, and 10,000 for a cache.
+   * How long a shard waits for absent members that may have its latest copy. Then a cache opens empty, and any other
+   * store reports the copies that it lacks. Default 120,000, and 10,000 for a cache.
    */
   readonly recoveryMs?: number | undefined;
   /**

@@ -2,6 +2,7 @@
 // The other checks that the shard copies end up evenly spread.
 
 import { randomIndex } from "../../../src/base/core/random.js";
+import { EARLY_START_MS } from "../../../src/store/core/holder/shard-opening.js";
 import { PROBATION_MS } from "../../../src/store/core/placement/sites.js";
 import type { StoreCluster } from "./store-cluster.js";
 import { age, dismiss, type Incident } from "./store-incidents.js";
@@ -20,6 +21,8 @@ const OUTAGE_MS = 8_000;
  */
 export const faultInMove: Incident = async (cluster, load) => {
   const { sim, random } = cluster;
+  // A leave and a restart may close a younger store: see "Rare cases of recovery" in src/store/README.md.
+  if (cluster.shape.hasDisk && sim.nowMs < 2 * EARLY_START_MS) await cluster.run(EARLY_START_MS);
   const [giver] = cluster.shuffled();
   cluster.start(cluster.takeSpare());
   await cluster.runWhile(() => !sim.agrees && "a new member has not joined", 5);

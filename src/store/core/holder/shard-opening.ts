@@ -13,7 +13,7 @@ import type { Losses } from "./losses.js";
 import type { MergedCopies } from "./merged-copies.js";
 
 /** A copy that was created this recently may be that of a member that has lost its disk, and has started first. */
-const EARLY_START_MS = 10_000;
+export const EARLY_START_MS = 10_000;
 
 export interface OpeningParts {
   readonly context: Pick<
