@@ -24,7 +24,9 @@ function fateAfter(steps, otherSilent) {
   const registry = { set() {}, delete() {} };
   const context = { directory, side, registry, mesh: { membership }, shardCount: 1 };
   const latest = new LatestCopies(context);
-  for (const step of steps) {
+  for (const { newHasFailed, ...step } of steps) {
+    if (newHasFailed) directory.holders.delete("new");
+    else directory.holders.set("new", "");
     copies = new Map(Object.entries({ holder: current(), ...step }));
     latest.onShardChanged(0);
     latest.update(0);
@@ -39,5 +41,11 @@ test("a backup stays one of the latest copies if an earlier backup is adopted ag
     { old: { ...current(3), state: "whole" }, new: current(2) },
     { new: current(2) },
   ];
+  expect([fateAfter(steps, "old"), fateAfter(steps, "new")]).toEqual(["present", "silent"]);
+});
+
+test("the latest backup counts again when its listing returns, as after only this member took it for failed", () => {
+  const both = { old: current(1), new: current(2) };
+  const steps = [both, { old: current(1), newHasFailed: true }, both, { new: current(2) }];
   expect([fateAfter(steps, "old"), fateAfter(steps, "new")]).toEqual(["present", "silent"]);
 });

@@ -64,13 +64,14 @@ class Sighting {
     const backups = Array.from(copies, ([address, listing]) => ({
       address,
       ...listing,
-      round: listing.state === "whole" ? 0 : (listing.round ?? 0),
+      round: listing.state === "whole" ? -1 : (listing.round ?? -1),
     }))
       .filter(
         ({ address, holderEpoch }) =>
           holderEpoch === epoch && address !== holder && !silent.includes(address),
       )
-      .filter(({ address, round }) => this.keepers.includes(address) || round > this.#round)
+      // The latest backup returns with the same round if only this member took it for failed.
+      .filter(({ address, round }) => this.keepers.includes(address) || round >= this.#round)
       .sort((a, b) => a.round - b.round);
     if (backups.length === 0) return;
     this.#round = Math.max(this.#round, ...backups.map(({ round }) => round));
