@@ -38,17 +38,13 @@ export class PortProbe {
       (end) => {
         this.#socket = end.type === "connected" ? end.connection : undefined;
         if (this.#socket === undefined || holdMs === 0) return this.#end(outcomeOf(end));
-        this.#socket
-          .on("error", () => {})
-          .on("close", () => this.#end("dropped"))
-          .resume();
-        clearTimeout(this.#timer);
-        this.#timer = setTimeout(() => this.#end("accepted"), holdMs);
+        const onDropped = (): void => this.#end("dropped");
+        // The event `close` would come too late for `#endAfter`.
+        this.#socket.on("error", onDropped).on("end", onDropped).resume();
+        this.#endAfter(holdMs, "accepted");
       },
     );
-    // After a stall of this process, timers fire before pending I/O is read. Defer the timeout by one immediate, so
-    // that an answer that has arrived is seen first.
-    this.#timer = setTimeout(() => setImmediate(() => this.#end("silent")), timeoutMs);
+    this.#endAfter(timeoutMs, "silent");
   }
 
   /** Cancels the probe without calling `onEnd`. */
@@ -58,6 +54,19 @@ export class PortProbe {
     clearTimeout(this.#timer);
     this.#dial?.cancel();
     this.#socket?.destroy();
+  }
+
+  /**
+   * After a stall of this process, timers fire before pending I/O is read. So the end is deferred by one immediate, and
+   * an answer that has arrived is seen first.
+   */
+  #endAfter(delayMs: number, outcome: PortProbeOutcome): void {
+    clearTimeout(this.#timer);
+    const endIfLatest = (): void => {
+      if (this.#timer === timer) this.#end(outcome);
+    };
+    const timer = setTimeout(() => setImmediate(endIfLatest), delayMs);
+    this.#timer = timer;
   }
 
   #end(outcome: PortProbeOutcome): void {
