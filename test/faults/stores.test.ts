@@ -55,7 +55,10 @@ function startLoad(members) {
     async untilServed(index, count = KEYS.length) {
       const sinceMs = performance.now();
       const served = () => [...writtenAtMs[index].values()].filter((atMs) => atMs > sinceMs).length;
-      await eventually(() => expect(served()).toBeGreaterThanOrEqual(count), 60_000);
+      await eventually(async () => {
+        const why = await members[index].call("latestError");
+        expect(served(), why).toBeGreaterThanOrEqual(count);
+      }, 60_000);
       return ((performance.now() - sinceMs) / 1_000).toFixed(1);
     },
     async end() {

@@ -7,19 +7,22 @@ const [address = "", seeds = ""] = process.argv.slice(2);
 const keys = [Buffer.alloc(32, 7).toString("base64")];
 const peer = await Peer.start({ ...optionsFromEnv(), address, seeds: seeds.split(","), keys });
 const store = peer.store("counters");
+let latestError = "no call has failed";
+
+function failed({ message }: Error) {
+  latestError = message;
+  return "failed";
+}
 
 serve({
-  holders: () => store.ready().then(() => peer.storeStats()[0].holders.length),
-  get: (key: string) =>
-    store.get(key).then(
-      (value) => value ?? 0,
-      () => "failed",
-    ),
-  increment: (key: string) =>
-    store.increment(key).then(
-      ({ value }) => value,
-      () => "failed",
-    ),
+  async holders() {
+    // This ends before a test's own wait does, so that the test fails with the reason.
+    await store.ready({ timeoutMs: 30_000 });
+    return peer.storeStats()[0].holders.length;
+  },
+  get: (key: string) => store.get(key).then((value) => value ?? 0, failed),
+  increment: (key: string) => store.increment(key).then(({ value }) => value, failed),
+  latestError: () => latestError,
   /** Whether every shard has a current copy on each of two machines. */
   isSpread() {
     const { directory, shardCount } = peer.runtime.features.stores.members.get("counters");
