@@ -14,6 +14,8 @@ import type { End, Voter } from "./core/voter-list.js";
 const PROBE_TIMEOUT_MS = 1_000;
 /** A proxy in front of a dead process accepts a connection, and then closes it. A live TLS server waits longer. */
 const PROBE_HOLD_MS = 270;
+/** A live member closes a silent connection after 5 s, so a drop that a stall has delayed beyond this proves nothing. */
+const LATEST_DROP_MS = 4_000;
 /** How long a connection waits at a frozen member for the end of its process. */
 const FROZEN_HOLD_MS = 3_600_000;
 /** How long a crash is remembered. It must last until the member is declared failed. */
@@ -88,7 +90,10 @@ export class CrashWitness {
     const isKnown = earlier?.end === "witnessed" && earlier.generation === generation;
     if (isKnown && earlier.port !== "open") return;
     const suspicion: Suspicion = { generation, atMs: now, end, port: "probed" };
-    this.#probe(address, suspicion, (outcome) => outcome === "refused" || outcome === "dropped");
+    const isClosed = (outcome: PortProbeOutcome): boolean =>
+      outcome === "refused" ||
+      (outcome === "dropped" && this.#context.environment.now() < now + LATEST_DROP_MS);
+    this.#probe(address, suspicion, isClosed);
   }
 
   /**
