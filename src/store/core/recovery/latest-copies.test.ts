@@ -49,3 +49,14 @@ test("the latest backup counts again when its listing returns, as after only thi
   const steps = [both, { old: current(1), newHasFailed: true }, both, { new: current(2) }];
   expect([fateAfter(steps, "old"), fateAfter(steps, "new")]).toEqual(["present", "silent"]);
 });
+
+test("a returning backup does not count if the holder has adopted another copy since", () => {
+  const resyncing = { old: { ...current(3), state: "whole" } };
+  const steps = [
+    { old: current(1), new: current(2) },
+    { old: current(1), newHasFailed: true },
+    { ...resyncing, newHasFailed: true },
+    { ...resyncing, new: current(2) },
+  ];
+  expect(fateAfter(steps, "old")).toBe("silent");
+});

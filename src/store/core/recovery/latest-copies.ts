@@ -32,7 +32,9 @@ class Sighting {
   isContested = false;
   /** The epoch of the keepers, followed by the epochs that it has replaced. */
   #epochs: readonly number[] = [];
+  /** The highest round in which a keeper was adopted, and in which any copy was. */
   #round = 0;
+  #highestRound = 0;
 
   /** A take-over needs at least one member of each of these sets. */
   get needed(): (readonly string[])[] {
@@ -53,13 +55,19 @@ class Sighting {
     if (this.#epochs[0] !== epoch) {
       this.#epochs = [epoch, ...this.#epochs.slice(0, MAX_FORMER_EPOCHS)];
       this.#round = 0;
+      this.#highestRound = 0;
       this.keepers = [holder];
     }
+    for (const { holderEpoch, round = 0 } of copies.values())
+      if (holderEpoch === epoch) this.#highestRound = Math.max(this.#highestRound, round);
     // A holder that releases its latest backup drops the earlier ones too.
     const latest = this.keepers.at(-1) as string;
     if (!copies.has(latest) && directory.holders.has(latest)) this.keepers = [holder];
     // The holder replaces the backups that do not answer it.
     const { silent } = directory.noticeOf(holder);
+    // The latest backup returns with the same round if only this member took it for failed.
+    const isLatest = (round: number): boolean =>
+      round > this.#round || round === this.#highestRound;
     // A copy that is `whole` may have been adopted only to be merged and released, so it is not the latest.
     const backups = Array.from(copies, ([address, listing]) => ({
       address,
@@ -70,8 +78,7 @@ class Sighting {
         ({ address, holderEpoch }) =>
           holderEpoch === epoch && address !== holder && !silent.includes(address),
       )
-      // The latest backup returns with the same round if only this member took it for failed.
-      .filter(({ address, round }) => this.keepers.includes(address) || round >= this.#round)
+      .filter(({ address, round }) => this.keepers.includes(address) || isLatest(round))
       .sort((a, b) => a.round - b.round);
     if (backups.length === 0) return;
     this.#round = Math.max(this.#round, ...backups.map(({ round }) => round));
