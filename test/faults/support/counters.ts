@@ -16,8 +16,8 @@ function failed({ message }: Error) {
 
 serve({
   async holders() {
-    // This ends before a test's own wait does, so that the test fails with the reason.
-    await store.ready({ timeoutMs: 30_000 });
+    // The second wait only gives a failing test the reason. It also resolves while shards are still moving.
+    await Promise.all([store.ready(), store.ready({ timeoutMs: 30_000 })]);
     return peer.storeStats()[0].holders.length;
   },
   get: (key: string) => store.get(key).then((value) => value ?? 0, failed),
