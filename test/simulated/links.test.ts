@@ -76,6 +76,24 @@ describe("a middlebox that silently drops every existing link of a live peer", (
       }
     },
   );
+
+  test("no member is removed if the links drop the frames to a peer shortly before they drop the frames from it", () => {
+    for (let seed = 1; seed <= 10; seed += 1) {
+      const sim = new Simulator({ seed, peers: 4, start: "converged" });
+      const [others, victim] = [sim.peers.slice(0, 3), sim.peer(3)];
+      sim.runFor(5_000 + 200 * seed);
+      const lists = new ListWatch(sim);
+      sim.cut(others, [victim]);
+      for (let step = 0; step < 9; step += 1) {
+        victim.peer.topic("news").publish(Uint8Array.of(step));
+        sim.runFor(100);
+      }
+      sim.forgetConnections(victim);
+      sim.heal();
+      sim.runFor(10_000);
+      expect(lists.removed, `seed ${seed}`).toEqual([]);
+    }
+  });
 });
 
 test.each([1, 2, 3, 4])(

@@ -165,9 +165,10 @@ export class Detector implements Module {
       timing,
       health,
       history,
-      probeAfresh: (address, now) => {
-        const link = context.control.openSecondLink(address, now);
+      probeAfresh: (address, isForced, now) => {
+        const link = context.control.openSecondLink(address, now, isForced);
         if (link !== undefined) context.prober.probeOver(link, address, false, now);
+        return link !== undefined;
       },
       congestion: context.control.congestion,
       checks: this.#checks,

@@ -53,8 +53,11 @@ export interface SuspicionContext extends Pick<IsolationContext, "table" | "timi
   mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean;
   /** Returns the latest time at which this peer saw any other member die or be forgotten. */
   lastDeadAtMs(): number;
-  /** Opens a second link to the member and probes over it, if the existing link has missed an ack. */
-  probeAfresh(address: string, now: number): void;
+  /**
+   * Opens a second link to the member and probes over it, if the existing link is silent or `isForced` is set. Returns
+   * whether it did.
+   */
+  probeAfresh(address: string, isForced: boolean, now: number): boolean;
   /**
    * Asks `watcher` to probe the member at `address`. Returns the request's sequence number, or undefined if the request
    * could not be sent.
@@ -106,6 +109,8 @@ export class Suspicion {
   #askAllAtMs: number;
   /** When we next probe the suspected member ourselves. */
   #recheckAtMs: number;
+  /** When the first probe over a second link times out. Undefined until that probe is sent. */
+  #freshProbeEndsAtMs: number | undefined;
   /** Whether we had recent acks from other peers when we last probed the suspected member. */
   #wasProven = true;
   /**
@@ -208,6 +213,7 @@ export class Suspicion {
     this.#recheckAtMs += durationMs;
     this.#refusedAtMs += durationMs;
     this.#askAtMs += durationMs;
+    if (this.#freshProbeEndsAtMs !== undefined) this.#freshProbeEndsAtMs += durationMs;
     this.#askAllAtMs += durationMs;
     this.dueAtMs = Math.min(this.dueAtMs, this.#recheckAtMs);
     for (const probe of this.#indirectProbes.values()) probe.deadlineMs += durationMs;
@@ -227,7 +233,7 @@ export class Suspicion {
   }
 
   #recheckMember(now: number): void {
-    const { isolation, timing, checks, probeAfresh } = this.#context;
+    const { isolation, timing, checks } = this.#context;
     const isProven = isolation.isProven(now);
     const isBack = isProven && !this.#wasProven;
     if (now < this.#recheckAtMs && !isBack) return;
@@ -245,7 +251,23 @@ export class Suspicion {
     // Also probe over a new link, because the silence may be caused by the old link and not by the member. We do this
     // only when we suspect the member ourselves. An indirect probe on behalf of another watcher does not wait for a new
     // link.
-    probeAfresh(this.#record.address, now);
+    this.#probeAfresh(false, now);
+  }
+
+  #probeAfresh(isForced: boolean, now: number): void {
+    const { probeAfresh, timing } = this.#context;
+    if (probeAfresh(this.#record.address, isForced, now))
+      this.#freshProbeEndsAtMs ??= now + timing.probeTimeoutMs;
+  }
+
+  /**
+   * Postpones the decision until a probe over a second link has timed out, and returns whether it did. The existing
+   * link may have worked in one direction until now, so that it did not count as silent.
+   */
+  #waitsForFreshProbe(now: number): boolean {
+    if (this.#freshProbeEndsAtMs === undefined) this.#probeAfresh(true, now);
+    this.#decideAtMs = this.#freshProbeEndsAtMs ?? now;
+    return now < this.#decideAtMs;
   }
 
   /**
@@ -310,6 +332,7 @@ export class Suspicion {
       return;
     }
     if (now < this.#decideAtMs || this.#context.table.isDeclaredFailed) return;
+    if (!isRefused && this.#waitsForFreshProbe(now)) return;
     if (!isConfirmed) {
       // The timeout has passed without enough confirmations, perhaps because we were waiting for another watcher to
       // coordinate the indirect probes. A failure must never be declared without requesting indirect probes, so ask all

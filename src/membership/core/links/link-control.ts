@@ -178,12 +178,15 @@ export class LinkControl implements Module {
     return this.open(address, { type: "other" }, false, now);
   }
 
-  /** Opens a second link to a member if a probe on the current link went unanswered. */
-  openSecondLink(address: string, now: number): LinkState | undefined {
+  /**
+   * Opens a second link to a member if the current link has been silent since a probe. A link that still receives
+   * frames may only be saturated, and replacing it would abort its transfers, so that takes `isForced`.
+   */
+  openSecondLink(address: string, now: number, isForced = false): LinkState | undefined {
     const { links } = this.#context;
     const held = links.to(address);
-    const isInDoubt = held?.isReady === true && held.missed > 0 && !links.isOpening(address);
-    return isInDoubt ? this.openOther(address, now) : undefined;
+    if (held?.isReady !== true || links.isOpening(address)) return undefined;
+    return isForced || held.missed > 0 ? this.openOther(address, now) : undefined;
   }
 
   /** Opens a new link, unless the link limit is reached or dials are being throttled. */
