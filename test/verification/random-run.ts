@@ -2,6 +2,7 @@
 // checkers observe it. After the faults have ended, the cluster must converge, and must then handle a few final actions
 // such as a crash or an update.
 
+import { SILENT_LOGGER } from "../../src/base/logger.js";
 import { outagesOf } from "../../src/peer/member-warnings.js";
 import type { FailureDetection } from "../../src/peer/options/options.js";
 import { OUTCOME_KEPT_MS } from "../../src/routing/core/routing-timing.js";
@@ -382,6 +383,8 @@ class RandomWorld {
         pingPeriodMs,
         failureDetection,
         limits,
+        // Faults cause warnings. Without a logger of their own, the peers would emit them as process warnings.
+        logger: { ...SILENT_LOGGER },
         ...(deadRetentionMs === undefined ? {} : { deadRetentionMs }),
         ...(hasDisk ? { dataDir: "disk" } : {}),
       },
