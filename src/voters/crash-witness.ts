@@ -90,10 +90,7 @@ export class CrashWitness {
     const isKnown = earlier?.end === "witnessed" && earlier.generation === generation;
     if (isKnown && earlier.port !== "open") return;
     const suspicion: Suspicion = { generation, atMs: now, end, port: "probed" };
-    const isClosed = (outcome: PortProbeOutcome): boolean =>
-      outcome === "refused" ||
-      (outcome === "dropped" && this.#context.environment.now() < now + LATEST_DROP_MS);
-    this.#probe(address, suspicion, isClosed);
+    this.#probe(address, suspicion, (outcome) => outcome === "refused" || outcome === "dropped");
   }
 
   /**
@@ -145,6 +142,10 @@ export class CrashWitness {
     }
     this.#suspicions.set(address, suspicion);
     const onEnd = (outcome: PortProbeOutcome): void => {
+      const endedAtMs = environment.now();
+      const isLateDrop = outcome === "dropped" && endedAtMs >= suspicion.atMs + LATEST_DROP_MS;
+      if (isLateDrop && this.#suspicions.get(address) === suspicion)
+        return this.#presumeIfRefused(address, suspicion.generation, endedAtMs);
       suspicion.port = isClosed(outcome) ? "closed" : "open";
       mesh.run((now) => {
         for (const listener of this.listeners) listener(address, now);
