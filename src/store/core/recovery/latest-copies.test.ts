@@ -60,3 +60,10 @@ test("a returning backup does not count if the holder has adopted another copy s
   ];
   expect(fateAfter(steps, "old")).toBe("silent");
 });
+
+test("a backup that is first seen after the holder has dropped it does not count", () => {
+  const holder = { ...current(), unsynced: { afterRound: 2, others: ["new"] } };
+  const resyncing = { holder, old: { ...current(3), state: "whole" } };
+  const steps = [{ old: current(1) }, resyncing, { ...resyncing, new: current(2) }];
+  expect(fateAfter(steps, "old")).toBe("silent");
+});

@@ -48,8 +48,9 @@ class Sighting {
   onServed(holder: string, copies: ReadonlyMap<string, Listing>, directory: StoreDirectory): void {
     const { holderEpoch: epoch, unsynced } = copies.get(holder) as Listing;
     if (this.isReplaced(epoch)) return;
+    const droppedRound = unsynced?.afterRound ?? -1;
     const isSynced = ({ holderEpoch, state, round = 0 }: Listing): boolean =>
-      holderEpoch === epoch && state === "current" && round > (unsynced?.afterRound ?? 0);
+      holderEpoch === epoch && state === "current" && round > droppedRound;
     const lacksBackup = unsynced !== undefined && !copies.values().some(isSynced);
     this.unsynced = lacksBackup ? [holder, ...unsynced.others] : undefined;
     if (this.#epochs[0] !== epoch) {
@@ -67,7 +68,7 @@ class Sighting {
     const { silent } = directory.noticeOf(holder);
     // The latest backup returns with the same round if only this member took it for failed.
     const isLatest = (round: number): boolean =>
-      round > this.#round || round === this.#highestRound;
+      round > droppedRound && (round > this.#round || round === this.#highestRound);
     // A copy that is `whole` may have been adopted only to be merged and released, so it is not the latest.
     const backups = Array.from(copies, ([address, listing]) => ({
       address,
