@@ -2,15 +2,15 @@
 // stay logged in. A stand-in replaces the kubelets. It prints one line for each step, and fails if a session or a write
 // was lost, if a request failed in a planned operation, or if a step did not finish.
 //
-// Each argument is a plan for one cluster: a set-up of set-ups.ts, and steps of scenarios.ts. The clusters run side by
-// side. Without an argument, the release's plans run. For example:
+// Each argument is a plan for one cluster: a set-up of set-ups.ts, and steps of scenarios.ts. A few clusters run side
+// by side. Without an argument, the release's plans run. For example:
 //
 //   npm run test:kubernetes -- "dns: restart, check, exec node --version" "k8s: pull 25, delete-all"
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../files/packages.js";
 import { atExit } from "../support/at-exit.js";
@@ -19,6 +19,8 @@ import { parsePlan, RELEASE_PLANS } from "./plans.js";
 import { installShop } from "./shop-image.js";
 
 const PROGRAMS = join(ROOT, ".cache/kubernetes/bin");
+/** More clusters would starve each other's pods of CPU for seconds, and requests would time out. */
+const CLUSTERS_AT_ONCE = availableParallelism() + 1;
 
 /** Runs a plan in a network without a route out. All processes and mounts end with the first process. */
 async function runCluster(plan: string, app: string, logs: string): Promise<boolean> {
@@ -49,7 +51,11 @@ const app = await installShop(image);
 
 const logs = mkdtempSync(join(tmpdir(), "gossip-kubernetes-logs-"));
 console.log(`Each cluster has its logs in a folder of ${logs}. Read events.log first.`);
-const results = await Promise.all(
-  plans.map((plan, index) => runCluster(plan, app, join(logs, String(index + 1)))),
-);
-process.exitCode = results.every(Boolean) ? 0 : 1;
+const waiting = plans.entries();
+async function runWaitingPlans(): Promise<void> {
+  for (const [index, plan] of waiting) {
+    const hasPassed = await runCluster(plan, app, join(logs, String(index + 1)));
+    if (!hasPassed) process.exitCode = 1;
+  }
+}
+await Promise.all(Array.from({ length: CLUSTERS_AT_ONCE }, runWaitingPlans));
