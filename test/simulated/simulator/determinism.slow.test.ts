@@ -130,10 +130,10 @@ describe("trace hashes", () => {
       [
         "0b1501f3511c1ebe after 13166 steps, suspicion: seed 1",
         "d8ea03d49ef9808e after 3930 steps, suspicion: seed 2",
-        "d46e83c6f9570fc3 after 10687 steps, suspicion: seed 3",
+        "5ed44b61d57146a2 after 10730 steps, suspicion: seed 3",
         "ddeb989426b2e94e after 126974 steps, suspicion: seed 17",
         "e6d2a2fae5a0fa21 after 40916 steps, suspicion: seed 119",
-        "096431a64af29668 after 13291 steps, suspicion: seed 4000000000",
+        "1ab442221bcbc710 after 13187 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3973 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",
