@@ -13,6 +13,8 @@ export interface TestAgent extends AsyncDisposable {
   readonly admin: string;
   readonly log: readonly LogLine[];
   signal(name: NodeJS.Signals): void;
+  /** Sends a second stop signal, late enough for the agent to act on it. */
+  signalAgain(name: NodeJS.Signals): Promise<void>;
   /** Waits for a log line whose message equals or matches `text`. */
   says(text: string | RegExp): Promise<LogLine>;
   /** Waits until the agent has exited, and returns its exit code. */
@@ -44,6 +46,7 @@ export async function startAgent(
       log,
       says,
       signal: (name) => child.kill(name),
+      signalAgain: (name) => child.killAgain(name),
       ended: async () => (await child.ended).code,
       [Symbol.asyncDispose]: () => child.stop(),
     };

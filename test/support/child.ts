@@ -3,10 +3,14 @@
 
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { constants, setPriority } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { atExit } from "./at-exit.js";
 
 export { serve } from "./serve.mjs";
+
+/** Twice the longest time for which a peer ignores the repeat of a stop signal. */
+const PAST_ECHO_MS = 1_000;
 
 type Stdio = "pipe" | "ignore" | "inherit" | number;
 
@@ -159,6 +163,15 @@ export class Child<Message = unknown> implements AsyncDisposable {
 
   kill(signal: NodeJS.Signals = "SIGKILL"): void {
     this.process.kill(signal);
+  }
+
+  /**
+   * Sends a second stop signal. Call it once the child has reacted to the first. It waits until the child no longer
+   * takes the signal for an echo of the first, and the child gives no sign of that moment.
+   */
+  async killAgain(signal: NodeJS.Signals): Promise<void> {
+    await sleep(PAST_ECHO_MS);
+    this.kill(signal);
   }
 
   /** Kills the process, and waits until it has ended. */

@@ -29,7 +29,7 @@ test("a second signal ends an agent's wait for a successor, and the agent still 
   await caller.store("sessions", { hold: false, onError() {} }).set("ada", true);
   agent.signal("SIGTERM");
   await agent.says(/waits for a successor/);
-  agent.signal("SIGTERM");
+  await agent.signalAgain("SIGTERM");
   await agent.says(/told the other members that this peer leaves/);
   expect(await agent.ended()).toBe(0);
 });

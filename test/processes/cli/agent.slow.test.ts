@@ -120,14 +120,15 @@ describe("a running agent", () => {
 
   test("an agent exits on a second SIGTERM, even if its leave is still waiting for an unresponsive member", async () => {
     await using first = await startAgent();
-    const flags = ["--seed", first.address, "--leave-timeout", "10m", "--probe-timeout", "1m"];
-    await using second = await startAgent(flags);
+    const timeouts = ["--leave-timeout", "10m", "--probe-timeout", "1m", "--grace-period", "1h"];
+    await using second = await startAgent(["--seed", first.address, ...timeouts]);
     await second.says(`listed ${first.address}`);
     first.signal("SIGSTOP");
     second.signal("SIGTERM");
     await second.says(/^leaving because of SIGTERM/);
-    second.signal("SIGTERM");
+    await second.signalAgain("SIGTERM");
     expect(await second.ended()).toBe(0);
+    expect(second.log.map(({ msg }) => msg)).not.toContain("ended");
   });
 
   test("an agent exits with code 2 if --handle uses a reserved request name, and the cluster does not list that agent as failed", async () => {

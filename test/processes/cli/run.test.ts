@@ -327,7 +327,7 @@ test("a second signal ends a last holder's wait for a successor, and the program
   replica.kill("SIGQUIT");
   await replica.warns("waits for a successor");
   expect(await replica.ask("INCR count")).toBe("2");
-  replica.kill("SIGQUIT");
+  await replica.killAgain("SIGQUIT");
   expect(await replica.lines.next()).toBe("SIGQUIT");
   const { code, stdout } = await replica.exit();
   expect([code, stdout.match(/SIG\w+/g)]).toEqual([7, ["SIGQUIT"]]);
@@ -345,7 +345,7 @@ test("a last holder's program gets its signal only once a successor has the keys
   const successor = await started(second);
   expect(await old.ask("INCR count")).toBe("2");
   // The old replica goes on serving while the platform moves its traffic. A second signal ends that wait too.
-  old.kill("SIGTERM");
+  await old.killAgain("SIGTERM");
   expect(await old.lines.next()).toBe("SIGTERM");
   await old.exit();
   expect(await successor.ask("INCR count")).toBe("3");

@@ -3,7 +3,6 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { healthHandler, readinessOf, shutDown } from "gossip/http";
 import { expect, onTestFinished, test } from "vitest";
@@ -85,12 +84,6 @@ const HANGING = `
   console.log("started");
 `;
 
-/** Sends a second SIGTERM, once it can no longer count as an echo of the first. */
-async function signalAgain(child) {
-  await sleep(500);
-  child.kill("SIGTERM");
-}
-
 test("with shutDownOnSignal, a second SIGTERM ends the process even if the shutdown for the first SIGTERM hangs", async () => {
   needsPosix("signals");
   const argv = ["--no-warnings", "--input-type=module", "--eval", HANGING];
@@ -98,7 +91,7 @@ test("with shutDownOnSignal, a second SIGTERM ends the process even if the shutd
   expect(await child.lines.next()).toBe("started");
   child.kill("SIGTERM");
   expect(await child.lines.next()).toBe("hangs");
-  await signalAgain(child);
+  await child.killAgain("SIGTERM");
   expect(await child.ended).toMatchObject({ code: null, signal: "SIGTERM", stderr: "" });
 });
 
@@ -532,7 +525,7 @@ function startSoleHolder(options: string) {
 test("a second signal ends a last holder's wait for a successor, and the shutdown goes on", async () => {
   await using child = startSoleHolder(SEEDS);
   await child.lines.next((line) => line.includes("waits for a successor"));
-  await signalAgain(child);
+  await child.killAgain("SIGTERM");
   expect((await child.ended).stdout).toMatch(/^down$/m);
 });
 
