@@ -27,6 +27,8 @@ class Member {
   crashes = new Map();
   /** A paused member receives nothing and does nothing, but is still listed as live. */
   isPaused = false;
+  /** Whether this member holds the group under a release that publishes no ballots. */
+  isOlderHolder = false;
   /** Whether the registry completes this member's confirmations. */
   isConfirming = true;
 
@@ -106,7 +108,10 @@ function contextOf(net, member) {
       isProbing: (address) => member.probing.has(address),
       checkLocal: ({ address }) => member.checkedLocally.add(address),
     },
-    olderHolders: () => [],
+    olderHolders: () =>
+      [...known.keys()].filter(
+        (address) => known.get(address).status === "live" && net.members[address]?.isOlderHolder,
+      ),
     uniqueId: () => net.nextId++,
     hasJoined: () => member.hasJoined,
     onSeedsForgotten: () => Object.assign(member, { hasForgottenSeeds: true }),
